@@ -18,12 +18,12 @@ use fwit_model::plan::Plan;
 use fwit_present::route::Route;
 use fwit_present::watch;
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::wire::ExperimentFile;
-use fwit_report::run::watch::WatchedRun;
+use fwit_report::experiment::format::ExperimentFile;
+use fwit_report::run::remote_progress::WatchedRun;
 
 use crate::flags::BrowserFlags;
-use crate::live::StatusLine;
 use crate::progress::ProgressReporter;
+use crate::status_line::StatusLine;
 use crate::terminal::{TerminalTextBuilder, TerminalTone};
 use crate::{page, serve};
 

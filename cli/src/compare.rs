@@ -7,13 +7,15 @@ use fwit_present::compared_runs::RunStyle;
 use fwit_present::document::comparison::{ComparisonInput, comparison_document};
 use fwit_report::run::compare::{RunComparison, build_run_comparison};
 use fwit_report::run::intervals::{IntervalJob, PerSecondLatencies, add_intervals_to_comparison};
-use fwit_report::run::pairs::{OperationAliases, rename_operations, unmatched_operations};
+use fwit_report::run::operation_aliases::{
+    OperationAliases, rename_operations, unmatched_operations,
+};
 use fwit_report::run::summary;
 use fwit_report::run::view::Measure;
 
+use crate::file_groups::FileGroup;
 use crate::files::{self, LoadedRun};
 use crate::flags::CompareFlags;
-use crate::groups::FileGroup;
 use crate::show;
 use crate::terminal::{self, TerminalTextBuilder};
 

@@ -12,12 +12,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_import::{ImportOverrides, ImportedItem, Interpretation};
-use fwit_model::plan::{Plan, ValidationProblem, wire};
+use fwit_model::plan::{Plan, ValidationProblem, serialization};
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::run::summary;
 use fwit_report::run::view::RunView;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 use crate::flags::ImportFlags;
 
@@ -151,7 +151,8 @@ fn parse_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
             OpenedItem::Experiment(Box::new(fwit_report::experiment::open_experiment(&bytes)?))
         }
         ImportedItem::Plan(text) => OpenedItem::Plan(Box::new(
-            wire::parse_plan(&text).map_err(|problems| validation_error("the plan", &problems))?,
+            serialization::parse_plan(&text)
+                .map_err(|problems| validation_error("the plan", &problems))?,
         )),
     })
 }

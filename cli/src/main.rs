@@ -7,7 +7,6 @@
 
 #[cfg(unix)]
 mod ab;
-mod about;
 mod browsers;
 mod capacity;
 mod compare;
@@ -15,12 +14,13 @@ mod convert;
 mod exit;
 mod export;
 mod faults;
+mod file_groups;
 mod files;
 mod flags;
 mod gate;
-mod groups;
+#[cfg(test)]
+mod generated_docs_tests;
 mod interrupt;
-mod live;
 mod metrics;
 mod native;
 mod open;
@@ -28,12 +28,12 @@ mod page;
 mod periods;
 mod progress;
 mod protocol;
-#[cfg(test)]
-mod reference;
 mod run;
+mod run_metadata;
 mod serve;
 mod show;
 mod simulate;
+mod status_line;
 mod terminal;
 
 use std::process::ExitCode;

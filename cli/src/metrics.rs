@@ -9,10 +9,10 @@ use axum::Router;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use fwit_cluster::listen;
-use fwit_export::{ExportFormat, metrics};
-use fwit_report::experiment::wire::{PeriodFile, VariantFile};
+use fwit_export::{ExportFormat, openmetrics};
+use fwit_report::experiment::format::{PeriodFile, VariantFile};
+use fwit_run::format::RunFile;
 use fwit_run::measurements::Measurements;
-use fwit_run::wire::RunFile;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::terminal;
@@ -57,7 +57,7 @@ impl MetricsServer {
             listener.local_addr()?
         ));
         let shared = Arc::new(ScrapeState::default());
-        shared.lock_latest().0 = metrics::format_runs_for_scrape(&[]);
+        shared.lock_latest().0 = openmetrics::format_runs_for_scrape(&[]);
         let served = shared.clone();
         let scrape = async move || {
             let mut latest = served.lock_latest();
@@ -77,7 +77,7 @@ impl MetricsServer {
 
     pub fn publish_run(&self, run: impl FnOnce() -> Option<RunFile>) {
         self.publish(|| {
-            metrics::format_runs_for_scrape(run().map(|run| (String::new(), run)).as_slice())
+            openmetrics::format_runs_for_scrape(run().map(|run| (String::new(), run)).as_slice())
         });
     }
 
@@ -90,7 +90,7 @@ impl MetricsServer {
             Some((variant.name.clone(), run))
         };
         self.publish(|| {
-            metrics::format_runs_for_scrape(
+            openmetrics::format_runs_for_scrape(
                 &(0..).zip(variants).filter_map(variant).collect::<Vec<_>>(),
             )
         });

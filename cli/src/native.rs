@@ -9,25 +9,25 @@ use std::thread::available_parallelism;
 
 use anyhow::{Result, anyhow};
 use fwit_engine::capacity::CapacitySearch;
+use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::environment::{
     Clock as _, FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
-use fwit_engine::instrument::DisturbanceMonitor;
 use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
 use fwit_gateway::tls;
 use fwit_model::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_native::clock::NativeClock;
-use fwit_native::files::raise_open_file_limit;
-use fwit_native::machine::CpuUsageSampler;
+use fwit_native::cpu_usage::CpuUsageSampler;
+use fwit_native::open_file_limit::raise_open_file_limit;
 use fwit_native::runs;
 use fwit_native::transport::{NativeTransport, NativeTransportConfig};
 use fwit_quantities::units::Micros;
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{self, Experiment};
-use fwit_run::verdict::DisturbanceKind;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
+use fwit_run::health::DisturbanceKind;
 use fwit_runner::early_stop::EarlyStopState;
 use fwit_runner::report::{RunMetadata, RunReport};
 use rustls::ClientConfig;
@@ -36,10 +36,10 @@ use tokio::task::LocalSet;
 
 use crate::flags::{BrowserFlags, NativeFlags};
 use crate::interrupt::InterruptFlag;
-use crate::live::StatusLine;
 use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
-use crate::{about, browsers, files};
+use crate::status_line::StatusLine;
+use crate::{browsers, files, run_metadata};
 
 /// If the CPU utilization exceeds this fraction, latencies may include delays in the load
 /// generator.
@@ -149,7 +149,7 @@ impl CpuMonitor {
 }
 
 fn describe_native_environment() -> Vec<(String, String)> {
-    let mut environment = about::describe_environment();
+    let mut environment = run_metadata::describe_environment();
     environment.push(("client".into(), "native".into()));
     environment
 }
@@ -167,7 +167,7 @@ pub fn run_plan_natively(
 ) -> Result<RunFile> {
     add_trusted_origins(&mut plan.cluster, &client_config.trusted_origins)?;
     let (started_at, id, stop) =
-        (about::now_rfc3339(), about::new_run_id()?, StopHandle::default());
+        (run_metadata::now_rfc3339(), run_metadata::new_run_id()?, StopHandle::default());
     let transport = client_config.transport_for(&plan.cluster)?;
     block_on_local(async {
         let clock = client_config.network.clock;
@@ -214,7 +214,7 @@ pub fn run_plan_natively(
         };
         let about = RunMetadata {
             started_at,
-            finished_at: about::now_rfc3339(),
+            finished_at: run_metadata::now_rfc3339(),
             environment: describe_native_environment(),
         };
         Ok(RunReport::new(&run).to_run_file(ended, &about))

@@ -3,18 +3,18 @@
 use std::cell::RefCell;
 
 use anyhow::{Context as _, Result};
+use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::instrument::DisturbanceMonitor;
 use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_present::experiment::experiment_progress_message as period_words;
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::wire::ExperimentFile;
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::{Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome};
 use fwit_runner::experiment::ExperimentEnvironment;
 
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
-use crate::{about, native};
+use crate::{native, run_metadata};
 
 /// What is needed to run the periods of an experiment.
 pub struct PeriodRunnerSetup<'a, T, C> {
@@ -56,10 +56,10 @@ pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
         environment,
     } = setup;
     let fallback_transport = transports.first().context("the experiment has no cluster")?;
-    let (id, stop) = (about::new_run_id()?, StopHandle::default());
+    let (id, stop) = (run_metadata::new_run_id()?, StopHandle::default());
     let mut about = ExperimentMetadata {
         id: id.clone(),
-        started_at: about::now_rfc3339(),
+        started_at: run_metadata::now_rfc3339(),
         environment,
         ..ExperimentMetadata::default()
     };
@@ -101,6 +101,6 @@ pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
         }
         outcome.error = Some(format!("{error:#}"));
     }
-    about.finished_at = about::now_rfc3339();
+    about.finished_at = run_metadata::now_rfc3339();
     Ok((outcome, about))
 }

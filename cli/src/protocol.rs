@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
 use fwit_form::protocol::import_protocol_into_draft;
-use fwit_model::plan::{PlanDraft, preset_plan, wire};
+use fwit_model::plan::{PlanDraft, preset_plan, serialization};
 use fwit_model::protocol::import::import_protocol;
 
 use crate::files;
@@ -24,7 +24,7 @@ pub fn run_protocol_import(flags: &ProtocolFlags) -> Result<()> {
             draft.to_plan().map_err(|problems| files::validation_error("the plan", &problems))?;
         // Without a name, each run is named after the load that the plan has at that time.
         plan.name.clear();
-        wire::plan_to_json(&plan)
+        serialization::plan_to_json(&plan)
     } else {
         fwit_model::json::to_pretty_string(&imported.file)
     };

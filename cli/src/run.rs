@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, anyhow, bail};
 use fwit_drive::BrowserStopHandle;
 use fwit_model::json;
-use fwit_model::plan::{PLAN_PRESETS, Plan, SIM_PRESETS, preset_plan, validate_plan, wire};
+use fwit_model::plan::{
+    PLAN_PRESETS, Plan, SIM_PRESETS, preset_plan, serialization, validate_plan,
+};
 use fwit_present::library::run_file_name;
-use fwit_report::experiment::wire::ExperimentFile;
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::{Experiment, stickiness_experiment};
 use fwit_report::run::view::RunEndReason;
 
@@ -25,7 +27,7 @@ use crate::{browsers, show, simulate};
 
 pub fn print_preset_plan(flags: &PlanFlags) -> Result<()> {
     let plan = preset_plan(&flags.name).ok_or_else(|| unknown_preset_error(&flags.name))?;
-    terminal::print_stdout(&(wire::plan_to_json(&plan) + "\n"))?;
+    terminal::print_stdout(&(serialization::plan_to_json(&plan) + "\n"))?;
     Ok(())
 }
 
@@ -179,7 +181,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     if flags.json {
         let file = saved.map(|path| path.display().to_string());
         let fields = serde_json::json!({
-            "answer": crate::ab::answer::summary_line(&view),
+            "answer": crate::ab::summary::summary_line(&view),
             "comparisons": view.comparisons,
             "file": file,
         });
@@ -205,7 +207,7 @@ fn load_experiment(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
     if let Some(name) = sim {
         let base = validate_plan(&file.base)
             .map_err(|_| anyhow!("{} has no valid base plan", path.display()))?;
-        file.base = wire::to_plan_file(&simulate::with_simulated_cluster(base, name)?);
+        file.base = serialization::to_plan_file(&simulate::with_simulated_cluster(base, name)?);
     }
     Ok(file)
 }

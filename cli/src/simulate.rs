@@ -12,22 +12,22 @@ use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_engine::sim::variants::transports_for_variants;
-use fwit_model::plan::wire::{self, PlanFile};
+use fwit_model::plan::serialization::{self, PlanFile};
 use fwit_model::plan::{ClusterConfig, Plan, SIM_PRESETS, preset_sim_cluster};
 use fwit_model::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_quantities::units::Micros;
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{self, Experiment};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_runner::early_stop::EarlyStopState;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use crate::interrupt::InterruptFlag;
-use crate::live::StatusLine;
 use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
-use crate::{about, files};
+use crate::status_line::StatusLine;
+use crate::{files, run_metadata};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -51,7 +51,7 @@ pub fn with_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
         sim: Some(sim),
     };
     // Validated again, because the simulation must support the operations of the mix.
-    let file: PlanFile = wire::to_plan_file(&Plan { cluster, ..plan });
+    let file: PlanFile = serialization::to_plan_file(&Plan { cluster, ..plan });
     fwit_model::plan::validate_plan(&file)
         .map_err(|problems| files::validation_error("on a simulated cluster, the plan", &problems))
 }
@@ -67,11 +67,11 @@ pub fn run_simulated_plan(
     progress: &ProgressReporter,
 ) -> Result<RunFile> {
     let sim = plan.cluster.sim.as_ref().context("the plan has no simulated cluster")?;
-    let (started, started_at) = (Instant::now(), about::now_rfc3339());
+    let (started, started_at) = (Instant::now(), run_metadata::now_rfc3339());
     let transport = SimTransport::new(sim, plan.seed, VirtualClock::default());
     let (clock, stop) = (transport.clock().clone(), StopHandle::default());
     let may_abort = plan.thresholds.iter().any(|threshold| threshold.abort);
-    let id = about::new_run_id()?;
+    let id = run_metadata::new_run_id()?;
     let run = LiveRun::new(plan, transport, clock.clone(), id, None, stop.clone());
     run.capacity.replace(search.map(Rc::new));
     let (interim_analyses, last_update) =
@@ -97,7 +97,7 @@ pub fn run_simulated_plan(
     let ended = clock.block_on(work)??;
     let mut environment = describe_simulated_environment();
     environment.push(("simulated time".into(), describe_simulation_time(&clock, started)));
-    let about = RunMetadata { started_at, finished_at: about::now_rfc3339(), environment };
+    let about = RunMetadata { started_at, finished_at: run_metadata::now_rfc3339(), environment };
     Ok(RunReport::new(&run).to_run_file(ended, &about))
 }
 
@@ -133,7 +133,7 @@ pub fn run_simulated_experiment(
 }
 
 fn describe_simulated_environment() -> Vec<(String, String)> {
-    let mut environment = about::describe_environment();
+    let mut environment = run_metadata::describe_environment();
     environment.push(("cluster".into(), "simulated".into()));
     environment
 }

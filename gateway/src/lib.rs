@@ -12,14 +12,14 @@
 //!
 //! `tests/gateway` tests the behaviour described in the README, with real sockets.
 
-pub mod answer;
+pub mod access;
 pub mod flags;
-pub mod guard;
 pub mod key;
 pub mod leader;
 pub mod listen;
 pub mod page;
 pub mod proxy;
+pub mod response;
 pub mod run;
 pub mod tls;
 pub mod upgrade;

@@ -11,11 +11,11 @@ use axum::http::{Method, Request, Response, StatusCode, Uri};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::Incoming;
 
-use crate::answer;
+use crate::access::{AccessDenial, AccessPolicy, http_origin, strip_port};
 use crate::flags::NodeConfig;
-use crate::guard::{AccessDenial, AccessPolicy, http_origin, strip_port};
 use crate::key::GatewayApiKey;
 use crate::leader::{self, RedirectTarget};
+use crate::response;
 use crate::upgrade;
 use crate::upstream::{self, UpstreamClient};
 
@@ -102,16 +102,16 @@ impl GatewayState {
                 // Read the body to its end: many clients read the response only after they have
                 // sent it.
                 drain_body(body, self.body_limit_bytes).await;
-                early.map(|_| answer::preflight_response(&head.headers))
+                early.map(|_| response::preflight_response(&head.headers))
             }
         };
         let mut response = result.unwrap_or_else(|denial| {
-            answer::plain_text_response(denial.status, &self.redact_key(&denial.message))
+            response::plain_text_response(denial.status, &self.redact_key(&denial.message))
         });
         if let Some(key) = &self.key {
             key.remove_leaking_headers(response.headers_mut());
         }
-        answer::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
+        response::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
         response
     }
 
@@ -196,7 +196,7 @@ impl GatewayState {
         *out.status_mut() = status;
         *out.headers_mut() = head.headers;
         upgrade::strip_hop_by_hop_headers(out.headers_mut(), switched);
-        answer::remove_blocked_upstream_headers(out.headers_mut());
+        response::remove_blocked_upstream_headers(out.headers_mut());
         Ok(out)
     }
 
@@ -276,8 +276,8 @@ impl GatewayState {
             let text = format!("{} redirects to no address of HTTP", proxied.node.name);
             return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
         };
-        let mut response = answer::plain_text_response(answer::NOT_LEADER_STATUS, "not leader");
-        response.headers_mut().insert(answer::LEADER_HEADER, leader);
+        let mut response = response::plain_text_response(response::NOT_LEADER_STATUS, "not leader");
+        response.headers_mut().insert(response::LEADER_HEADER, leader);
         Ok(response)
     }
 }

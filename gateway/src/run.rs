@@ -12,8 +12,8 @@ use hyper::service::service_fn;
 use hyper_util::service::TowerToHyperService;
 use tokio::net::TcpListener;
 
+use crate::access::{AccessPolicy, http_origin};
 use crate::flags::{GatewayFlags, NodeConfig};
-use crate::guard::{AccessPolicy, http_origin};
 use crate::key::GatewayApiKey;
 use crate::listen::{self, HEADER_READ_TIMEOUT, ListenScope};
 use crate::proxy::{GatewayState, ProxiedNode};

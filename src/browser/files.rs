@@ -1,6 +1,6 @@
 //! Files that the user picks or drops, and files that the page saves.
 
-use fwit_import::joined_files::{group_files_by_run, tar_header_and_padding};
+use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
@@ -127,7 +127,7 @@ impl From<File> for InputFile {
 
 /// Saves text as a file, as if the user had clicked a download link.
 pub fn download_text_file(name: &str, mime: &str, text: &str) -> Result<(), String> {
-    super::save::save_text(name, text, mime).map_err(|error| {
+    super::download::save_text(name, text, mime).map_err(|error| {
         format!("The browser could not save “{name}”: {}.", super::describe_js_error(&error))
     })
 }

@@ -4,27 +4,27 @@
 //! and run in a real browser.
 
 pub mod canvas;
-pub mod channel;
 pub mod clipboard;
 pub mod document;
+pub mod download;
 pub mod environment;
+pub mod fetch;
 pub mod files;
-pub mod frame;
-pub mod kept_focus;
-pub mod links;
+pub mod focus_keeper;
+pub mod frame_scheduler;
 pub mod listener;
 pub mod locks;
-pub mod observe;
+pub mod observers;
 pub mod page_lifecycle;
 pub mod panic_page;
 pub mod permissions;
 pub mod prefs;
-pub mod save;
-pub mod storage;
-pub mod store;
+pub mod run_store;
+pub mod storage_quota;
+pub mod tab_channel;
 pub mod theme;
 pub mod worker_link;
-pub mod worker_program;
+pub mod worker_module;
 
 /// Converts a JavaScript error value to a message: the error's `message`, the string itself, or a
 /// placeholder if it has neither.

@@ -4,7 +4,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, HtmlElement};
 
 use super::listener::EventListener;
-use super::observe::MutationWatcher;
+use super::observers::MutationWatcher;
 use fwit_chart::colour::{ColourName, Palette};
 use fwit_chart::ramp::RgbColor;
 

@@ -15,7 +15,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use super::listener::EventListener;
-use super::worker_program;
+use super::worker_module;
 use fwit_messages::{Answer, FromWorker, MessageCodecError, ToWorker, WorkerQuery};
 
 /// The worker's loader, in the folder of the page's glue code.
@@ -83,7 +83,7 @@ impl WorkerLink {
         options.set_type(WorkerType::Module);
         options.set_name(name);
         let spawn_error = |error| WorkerLinkError::Spawn(super::describe_js_error(&error));
-        let loader = worker_program::asset_url(LOADER_FILE).map_err(spawn_error)?;
+        let loader = worker_module::asset_url(LOADER_FILE).map_err(spawn_error)?;
         let worker = Worker::new_with_options(&loader, &options).map_err(spawn_error)?;
         LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
         let shared = Rc::new(LinkInner {
@@ -95,7 +95,7 @@ impl WorkerLink {
         let callback: MessageCallback = Rc::new(on_message);
         let (on_failure, link) = (callback.clone(), Rc::downgrade(&shared));
         wasm_bindgen_futures::spawn_local(async move {
-            let start = worker_program::load_start_message().await;
+            let start = worker_module::load_start_message().await;
             let Some(link) = link.upgrade() else { return };
             if let Err(error) = start.and_then(|start| link.worker.post_message(&start)) {
                 link.terminate_with_error(spawn_error(error), &on_failure);

@@ -21,8 +21,8 @@ use fwit_messages::RunFailure;
 use fwit_model::plan::{Plan, ValidationProblem, encode_plan_link};
 use fwit_model::secret::api_key_problem;
 use fwit_present::route::Route;
-use fwit_present::sentence::{self, trust_origins_prompt};
-use fwit_report::experiment::wire::{ExperimentFile, PeriodFile};
+use fwit_present::run_messages::{self, trust_origins_prompt};
+use fwit_report::experiment::format::{ExperimentFile, PeriodFile};
 use fwit_report::experiment::{self, Experiment};
 
 /// Maximum number of attempts to find an unused id for an opened file.
@@ -165,14 +165,14 @@ impl PageActions {
                 },
                 Some(name) if on_end.is_some() => report_failure(format!(
                     "{} Stop it there first, or give the option `beside: true`.",
-                    sentence::other_tab_running_warning(&name)
+                    run_messages::other_tab_running_warning(&name)
                 )),
                 Some(name) => {
                     let yes = Callback::new(move |()| {
                         self.notices.ok_or_show_error(begin(None));
                     });
                     let no = ("Cancel".to_string(), Callback::new(|()| {}));
-                    let text = sentence::other_tab_running_warning(&name);
+                    let text = run_messages::other_tab_running_warning(&name);
                     self.notices.show_question(text, vec![("Start anyway".into(), yes), no]);
                 }
             }

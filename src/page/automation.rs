@@ -17,7 +17,7 @@ use crate::browser::files::InputFile;
 use fwit_engine::addresses;
 use fwit_engine::check::NodeConnectionCheck;
 use fwit_engine::controls::RunControl;
-use fwit_model::plan::{Plan, ValidationProblem, preset_plan, wire};
+use fwit_model::plan::{Plan, ValidationProblem, preset_plan, serialization};
 use fwit_present::route::Route;
 use fwit_report::experiment::{self, ExperimentError};
 use fwit_report::live_summary::LiveSummary;
@@ -116,7 +116,7 @@ fn preset_to_js(name: &JsValue) -> Result<JsValue, JsValue> {
             known.join(", ")
         )))
     })?;
-    JSON::parse(&wire::plan_to_json(&plan))
+    JSON::parse(&serialization::plan_to_json(&plan))
 }
 
 /// Returns a JavaScript error whose `problems` property lists objects with `field` and `message`.
@@ -157,7 +157,7 @@ fn to_json_text(value: &JsValue) -> Result<String, JsValue> {
 
 fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Promise {
     let plan = to_json_text(plan)
-        .and_then(|json| wire::parse_plan(&json).map_err(|p| js_error_from_problems(&p)));
+        .and_then(|json| serialization::parse_plan(&json).map_err(|p| js_error_from_problems(&p)));
     let parsed = plan.and_then(|mut plan| {
         let ScriptOptions { api_key, trusted_origins: trusted, allow_concurrent, begin_at_ms } =
             parse_script_options(options)?;
@@ -325,8 +325,9 @@ fn calibrate_browser(engine: EngineClient, plan_form: PlanFormState, plan: &JsVa
             .with_untracked(fwit_model::plan::PlanDraft::to_plan)
             .map_err(|p| js_error_from_problems(&p))
     } else {
-        to_json_text(plan)
-            .and_then(|json| wire::parse_plan(&json).map_err(|p| js_error_from_problems(&p)))
+        to_json_text(plan).and_then(|json| {
+            serialization::parse_plan(&json).map_err(|p| js_error_from_problems(&p))
+        })
     };
     let plan = match parsed {
         Ok(plan) => plan,
@@ -352,7 +353,7 @@ fn calibrate_browser(engine: EngineClient, plan_form: PlanFormState, plan: &JsVa
 /// that were found.
 fn find_extra_addresses(engine: EngineClient, plan: &JsValue, options: &JsValue) -> Promise {
     let read = to_json_text(plan)
-        .and_then(|json| wire::parse_plan(&json).map_err(|p| js_error_from_problems(&p)));
+        .and_then(|json| serialization::parse_plan(&json).map_err(|p| js_error_from_problems(&p)));
     let (plan, api_key) =
         match read.and_then(|plan| Ok((plan, parse_script_options(options)?.api_key))) {
             Ok(parsed) => parsed,
@@ -386,7 +387,7 @@ fn find_extra_addresses(engine: EngineClient, plan: &JsValue, options: &JsValue)
 /// Returns a plan as a JavaScript object.
 fn plan_to_js(plan: &Plan) -> JsValue {
     // fwit always writes valid JSON.
-    JSON::parse(&wire::plan_to_json(plan)).unwrap_or(JsValue::UNDEFINED)
+    JSON::parse(&serialization::plan_to_json(plan)).unwrap_or(JsValue::UNDEFINED)
 }
 
 fn open_fwit_file(actions: PageActions, text: JsValue) -> Promise {

@@ -4,9 +4,9 @@
 use leptos::prelude::*;
 
 use super::actions::PageActions;
-use super::parts::FilePicker;
+use super::components::FilePicker;
 use super::state::{FileImportProgress, ImportQueue};
-use fwit_present::figure::format_bytes;
+use fwit_present::number_format::format_bytes;
 
 /// A progress bar while files are being opened, with a button to cancel.
 #[component]

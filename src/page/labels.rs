@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::parts::Icon;
+use super::components::Icon;
 use super::state::{CurrentRoute, LibraryEditError, RunLibrary, navigate_to};
 use fwit_present::library::LibraryCard;
 use fwit_present::library_edit::LibraryEdit;

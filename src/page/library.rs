@@ -1,19 +1,19 @@
 //! The library view, which lists this browser's runs: search, sort, open, compare, combine, rename,
 //! tag, delete, export and import.
 
-mod chosen;
+mod bulk_actions;
 mod row;
+mod search;
 mod storage;
 mod table;
-mod tools;
 
 use leptos::prelude::*;
 
-use self::chosen::{BulkActionBar, CompareButton, TrendButton};
+use self::bulk_actions::{BulkActionBar, CompareButton, TrendButton};
+pub(super) use self::search::SEARCH_FIELD_ID;
+use self::search::{LibrarySearchBar, NoSearchResults};
 use self::storage::StoragePanel;
 use self::table::LibraryTable;
-pub(super) use self::tools::SEARCH_FIELD_ID;
-use self::tools::{LibrarySearchBar, NoSearchResults};
 use super::import::OpenFilesButtons;
 use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;

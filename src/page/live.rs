@@ -3,16 +3,16 @@
 use leptos::prelude::*;
 
 use super::blocks::{DocumentInteraction, memo_without_eq};
+use super::components::{Icon, render_error_list};
 use super::live_controls::LiveControls;
 use super::live_controls::QuickFaultButton;
-use super::parts::{Icon, render_error_list};
 use super::sections::DocumentView;
 use super::state::{EngineClient, EngineStatus, PlanFormState};
 use fwit_model::plan::PlanDraft;
 use fwit_present::document::PageControl;
 use fwit_present::document::live::live_document;
-use fwit_present::figure;
-use fwit_present::sentence;
+use fwit_present::number_format;
+use fwit_present::run_messages;
 use fwit_present::simulated::{self, SimulationProgress};
 use fwit_present::view_state::ResultTab;
 use fwit_report::run::view::LiveRunPhase;
@@ -137,8 +137,9 @@ pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
 #[component]
 fn RunningView(engine: EngineClient) -> impl IntoView {
     let name = move || engine.plan.with(|p| p.as_ref().map(|p| p.name.clone()).unwrap_or_default());
-    let description =
-        move || engine.plan.with(|p| p.as_ref().map(sentence::describe_plan).unwrap_or_default());
+    let description = move || {
+        engine.plan.with(|p| p.as_ref().map(run_messages::describe_plan).unwrap_or_default())
+    };
     let total_s = engine
         .plan
         .with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.total_duration().as_secs()));
@@ -171,7 +172,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
     let phase_label = move || match phase.get() {
         _ if stopping.get() => "stopping",
-        phase => sentence::phase_label(phase, engine.live.with_untracked(|l| l.plan.verify)),
+        phase => run_messages::phase_label(phase, engine.live.with_untracked(|l| l.plan.verify)),
     };
     let expected_duration = engine
         .plan
@@ -195,7 +196,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
             (None, LiveRunPhase::Draining) => "a few seconds left".to_string(),
             _ => format!(
                 "{} left",
-                figure::format_clock_time(l.total_us.saturating_sub(l.elapsed_us))
+                number_format::format_clock_time(l.total_us.saturating_sub(l.elapsed_us))
             ),
         })
     });
@@ -205,7 +206,8 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
         })
     });
     // For screen readers: a message that changes after each tenth of the run.
-    let announcement = Memo::new(move |_| engine.live.with(sentence::accessible_progress_message));
+    let announcement =
+        Memo::new(move |_| engine.live.with(run_messages::accessible_progress_message));
     view! {
         <div class="progress">
             <progress

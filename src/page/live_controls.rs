@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 
-use super::parts::Icon;
+use super::components::Icon;
 use super::state::EngineClient;
 use fwit_engine::controls::RunControl;
 use fwit_model::plan::{LoadModel, Plan};

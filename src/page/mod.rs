@@ -14,26 +14,26 @@
 )]
 
 mod actions;
+mod app_shell;
 mod automation;
 mod blocks;
 pub mod chart;
 mod compare;
+mod components;
 mod drop_zone;
 mod experiment;
-mod frame;
 mod import;
 mod intervals;
 mod labels;
 mod library;
 mod live;
 mod live_controls;
-mod load;
 mod notices;
-mod parts;
 mod plan_form;
 #[cfg(feature = "split")]
 mod preview;
 mod published;
+mod resource;
 mod result;
 mod sections;
 mod selection;
@@ -44,7 +44,7 @@ mod watch;
 /// Mounts the page.
 #[cfg(not(feature = "split"))]
 pub fn start() {
-    frame::mount_app();
+    app_shell::mount_app();
 }
 
 /// Previews the result in the link, if there is one, and mounts the full page once its code has
@@ -55,7 +55,7 @@ pub fn start() {
     /// Code that is reachable only from this function goes into the second WebAssembly file.
     #[wasm_split_helpers::wasm_split(rest)]
     fn whole_page() {
-        frame::mount_app();
+        app_shell::mount_app();
     }
 
     let preview = preview::mount_preview();

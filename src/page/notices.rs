@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::parts::Icon;
+use super::components::Icon;
 use super::state::{Notice, NoticeKind, NoticeQueue};
 
 #[component]

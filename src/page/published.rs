@@ -2,17 +2,17 @@
 
 use leptos::prelude::*;
 
-use super::load::detached_resource;
+use super::resource::detached_resource;
 use super::state::RunLibrary;
 use crate::browser::document;
 use crate::browser::environment::format_local_time;
-use crate::browser::links::fetch_text;
-use fwit_present::figure;
+use crate::browser::fetch::fetch_text;
+use fwit_present::import_source::has_start_time;
+use fwit_present::number_format;
 use fwit_present::published::{
     MAX_INDEX_BYTES, PublishedRun, PublishedRuns, runs_offered_for_comparison,
 };
 use fwit_present::route::Route;
-use fwit_present::source::has_start_time;
 
 type PublishedListResult = Result<Vec<PublishedRun>, String>;
 
@@ -91,7 +91,7 @@ pub fn PublishedRunsSection() -> impl IntoView {
                 <th scope="row" class="wrap">{run.name.clone()}</th>
                 <td class="spare">{when}</td>
                 <td class="wrap spare">{run.about.clone()}</td>
-                <td class="number">{figure::format_bytes(run.bytes)}</td>
+                <td class="number">{number_format::format_bytes(run.bytes)}</td>
                 <td>
                     <a class="button" href=href aria-label=label>"Open"</a>
                 </td>

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::blocks::{DocumentInteraction, render_blocks};
-use super::parts::{Icon, MethodLink};
+use super::components::{Icon, MethodLink};
 use super::state::NoticeQueue;
 use crate::browser::environment::format_local_time_with_zone;
 use crate::browser::files;

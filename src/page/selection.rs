@@ -10,8 +10,8 @@ use super::state::{ResultFilters, RunLibrary};
 use fwit_messages::OpenedRun;
 use fwit_present::document::{Block, ChartSync, DocumentTable, charts_block};
 use fwit_present::selection::{SelectionTableRow, describe_selection, selection_table_rows};
-use fwit_present::slowest;
-use fwit_present::{charts, parts};
+use fwit_present::slowest_requests;
+use fwit_present::{charts, latency_breakdown};
 use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::Measure;
 use fwit_report::run::view::RunView;
@@ -65,7 +65,10 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
     let all_nodes = names(run.view.nodes.iter().map(|n| n.name.clone()).collect());
     let cursor_run = run.clone();
     let slowest = move || {
-        slowest::describe_slowest_in_second(&cursor_run.view, looked.cursor.get()?.max(0.0) as u32)
+        slowest_requests::describe_slowest_in_second(
+            &cursor_run.view,
+            looked.cursor.get()?.max(0.0) as u32,
+        )
     };
     view! {
         <Show when=move || !requested.with(RunSelection::is_whole_run)>
@@ -163,8 +166,10 @@ fn selection_blocks(run: &RunView, part: &SelectionView, measure: Measure) -> Ve
         charts::selection_percentile_chart(part, run, measure),
         charts::selection_histogram(part),
     ];
-    let bars =
-        parts::run_breakdown_bars([("selection".into(), &part.run), ("whole run".into(), run)]);
+    let bars = latency_breakdown::run_breakdown_bars([
+        ("selection".into(), &part.run),
+        ("whole run".into(), run),
+    ]);
     let bars = (bars.len() == 2).then_some(Block::LatencyBreakdown(bars));
     [table.into_block(), charts_block(260.0, ChartSync::None, curves)]
         .into_iter()

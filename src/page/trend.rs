@@ -4,14 +4,14 @@
 use leptos::prelude::*;
 
 use super::chart::ChartOrPlaceholder;
-use super::parts::{MethodLink, SimulatedBadge};
+use super::components::{MethodLink, SimulatedBadge};
 use super::state::{CurrentRoute, RunLibrary, navigate_to};
 use crate::browser::environment::{format_local_time, local_epoch_seconds};
-use fwit_present::figure::{format_ms, format_percent};
 use fwit_present::library::LibraryCard;
 use fwit_present::library_search::LibraryQuery;
-use fwit_present::method::SECTIONS;
+use fwit_present::number_format::{format_ms, format_percent};
 use fwit_present::route::{Route, TrendQuery};
+use fwit_present::statistical_methods::SECTIONS;
 use fwit_present::trend::{LocalTime, RunTrend, TrendRun};
 use fwit_quantities::units::format_three_digits;
 

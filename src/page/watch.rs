@@ -5,14 +5,14 @@ use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
 use super::blocks::render_plain_blocks;
-use crate::browser::links::fetch_text;
+use crate::browser::fetch::fetch_text;
 use fwit_present::charts::{self, TimelineMarks};
 use fwit_present::document::{
     Block, ChartSync, ColorTone, DocumentTable, MetricTile, TableCell, charts_block, number_column,
     text_column,
 };
 use fwit_present::watch::{WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows};
-use fwit_report::run::watch::WatchedRun;
+use fwit_report::run::remote_progress::WatchedRun;
 
 /// The URL of the run's state, and the interval between requests for it.
 const STATE_URL: &str = "watch.json";

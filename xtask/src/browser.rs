@@ -10,7 +10,7 @@ use std::{env, fs};
 use anyhow::{Context as _, Result, bail};
 
 use crate::tools::{self, find_on_path};
-use crate::{need, process};
+use crate::{optional_tools, process};
 
 /// A Chromium and its driver.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,24 +65,25 @@ impl FirefoxInstallation {
                 .or_else(|| find_on_path("firefox-esr"))
                 .or_else(|| find_on_path("firefox")))
         };
-        if need::is_ci() && find_firefox()?.is_none() {
+        if optional_tools::is_ci() && find_firefox()?.is_none() {
             apt_install(&["firefox-esr"], "install Firefox, or name it in FIREFOX")?;
         }
         let install_hint = "apt-get install firefox-esr";
-        let Some(program) = need::require_in_ci_or_skip(find_firefox()?, "firefox", install_hint)?
+        let Some(program) =
+            optional_tools::require_in_ci_or_skip(find_firefox()?, "firefox", install_hint)?
         else {
             return Ok(None);
         };
         let driver = match executable_from_env("GECKODRIVER")? {
             Some(driver) => Some(driver),
-            None => tools::find_geckodriver(need::is_ci())?,
+            None => tools::find_geckodriver(optional_tools::is_ci())?,
         };
         let cache = tools::tools_cache_dir()?;
         let install_hint = format!(
             "cargo install geckodriver --version 0.37.0 --locked --root {}",
             cache.display()
         );
-        Ok(need::require_in_ci_or_skip(driver, "geckodriver", &install_hint)?
+        Ok(optional_tools::require_in_ci_or_skip(driver, "geckodriver", &install_hint)?
             .map(|driver| Self { program, driver }))
     }
 }
@@ -129,7 +130,7 @@ pub fn install_test_systems_in_ci() -> Result<()> {
         .filter(|(program, _)| find_on_path(program).is_none())
         .map(|(_, package)| package)
         .collect();
-    if need::is_ci() && !missing.is_empty() {
+    if optional_tools::is_ci() && !missing.is_empty() {
         apt_install(&missing, "install them, and put them on PATH")?;
     }
     Ok(())

@@ -8,7 +8,7 @@ use lexopt::prelude::*;
 
 use crate::bench::BenchOptions;
 use crate::dist::DistOptions;
-use crate::need;
+use crate::optional_tools;
 use crate::prove::{self, ValidationProof};
 use crate::publish::PublishOptions;
 use crate::test::TestStep;
@@ -205,7 +205,7 @@ fn parse_test_args(mut args: lexopt::Parser) -> Result<Task> {
         }
     }
     if named.is_empty() {
-        let is_default = |step: &TestStep| *step != TestStep::Proofs || need::is_ci();
+        let is_default = |step: &TestStep| *step != TestStep::Proofs || optional_tools::is_ci();
         return Ok(Task::Test(TestStep::ALL.into_iter().filter(is_default).collect()));
     }
     Ok(Task::Test(TestStep::ALL.into_iter().filter(|step| named.contains(step)).collect()))

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::service::BackgroundProcess;
+use crate::background_process::BackgroundProcess;
 
 /// A node that the cluster announced.
 #[derive(Debug, Clone, PartialEq, Eq)]

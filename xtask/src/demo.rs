@@ -8,7 +8,7 @@ use fwit_builder::PageBuildProfile;
 
 use crate::cli::DemoOptions;
 use crate::cluster::{ClusterNode, ClusterProcess};
-use crate::page::PageServerProcess;
+use crate::page_server::PageServerProcess;
 use crate::ports::ensure_port_free;
 use crate::progress::{self, CargoBuild};
 use crate::tools::with_low_priority;

@@ -28,25 +28,25 @@
 //! A module uses only those below it in the table. None of them depends on the internals of the
 //! page or the cluster.
 
+pub mod background_process;
 pub mod bench;
 pub mod browser;
 pub mod build;
 pub mod cli;
 pub mod cluster;
+mod container_image;
 pub mod demo;
 pub mod dist;
 pub mod e2e;
-mod image;
-pub mod look;
-pub mod need;
+pub mod optional_tools;
 pub mod package;
-pub mod page;
+pub mod page_server;
 pub mod ports;
 pub mod process;
 pub mod progress;
 pub mod prove;
 pub mod publish;
-pub mod service;
+pub mod screenshots;
 pub mod test;
 pub mod tools;
 pub mod workspace;

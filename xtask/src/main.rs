@@ -30,7 +30,7 @@ fn main() -> ExitCode {
         Task::E2e(name) => xtask::e2e::run_e2e_task(&name),
         Task::Package => xtask::package::run_package_task(),
         Task::Publish(options) => xtask::publish::publish_runs(&options),
-        Task::Screenshots(options) => xtask::look::take_screenshots(&options),
+        Task::Screenshots(options) => xtask::screenshots::take_screenshots(&options),
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,

@@ -38,7 +38,10 @@ pub fn build_packages() -> Result<PathBuf> {
     ]))?;
     write_release_archive(&folder)?;
     if cfg!(target_os = "linux") {
-        crate::image::write_oci_image(&workspace::target_dir()?.join("release/fwit"), &folder)?;
+        crate::container_image::write_oci_image(
+            &workspace::target_dir()?.join("release/fwit"),
+            &folder,
+        )?;
     }
     let (maturin, deb) = (find_or_install_maturin()?, find_or_install_cargo_deb()?);
     let root = workspace::root_dir()?;

@@ -247,7 +247,7 @@ pub const ALL_PROOFS: [ValidationProof; 28] = [
         description: "that a tab which is hidden for longer than browsers wait to slow it changes no \
                 number",
         duration: "10 min",
-        method: ProofMethod::EndToEnd("truth::measured::attention", ("FWIT_HIDDEN_S", "330")),
+        method: ProofMethod::EndToEnd("accuracy::measured::attention", ("FWIT_HIDDEN_S", "330")),
         ci_method: None,
     },
     ValidationProof {

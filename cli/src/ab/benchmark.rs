@@ -7,15 +7,15 @@ use anyhow::{Result, ensure};
 use fwit_report::experiment::benchmark::{
     BenchmarkPeriod, BenchmarkResults, MAX_BENCHMARK_METRICS, MAX_FAILED_PERIODS,
 };
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{Experiment, analyze_experiment};
-use fwit_run::wire::RunEndReason;
+use fwit_run::format::RunEndReason;
 
 use super::output::{CommaUse, PeriodOutput};
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
-use crate::{about, files};
+use crate::{files, run_metadata};
 
 /// Lets a build finish its work before the other one is measured.
 const PAUSE_BETWEEN_PERIODS: Duration = Duration::from_millis(100);
@@ -62,7 +62,7 @@ pub fn run_benchmark_periods(
     let mut benchmark = file.benchmark.take().unwrap_or_default();
     let (started, before_s) =
         (Instant::now(), benchmark.periods.last().map_or(0.0, |last| last.started_s));
-    (file.id, file.started_at) = (about::new_run_id()?, about::now_rfc3339());
+    (file.id, file.started_at) = (run_metadata::new_run_id()?, run_metadata::now_rfc3339());
     let pairs = file.design.pairs;
     let order = (0..pairs).flat_map(|pair| {
         experiment.variant_order(pair as usize, 1).into_iter().map(move |variant| (pair, variant))
@@ -98,7 +98,7 @@ pub fn run_benchmark_periods(
         commas.rescale_ambiguous_values(&mut benchmark);
         progress
             .metrics
-            .publish(|| fwit_export::metrics::format_benchmark_for_scrape(&names, &benchmark));
+            .publish(|| fwit_export::openmetrics::format_benchmark_for_scrape(&names, &benchmark));
         if let (2, Some(output)) = (benchmark.periods.len(), &first_output) {
             progress.line_printer()(&output.describe_compared_metrics(&benchmark.numbers));
         }
@@ -112,8 +112,8 @@ pub fn run_benchmark_periods(
     benchmark.periods.iter_mut().for_each(|period| period.values.resize(count, None));
     let is_complete = benchmark.periods.len() == 2 * pairs as usize;
     file.ended = Some(if is_complete { RunEndReason::Completed } else { RunEndReason::Stopped });
-    (file.benchmark, file.finished_at) = (Some(benchmark), about::now_rfc3339());
-    file.environment = about::describe_environment().into_iter().collect();
+    (file.benchmark, file.finished_at) = (Some(benchmark), run_metadata::now_rfc3339());
+    file.environment = run_metadata::describe_environment().into_iter().collect();
     file.set_required_version();
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);

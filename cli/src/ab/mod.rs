@@ -11,16 +11,16 @@
 //!
 //! End-to-end tests are in tests/cli/ab.rs.
 
-pub mod answer;
+mod ab_run;
 mod benchmark;
 mod bisect;
 mod command;
-mod contest;
 mod guard;
 mod output;
-mod processes;
-mod ready;
-mod side;
+mod process_faults;
+mod readiness;
+pub mod summary;
+mod variant_build;
 mod worktree;
 
 use std::env;
@@ -32,9 +32,9 @@ use fwit_model::json;
 use fwit_present::library::run_file_name;
 use fwit_report::experiment::analyze_experiment;
 
-use self::contest::{AbRun, PeriodDesign};
-use self::processes::ProcessFaults;
-use self::side::VariantBuild;
+use self::ab_run::{AbRun, PeriodDesign};
+use self::process_faults::ProcessFaults;
+use self::variant_build::VariantBuild;
 use self::worktree::Worktree;
 use crate::exit::ExitOutcome;
 use crate::flags::{AbFlags, BuildFlags, NativeFlags};
@@ -59,12 +59,12 @@ struct BuildPair {
 /// # Errors
 /// When a build fails to compile or start, or the result can't be saved.
 pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
-    let plan = contest::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
+    let plan = ab_run::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
     // Validate the arguments before building, which may take an hour.
     let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
     ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
     ensure!(
-        !(in_browsers && plan.as_ref().is_some_and(contest::has_process_faults)),
+        !(in_browsers && plan.as_ref().is_some_and(ab_run::has_process_faults)),
         "a page can't pause or kill a build: leave --browsers out"
     );
     let client_config = NativeClientConfig::new(&NativeFlags::default(), &flags.browsers)?
@@ -81,7 +81,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     )?;
     let BuildPair { builds, _worktrees: _trees } = prepare_builds(&flags.builds, &progress)?;
     let design = PeriodDesign { pairs: flags.pairs, period_s: flags.period, random_order: false };
-    let file = contest::create_ab_experiment(plan.as_ref(), &builds, design)?;
+    let file = ab_run::create_ab_experiment(plan.as_ref(), &builds, design)?;
     let ab_run = AbRun::new(
         builds,
         &file,
@@ -112,7 +112,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
     let saved = run::print_result(&flags.save, flags.json, sheet, saved);
-    let summary = answer::summary_line(&view);
+    let summary = summary::summary_line(&view);
     print_summary_line(
         &summary,
         flags.json || flags.save.output.as_deref() == Some(Path::new("-")),
@@ -121,7 +121,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let saved = saved?;
     if flags.json {
         gate::print_json(
-            answer::result_json(&view, &summary, saved.as_deref()),
+            summary::result_json(&view, &summary, saved.as_deref()),
             &view.checks,
             exit,
         )?;

@@ -112,7 +112,7 @@ pub fn print_json(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Res
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let result = match &run.capacity {
         Some(capacity) => fwit_present::capacity::capacity_summary(capacity),
-        None => fwit_present::answer::run_verdict(run).headline,
+        None => fwit_present::verdict::run_verdict(run).headline,
     };
     let problem = fwit_present::checks::describe_worst_problem(run.checks.iter());
     let (total, events) = (&run.total, &run.subscribers);

@@ -1,6 +1,6 @@
 //! Draws a run's latency histogram as text bars.
 
-use fwit_present::figure;
+use fwit_present::number_format;
 use fwit_report::run::view::{LogHistogram, RunView};
 
 use crate::terminal::{
@@ -29,9 +29,9 @@ pub fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
     for (from_us, count) in bars {
         let length = MAX_BAR_WIDTH * count as f64 / max_count as f64;
         table.add_row(vec![
-            figure::format_ms(from_us).into(),
+            number_format::format_ms(from_us).into(),
             TerminalCell::new(&render_bar(length), TerminalTone::Good),
-            figure::format_integer(count).into(),
+            number_format::format_integer(count).into(),
         ]);
     }
     sheet.add_blank_line();

@@ -5,13 +5,13 @@ mod histogram;
 
 use anyhow::Result;
 use fwit_present::document::{experiment, run};
-use fwit_present::sentence;
+use fwit_present::run_messages;
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::view::RunView;
 
+use crate::file_groups::FileGroup;
 use crate::files::OpenedItem;
 use crate::flags::ShowFlags;
-use crate::groups::FileGroup;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
 /// Prints files, one after the other.
@@ -39,7 +39,7 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
                 OpenedItem::Experiment(item) => write_experiment(&mut sheet, &item.1),
                 OpenedItem::Plan(plan) => {
                     sheet.add_paragraph(TerminalTone::Strong, &plan.name);
-                    sheet.add_paragraph(TerminalTone::Plain, &sentence::describe_plan(&plan));
+                    sheet.add_paragraph(TerminalTone::Plain, &run_messages::describe_plan(&plan));
                     sheet.add_paragraph(TerminalTone::Faint, "A plan: `fwit run` runs it.");
                 }
             }

@@ -4,14 +4,14 @@
 //! Invariants: control characters from files never reach the terminal. There are no colours in a
 //! pipe or with `NO_COLOR`.
 
-mod sheet;
 mod table;
+mod text_builder;
 mod tone;
 
 use std::io::{self, Write as _};
 
-pub use sheet::TerminalTextBuilder;
 pub use table::{TerminalCell, TerminalColumn, TerminalTable, truncate_to_width};
+pub use text_builder::TerminalTextBuilder;
 pub use tone::{TerminalTone, strip_control_chars};
 
 /// Maximum width of prose: longer lines are hard to read.

@@ -11,7 +11,7 @@ use std::thread;
 use fwit_engine::capacity::CapacityOptions;
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_model::plan::{Plan, wire};
+use fwit_model::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_report::checks::CheckKind::{
     EventsDelivered, Fault, Operations, ReadsAreFresh, ReadsReturnValues, Requests, Threshold,
@@ -21,7 +21,7 @@ use fwit_report::checks::CheckStatus::{Failed, NotChecked, Passed};
 use fwit_report::checks::{Check, CheckKind, CheckStatus, overall_status};
 use fwit_report::experiment::{self, Experiment};
 use fwit_report::run::{self, link, summary};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 use fwit_runner::report::{RunMetadata, RunReport};
 use serde_json::{Value, json};
@@ -105,7 +105,7 @@ fn plan_json(url: &str, fields: &str) -> Value {
 }
 
 fn parse_plan(plan: &Value) -> Plan {
-    wire::parse_plan(&plan.to_string()).unwrap()
+    serialization::parse_plan(&plan.to_string()).unwrap()
 }
 
 fn run_plan(

@@ -1,7 +1,7 @@
 //! Tests of `fwit run --native` against faulty servers, and at the resource limits of its machine.
 #![cfg(unix)]
 
-use fwit_test_support::faulty;
+use fwit_test_support::faulty_server;
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -13,7 +13,7 @@ use std::sync::mpsc::channel;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use faulty::{FaultyServerState, ServerFault};
+use faulty_server::{FaultyServerState, ServerFault};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -26,7 +26,7 @@ fn spawn_faulty_server(fault: ServerFault) -> (String, Arc<FaultyServerState>) {
     thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.unwrap().block_on(async {
-            sender.send(faulty::start_faulty_server(fault).await).unwrap();
+            sender.send(faulty_server::start_faulty_server(fault).await).unwrap();
             std::future::pending::<()>().await;
         });
     });

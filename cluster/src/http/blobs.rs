@@ -10,8 +10,8 @@ use axum::http::header::{ACCEPT_RANGES, CONTENT_RANGE, CONTENT_TYPE, RANGE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::texts::{self, KeyQuery, PrefixQuery};
-use super::{MAX_VALUE_BYTES, answer};
+use super::key_value::{self, KeyQuery, PrefixQuery};
+use super::{MAX_VALUE_BYTES, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::{CommandOutcome, WriteCommand};
 
@@ -25,12 +25,12 @@ pub async fn handle_set(
 ) -> Response {
     let form = match form {
         Ok(form) => form,
-        Err(error) => return answer::bad_request(format!("Invalid multipart form: {error}")),
+        Err(error) => return responses::bad_request(format!("Invalid multipart form: {error}")),
     };
     let (key, blob) = match read_key_and_blob_fields(form).await {
         Ok(parts) => parts,
         Err(error) => {
-            return answer::text_response(
+            return responses::text_response(
                 error.status(),
                 format!("Invalid multipart form: {error}"),
             );
@@ -38,26 +38,26 @@ pub async fn handle_set(
     };
     let key = match key {
         Some(key) if !key.is_empty() => key,
-        _ => return answer::bad_request("Missing key in form"),
+        _ => return responses::bad_request("Missing key in form"),
     };
-    let Some(blob) = blob else { return answer::bad_request("Missing blob in form") };
+    let Some(blob) = blob else { return responses::bad_request("Missing blob in form") };
     if key.len() > MAX_VALUE_BYTES {
-        return answer::bad_request("Key is too large");
+        return responses::bad_request("Key is too large");
     }
     if blob.len() > MAX_VALUE_BYTES {
-        return answer::bad_request("Value is too large");
+        return responses::bad_request("Value is too large");
     }
     match node.submitter.submit(WriteCommand::BlobSet { key: key.into(), blob }).await {
         Ok(CommandOutcome::Exists) => {
-            ([(BLOB_EXISTS_HEADER, "true")], answer::bad_request("Blob already exists"))
+            ([(BLOB_EXISTS_HEADER, "true")], responses::bad_request("Blob already exists"))
                 .into_response()
         }
         Ok(_) => (
             [(BLOB_EXISTS_HEADER, "false"), (TOMBSTONE_EXISTS_HEADER, "false")],
-            answer::empty_response(StatusCode::OK),
+            responses::empty_response(StatusCode::OK),
         )
             .into_response(),
-        Err(error) => answer::submit_error_response(&error),
+        Err(error) => responses::submit_error_response(&error),
     }
 }
 
@@ -82,10 +82,10 @@ pub async fn handle_get(
     headers: HeaderMap,
 ) -> Response {
     if query.key.is_empty() {
-        return answer::bad_request("Missing key parameter");
+        return responses::bad_request("Missing key parameter");
     }
     let Some(blob) = node.machine.with_state(|state| state.get_blob(&query.key)) else {
-        return answer::not_found_response();
+        return responses::not_found_response();
     };
     let common = [(CONTENT_TYPE, "application/octet-stream"), (ACCEPT_RANGES, "bytes")];
     let length = blob.len();
@@ -99,7 +99,7 @@ pub async fn handle_get(
         }
         Some(None) => {
             let range = [(CONTENT_RANGE, format!("bytes */{length}"))];
-            let rejection = answer::text_response(
+            let rejection = responses::text_response(
                 StatusCode::RANGE_NOT_SATISFIABLE,
                 "invalid range: failed to overlap",
             );
@@ -135,14 +135,14 @@ fn parse_byte_range(text: &str, length: usize) -> Option<Option<(usize, usize)>>
 
 /// Removes a blob.
 pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    let key = match texts::parse_write_body("delete", &bytes) {
+    let key = match key_value::parse_write_body("delete", &bytes) {
         Ok(body) => body.key,
         Err(response) => return *response,
     };
     match node.submitter.submit(WriteCommand::BlobDelete { key: key.into() }).await {
-        Ok(CommandOutcome::Missing) => answer::not_found_response(),
-        Ok(_) => answer::empty_response(StatusCode::ACCEPTED),
-        Err(error) => answer::submit_error_response(&error),
+        Ok(CommandOutcome::Missing) => responses::not_found_response(),
+        Ok(_) => responses::empty_response(StatusCode::ACCEPTED),
+        Err(error) => responses::submit_error_response(&error),
     }
 }
 
@@ -155,7 +155,7 @@ pub async fn handle_list_keys(
     let keys = node
         .machine
         .with_state(|state| state.list_blob_keys(&page.prefix, page.offset, page.limit));
-    texts::key_list_response(&keys, false)
+    key_value::key_list_response(&keys, false)
 }
 
 #[cfg(test)]

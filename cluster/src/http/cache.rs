@@ -5,29 +5,29 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 
-use super::answer;
-use super::texts::{self, KeyQuery, PrefixQuery};
+use super::key_value::{self, KeyQuery, PrefixQuery};
+use super::responses;
 use crate::node::ClusterNode;
 use crate::raft::state::Keyspace;
 
 /// Sets a key.
 pub async fn handle_set(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_set(&node, Keyspace::Cache, &bytes).await
+    key_value::handle_set(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Removes a key.
 pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_delete(&node, Keyspace::Cache, &bytes).await
+    key_value::handle_delete(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Sets a key only if it does not exist.
 pub async fn handle_setnx(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_setnx(&node, Keyspace::Cache, &bytes).await
+    key_value::handle_setnx(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Replaces the value if it is the expected one.
 pub async fn handle_cas(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_cas(&node, Keyspace::Cache, &bytes).await
+    key_value::handle_cas(&node, Keyspace::Cache, &bytes).await
 }
 
 /// Reads a key. Unlike the route for values, this returns empty values too.
@@ -36,11 +36,11 @@ pub async fn handle_get(
     Query(query): Query<KeyQuery>,
 ) -> Response {
     if query.key.is_empty() {
-        return answer::bad_request("Missing key parameter");
+        return responses::bad_request("Missing key parameter");
     }
     match node.machine.with_state(|state| state.get(Keyspace::Cache, &query.key)) {
-        Some(value) => texts::value_response(&value),
-        None => answer::not_found_response(),
+        Some(value) => key_value::value_response(&value),
+        None => responses::not_found_response(),
     }
 }
 
@@ -53,5 +53,5 @@ pub async fn handle_list_keys(
     let keys = node
         .machine
         .with_state(|s| s.list_keys(Keyspace::Cache, &page.prefix, page.offset, page.limit));
-    answer::json_response(StatusCode::OK, &(!keys.is_empty()).then_some(keys))
+    responses::json_response(StatusCode::OK, &(!keys.is_empty()).then_some(keys))
 }

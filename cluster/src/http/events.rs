@@ -17,11 +17,11 @@ use serde_json::value::RawValue;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
-use super::texts::KEY_SCOPE;
-use super::{MAX_VALUE_BYTES, answer, leading};
+use super::key_value::KEY_SCOPE;
+use super::{MAX_VALUE_BYTES, leader_routing, responses};
 use crate::node::ClusterNode;
-use crate::raft::machine::PublishedEvent;
 use crate::raft::state::WriteCommand;
+use crate::raft::state_machine::PublishedEvent;
 
 /// As in insi, the server sends pings, and accepts only short messages.
 const PING_INTERVAL: Duration = Duration::from_secs(54);
@@ -42,25 +42,25 @@ pub async fn handle_publish(
     bytes: Bytes,
 ) -> Response {
     if method != Method::POST {
-        return answer::text_response(StatusCode::METHOD_NOT_ALLOWED, "Method not allowed");
+        return responses::text_response(StatusCode::METHOD_NOT_ALLOWED, "Method not allowed");
     }
     let publication: PublishRequest = match serde_json::from_slice(&bytes) {
         Ok(publication) => publication,
         Err(error) => {
-            return answer::bad_request(format!("Invalid JSON payload for events: {error}"));
+            return responses::bad_request(format!("Invalid JSON payload for events: {error}"));
         }
     };
     if publication.topic.is_empty() {
-        return answer::bad_request("Missing topic in events request payload");
+        return responses::bad_request("Missing topic in events request payload");
     }
     let data = publication.data.map_or("null", RawValue::get);
     if publication.topic.len() > MAX_VALUE_BYTES || data.len() > MAX_VALUE_BYTES {
-        return answer::bad_request("Value is too large");
+        return responses::bad_request("Value is too large");
     }
     let command = WriteCommand::Publish { topic: publication.topic.into(), data: data.into() };
     match node.submitter.submit(command).await {
-        Ok(_) => answer::empty_response(StatusCode::OK),
-        Err(error) => answer::submit_error_response(&error),
+        Ok(_) => responses::empty_response(StatusCode::OK),
+        Err(error) => responses::submit_error_response(&error),
     }
 }
 
@@ -79,18 +79,18 @@ pub async fn handle_subscribe(
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Response {
     if query.topic.is_empty() {
-        return answer::bad_request("Missing topic");
+        return responses::bad_request("Missing topic");
     }
     let upgrade = match upgrade {
         Ok(upgrade) => upgrade,
         Err(error) => {
-            return answer::text_response(
+            return responses::text_response(
                 error.status(),
                 format!("Not a WebSocket handshake: {error}"),
             );
         }
     };
-    if let Some(rejection) = leading::reject_subscriber_if_not_ready(&node) {
+    if let Some(rejection) = leader_routing::reject_subscriber_if_not_ready(&node) {
         return rejection;
     }
     // Subscribe before the response to the handshake, so that no event after it is missed.

@@ -8,7 +8,7 @@ use axum::http::header::{HeaderValue, ORIGIN};
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
 
-use super::answer;
+use super::responses;
 use crate::node::ClusterNode;
 
 /// Time limit for `step-down`. After that, the response is 504.
@@ -22,23 +22,23 @@ pub fn is_allowed_page_origin(node: &ClusterNode, origin: &HeaderValue) -> bool 
 /// The response to a request that is refused, or is a preflight.
 pub fn reject_or_preflight(node: &ClusterNode, request: &Request) -> Option<Response> {
     if !node.flags.faults {
-        return Some(answer::text_response(
+        return Some(responses::text_response(
             StatusCode::NOT_FOUND,
             "This node was started without --faults",
         ));
     }
     if request.headers().get(ORIGIN).is_some_and(|origin| !is_allowed_page_origin(node, origin)) {
         node.metrics.record_rejection("origin");
-        return Some(answer::text_response(
+        return Some(responses::text_response(
             StatusCode::FORBIDDEN,
             "Pages of this origin may not use /fault",
         ));
     }
     if request.method() == Method::OPTIONS {
-        return Some(answer::preflight_response(request.headers()));
+        return Some(responses::preflight_response(request.headers()));
     }
     (request.method() != Method::POST)
-        .then(|| answer::text_response(StatusCode::METHOD_NOT_ALLOWED, "Use POST"))
+        .then(|| responses::text_response(StatusCode::METHOD_NOT_ALLOWED, "Use POST"))
 }
 
 /// Injects a fault.
@@ -49,15 +49,15 @@ pub async fn handle_fault(
     match fault_name.as_str() {
         "pause" => {
             node.set_paused(true);
-            answer::empty_response(StatusCode::OK)
+            responses::empty_response(StatusCode::OK)
         }
         "resume" => {
             node.set_paused(false);
-            answer::empty_response(StatusCode::OK)
+            responses::empty_response(StatusCode::OK)
         }
         "step-down" => step_down(&node).await,
         "crash" => std::process::abort(),
-        _ => answer::text_response(
+        _ => responses::text_response(
             StatusCode::NOT_FOUND,
             "Faults are pause, resume, step-down and crash",
         ),
@@ -66,19 +66,19 @@ pub async fn handle_fault(
 
 async fn step_down(node: &ClusterNode) -> Response {
     if !node.is_active_leader() {
-        return answer::text_response(StatusCode::CONFLICT, "This node does not lead");
+        return responses::text_response(StatusCode::CONFLICT, "This node does not lead");
     }
     if node.flags.nodes == 1 {
-        return answer::text_response(StatusCode::CONFLICT, "There is no other node to lead");
+        return responses::text_response(StatusCode::CONFLICT, "There is no other node to lead");
     }
     match tokio::time::timeout(STEP_DOWN_TIMEOUT, node.transfer_leadership()).await {
-        Ok(()) => answer::empty_response(StatusCode::OK),
+        Ok(()) => responses::empty_response(StatusCode::OK),
         Err(_) => {
             let message = format!(
                 "Leadership did not move within {} s; this node leads on",
                 STEP_DOWN_TIMEOUT.as_secs()
             );
-            answer::text_response(StatusCode::GATEWAY_TIMEOUT, message)
+            responses::text_response(StatusCode::GATEWAY_TIMEOUT, message)
         }
     }
 }

@@ -4,18 +4,18 @@
 //! Every response on the public port has CORS and timing headers. Tests with real sockets are in
 //! `cluster/tests`.
 
-pub mod answer;
 pub mod blobs;
 pub mod cache;
 pub mod cors;
-pub mod edge;
 pub mod events;
 pub mod fault;
-pub mod leading;
+pub mod key_value;
+pub mod leader_routing;
 pub mod peer;
+pub mod request_pipeline;
+pub mod responses;
 pub mod route;
 pub mod status;
-pub mod texts;
 pub mod values;
 
 use axum::Router;
@@ -69,14 +69,16 @@ pub fn public_router(node: &ClusterNode) -> Router {
         .with_state(node.clone());
     data_routes(node)
         .merge(node_routes)
-        .fallback(answer::handle_unknown_route)
-        .layer(middleware::from_fn_with_state(node.clone(), edge::public_middleware))
+        .fallback(responses::handle_unknown_route)
+        .layer(middleware::from_fn_with_state(node.clone(), request_pipeline::public_middleware))
 }
 
 /// The peer port: for nodes of this cluster only. No CORS, no key.
 pub fn peer_router(node: &ClusterNode) -> Router {
-    let forwarded = data_routes(node)
-        .layer(middleware::from_fn_with_state(node.clone(), edge::forwarded_middleware));
+    let forwarded = data_routes(node).layer(middleware::from_fn_with_state(
+        node.clone(),
+        request_pipeline::forwarded_middleware,
+    ));
     peer::raft_routes(node)
         .merge(forwarded)
         .layer(middleware::from_fn_with_state(node.clone(), peer::peer_access_middleware))

@@ -10,7 +10,7 @@ use axum::routing::{get, post};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{answer, cors};
+use super::{cors, responses};
 use crate::node::ClusterNode;
 use crate::raft::network::{APPEND_PATH, ELECT_PATH, READ_INDEX_PATH, SNAPSHOT_PATH, VOTE_PATH};
 
@@ -49,12 +49,12 @@ fn reject_unless_peer(node: &ClusterNode, headers: &HeaderMap) -> Option<Respons
     if !cors::is_allowed_host(cors::host_without_port(cors::host_header(headers)), &[]) {
         node.metrics.record_rejection("host");
         let message = "The peer port is called by a loopback address only";
-        return Some(answer::text_response(StatusCode::MISDIRECTED_REQUEST, message));
+        return Some(responses::text_response(StatusCode::MISDIRECTED_REQUEST, message));
     }
     if !node.secret.matches_headers(headers) {
         node.metrics.record_rejection("secret");
         let message = "The peer port is for the nodes of this cluster only";
-        return Some(answer::text_response(StatusCode::FORBIDDEN, message));
+        return Some(responses::text_response(StatusCode::FORBIDDEN, message));
     }
     None
 }

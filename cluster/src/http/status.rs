@@ -6,7 +6,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
-use super::answer;
+use super::responses;
 use crate::node::ClusterNode;
 
 /// The node's name and state, and its leader. `leader` is the leader's peer address, as in insi.
@@ -33,7 +33,7 @@ pub async fn handle_ping(State(node): State<ClusterNode>) -> Response {
         "term": view.term,
         "caught_up": node.is_caught_up(),
     });
-    answer::json_response(StatusCode::OK, &body)
+    responses::json_response(StatusCode::OK, &body)
 }
 
 /// Usage and limits. 0 means no limit; only the rates can have one.
@@ -55,7 +55,7 @@ pub async fn handle_limits(State(node): State<ClusterNode>) -> Response {
             "rate_per_second_event_limit": node.flags.event_rate,
         },
     });
-    answer::json_response(StatusCode::OK, &body)
+    responses::json_response(StatusCode::OK, &body)
 }
 
 /// Prometheus text (OpenMetrics 1.0).
@@ -66,7 +66,7 @@ pub async fn handle_metrics(State(node): State<ClusterNode>) -> Response {
             ([(CONTENT_TYPE, "application/openmetrics-text; version=1.0.0; charset=utf-8")], text)
                 .into_response()
         }
-        Err(error) => answer::text_response(
+        Err(error) => responses::text_response(
             StatusCode::INTERNAL_SERVER_ERROR,
             format!("metrics do not encode: {error}"),
         ),

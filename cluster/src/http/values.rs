@@ -4,29 +4,29 @@ use axum::body::Bytes;
 use axum::extract::{Query, State};
 use axum::response::Response;
 
-use super::answer;
-use super::texts::{self, KeyQuery, PrefixQuery, WriteRequestBody};
+use super::key_value::{self, KeyQuery, PrefixQuery, WriteRequestBody};
+use super::responses;
 use crate::node::ClusterNode;
 use crate::raft::state::{Keyspace, WriteCommand};
 
 /// Sets a key.
 pub async fn handle_set(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_set(&node, Keyspace::Values, &bytes).await
+    key_value::handle_set(&node, Keyspace::Values, &bytes).await
 }
 
 /// Removes a key.
 pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_delete(&node, Keyspace::Values, &bytes).await
+    key_value::handle_delete(&node, Keyspace::Values, &bytes).await
 }
 
 /// Sets a key only if it does not exist.
 pub async fn handle_setnx(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_setnx(&node, Keyspace::Values, &bytes).await
+    key_value::handle_setnx(&node, Keyspace::Values, &bytes).await
 }
 
 /// Replaces the value if it is the expected one.
 pub async fn handle_cas(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    texts::handle_cas(&node, Keyspace::Values, &bytes).await
+    key_value::handle_cas(&node, Keyspace::Values, &bytes).await
 }
 
 /// Reads a key. As in insi, the response for an empty value is 404.
@@ -35,27 +35,27 @@ pub async fn handle_get(
     Query(query): Query<KeyQuery>,
 ) -> Response {
     if query.key.is_empty() {
-        return answer::bad_request("Missing key parameter");
+        return responses::bad_request("Missing key parameter");
     }
     match node.machine.with_state(|state| state.get(Keyspace::Values, &query.key)) {
-        Some(value) if !value.is_empty() => texts::value_response(&value),
-        _ => answer::not_found_response(),
+        Some(value) if !value.is_empty() => key_value::value_response(&value),
+        _ => responses::not_found_response(),
     }
 }
 
 /// Adds to a number.
 pub async fn handle_increment(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
-    match texts::parse_write_body("bump", &bytes) {
+    match key_value::parse_write_body("bump", &bytes) {
         Ok(WriteRequestBody { key, value, .. }) => match value.parse() {
             Ok(by) => {
-                texts::submit_write(
+                key_value::submit_write(
                     &node,
                     &key,
                     WriteCommand::Bump { key: key.as_str().into(), by },
                 )
                 .await
             }
-            Err(_) => answer::bad_request("The value to bump by must be a valid integer."),
+            Err(_) => responses::bad_request("The value to bump by must be a valid integer."),
         },
         Err(response) => *response,
     }
@@ -71,7 +71,7 @@ pub async fn handle_list_keys(
             let keys = node.machine.with_state(|s| {
                 s.list_keys(Keyspace::Values, &page.prefix, page.offset, page.limit)
             });
-            texts::key_list_response(&keys, true)
+            key_value::key_list_response(&keys, true)
         }
         Err(response) => *response,
     }

@@ -231,7 +231,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 mod tests {
     use openraft::testing::StoreBuilder;
 
-    use super::super::machine::StateMachine;
+    use super::super::state_machine::StateMachine;
     use super::*;
 
     struct TempStoreBuilder;

@@ -7,9 +7,9 @@
 pub mod batch;
 pub mod leader;
 pub mod log;
-pub mod machine;
 pub mod network;
 pub mod state;
+pub mod state_machine;
 
 use self::state::{CommandOutcome, WriteCommand};
 

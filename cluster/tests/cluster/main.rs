@@ -11,6 +11,7 @@
 )]
 
 mod browser;
+mod disk_full;
 mod durability;
 mod events;
 mod faults;
@@ -23,4 +24,3 @@ mod peers;
 mod process;
 mod protocol;
 mod shape;
-mod stopped;

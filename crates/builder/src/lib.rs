@@ -13,7 +13,7 @@ mod bundle;
 mod folder;
 mod hosted;
 mod manual;
-mod program;
+mod wasm_build;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -29,7 +29,7 @@ pub use hosted::{
     CONTENT_SECURITY_POLICY, DEFAULT_PATH_SEGMENT, is_hosted_page, write_hosted_page,
 };
 pub use manual::write_manual_files as write_manual;
-pub use program::{
+pub use wasm_build::{
     PageBuildProfile, WASM_TARGET, bindgen_build_command, is_wasm_target_installed,
     page_cargo_command,
 };
@@ -85,7 +85,7 @@ pub fn write_page_bundle(
     let html =
         fs::read_to_string(&index).with_context(|| format!("cannot read {}", index.display()))?;
     let assets = PageAssets::from_index_html(&html, root)?;
-    let files_of = |names| program::generate_bindings(root, target, profile, names);
+    let files_of = |names| wasm_build::generate_bindings(root, target, profile, names);
     let (page, workers) = std::thread::scope(|scope| {
         let workers = scope.spawn(|| files_of(["fwit-worker"; 2]));
         (files_of(["fwit-page", "page"]), workers.join())

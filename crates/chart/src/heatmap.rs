@@ -1,5 +1,6 @@
 //! The heat map of latencies over time: a logarithmic latency axis, and counts as colours.
 
+use super::annotations::TimeAnnotations;
 use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
 use super::figure::{
@@ -7,7 +8,6 @@ use super::figure::{
     ReadoutValue, check_length,
 };
 use super::number::AxisQuantity;
-use super::region::TimeAnnotations;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
     ChartSize, DashPattern, MeasureText, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke,

@@ -13,11 +13,11 @@ pub mod colour;
 pub mod ramp;
 pub mod scene;
 
+pub mod annotations;
 pub mod axis;
 mod date;
 pub mod decimate;
 pub mod number;
-pub mod region;
 pub mod scale;
 pub mod ticks;
 
@@ -26,7 +26,7 @@ pub mod heatmap;
 pub mod histogram;
 pub mod interval;
 pub mod line;
-mod marking;
+mod line_decorations;
 pub mod paired;
 pub mod percentile;
 pub mod spans;
@@ -35,5 +35,5 @@ pub mod swarm;
 pub mod viewport;
 
 mod bitmap;
-pub mod sign;
+pub mod legend_symbol;
 pub mod svg;

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use super::annotations::TimeAnnotations;
 use super::axis::{self, ChartAxis};
 use super::colour::{ColourName, Fill};
 use super::decimate;
@@ -10,8 +11,9 @@ use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_ascending, check_length, step_cursor_through,
 };
-use super::marking::{band_outline, error_bar_segments, isolated_points, spaced_marker_positions};
-use super::region::TimeAnnotations;
+use super::line_decorations::{
+    band_outline, error_bar_segments, isolated_points, spaced_marker_positions,
+};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
     ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,

@@ -7,7 +7,7 @@ use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_ascending, check_length, step_cursor_through,
 };
-use super::marking::spaced_marker_positions;
+use super::line_decorations::spaced_marker_positions;
 use super::number::AxisQuantity;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use fwit_model::plan::{Plan, wire};
+use fwit_model::plan::{Plan, serialization};
 use serde_json::{Value, json};
 
 use crate::fleet::BrowserFleet;
@@ -25,10 +25,9 @@ pub(crate) async fn add_extra_addresses(
 ) -> Plan {
     let missing = plan.cluster.nodes.iter().any(|node| node.extra_addresses.is_empty());
     let Some(browser) = fleet.browsers.first().filter(|_| missing) else { return plan };
-    let args =
-        json!({ "plan": wire::plan_to_json(&plan), "options": page_options(settings, None) });
+    let args = json!({ "plan": serialization::plan_to_json(&plan), "options": page_options(settings, None) });
     let response =
         browser.session.execute_script(FIND_ADDRESSES_SCRIPT, args, ADDRESS_SEARCH_TIMEOUT).await;
     let plan_found = response.ok().filter(Value::is_object);
-    plan_found.and_then(|found| wire::parse_plan(&found.to_string()).ok()).unwrap_or(plan)
+    plan_found.and_then(|found| serialization::parse_plan(&found.to_string()).ok()).unwrap_or(plan)
 }

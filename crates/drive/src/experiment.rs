@@ -5,27 +5,27 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use fwit_model::plan::split::split_plan;
-use fwit_model::plan::{validate_plan, wire};
+use fwit_model::plan::{serialization, validate_plan};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::wire::ExperimentFile;
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::{
     self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentStart, PeriodId,
     run_periods_in_order,
 };
 use fwit_report::run::view::RunEndReason;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use tokio::time::Instant;
 
 use crate::addresses;
+use crate::browser_job::{self, BrowserJob};
 use crate::error::BrowserRunError;
 use crate::fleet::{BrowserFleet, ReadyBrowser};
-use crate::follow::{self, BrowserJob};
 use crate::outcome::{BrowserCompletion, BrowserExperimentOutcome, BrowserSessionResult};
 use crate::plan::{self, await_with_progress, browser_session_result, page_options};
 use crate::settings::BrowserSettings;
 use crate::states::BrowserStates;
 use crate::stop::BrowserStopHandle;
-use fwit_report::run::watch::{PeriodProgress, RemoteProgress};
+use fwit_report::run::remote_progress::{PeriodProgress, RemoteProgress};
 
 /// Time that an experiment may take in addition to its periods: for calibration at the start, and
 /// analysis at the end.
@@ -50,7 +50,8 @@ pub(crate) async fn add_extra_addresses_to_experiment(
     else {
         return experiment;
     };
-    let base = wire::to_plan_file(&addresses::add_extra_addresses(base, fleet, settings).await);
+    let base =
+        serialization::to_plan_file(&addresses::add_extra_addresses(base, fleet, settings).await);
     validate_experiment(&ExperimentFile { base, ..experiment.file.clone() }).unwrap_or(experiment)
 }
 
@@ -72,7 +73,7 @@ pub(crate) async fn run_experiment_in_one_browser(
             + EXPERIMENT_TIME_ALLOWANCE,
     };
     let result = await_with_progress(
-        follow::run_job_in_browser((0, browser), &work, stop, &states),
+        browser_job::run_job_in_browser((0, browser), &work, stop, &states),
         &states,
         on_progress,
     )

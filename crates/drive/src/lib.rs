@@ -30,11 +30,11 @@
 //! Tests with browsers are in tests/e2e/tests/drive.rs and `cargo xtask prove grid`.
 
 mod addresses;
+mod browser_job;
 mod driver;
 mod error;
 mod experiment;
 mod fleet;
-mod follow;
 mod outcome;
 mod plan;
 mod session;
@@ -47,13 +47,13 @@ use std::time::Duration;
 
 use fwit_model::plan::Plan;
 use fwit_model::plan::split::split_plan;
-use fwit_report::experiment::wire::ExperimentFile;
+use fwit_report::experiment::format::ExperimentFile;
 use tokio::time::timeout;
 
 use crate::fleet::BrowserFleet;
 pub use driver::WebDriverProcess;
 pub use error::BrowserRunError;
-pub use fwit_report::run::watch::{
+pub use fwit_report::run::remote_progress::{
     BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
 };
 pub use outcome::{

@@ -1,9 +1,9 @@
 //! The results of a run or an experiment.
 
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::wire::ExperimentFile;
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::run::merge::ClockOffset;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 /// The result of running a plan.
 #[derive(Clone, Debug)]

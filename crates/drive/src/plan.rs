@@ -5,22 +5,22 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use fwit_model::plan::split::PlanSplit;
-use fwit_model::plan::{Plan, wire};
+use fwit_model::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_report::run::merge::{MergeError, RunMerger, RunPart};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
+use crate::browser_job::{self, BrowserJob, BrowserJobResult};
 use crate::error::BrowserRunError;
 use crate::fleet::{BrowserFleet, ReadyBrowser};
-use crate::follow::{self, BrowserJob, BrowserJobResult};
 use crate::outcome::{BrowserCompletion, BrowserRunOutcome, BrowserSessionResult};
 use crate::session::unix_time_ms;
 use crate::settings::BrowserSettings;
 use crate::states::BrowserStates;
 use crate::stop::BrowserStopHandle;
-use fwit_report::run::watch::RemoteProgress;
+use fwit_report::run::remote_progress::RemoteProgress;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Time before the common start of several browsers, s, in which they look for the leader.
@@ -53,7 +53,7 @@ pub(crate) async fn run_split_plan(
             (split.parts.len() > 1).then_some(begin_ms + browser.clock_offset.ahead_s * 1e3);
         BrowserJob {
             api_function: "start",
-            file_json: wire::plan_to_json(part),
+            file_json: serialization::plan_to_json(part),
             options: page_options(settings, begin),
             timeout: Duration::from_micros(part.load.total_duration().0 + part.load.timeout.0)
                 + RUN_TIME_ALLOWANCE,
@@ -61,7 +61,8 @@ pub(crate) async fn run_split_plan(
     };
     let jobs: Vec<BrowserJob> = split.parts.iter().zip(&fleet.browsers).map(job).collect();
     let parts = jobs.iter().zip(fleet.browsers.iter().enumerate());
-    let parts = parts.map(|(job, browser)| follow::run_job_in_browser(browser, job, stop, &states));
+    let parts =
+        parts.map(|(job, browser)| browser_job::run_job_in_browser(browser, job, stop, &states));
     let results = await_with_progress(try_join_all(parts), &states, on_progress).await?;
     let mut outcome = match &fleet.browsers[..] {
         [browser] => single_browser_outcome(plan, browser, results)?,

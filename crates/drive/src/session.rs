@@ -122,7 +122,10 @@ impl BrowserSession {
         let client = match timeout(BROWSER_START_TIMEOUT, builder.connect(server)).await {
             Ok(client) => client.map_err(session_error_message)?,
             Err(_) => {
-                return Err(format!("there was none within {} s.", BROWSER_START_TIMEOUT.as_secs()));
+                return Err(format!(
+                    "there was none within {} s.",
+                    BROWSER_START_TIMEOUT.as_secs()
+                ));
             }
         };
         let capability = |name: &str| {

@@ -8,10 +8,10 @@ use fwit_quantities::units::Micros;
 use fwit_report::live_summary::{LiveSummary, p50_and_p99};
 use fwit_report::run::summary::summarize_histogram;
 use fwit_report::run::view::LiveRunPhase;
+use fwit_run::format::RunFile;
 use fwit_run::latencies::EncodedHistogram;
-use fwit_run::wire::RunFile;
 
-use fwit_report::run::watch::{
+use fwit_report::run::remote_progress::{
     BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
 };
 

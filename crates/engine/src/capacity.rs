@@ -1,7 +1,7 @@
 //! Capacity search: finds the highest rate at which a limit is met. Defines its options, state and
 //! result.
 
-mod gave_way;
+mod bottleneck;
 mod steps;
 
 use std::cell::RefCell;
@@ -15,7 +15,7 @@ use fwit_run::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacitySt
 use fwit_stats::capacity::{CapacityEstimator, CapacityInterval, RateStepResult};
 use serde::{Deserialize, Serialize};
 
-use gave_way::{StepMeasurements, find_bottleneck};
+use bottleneck::{StepMeasurements, find_bottleneck};
 
 /// The default of the highest rate that is tried, as a multiple of the plan's rate.
 const DEFAULT_MAX_RATE_FACTOR: f64 = 10.0;

@@ -7,21 +7,21 @@ use std::rc::Rc;
 
 use futures_util::future::{Either, select};
 
-use super::choice::{GeneratedRequest, RequestGenerator};
 use super::environment::{
     Clock, TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use super::error_message::{failure_message, replace_key_with_placeholder, wrong_response_message};
 use super::failover::{AbandonedNodes, PauseReason, PauseTracker, backoff_duration, failover_node};
 use super::guards::{ActiveClientGuard, WaitingClientGuard};
-use super::order::TimedOperation;
-use super::shared::SharedRunState;
-use super::slots::ConnectionPermit;
+use super::linearizability::TimedOperation;
+use super::permits::ConnectionPermit;
+use super::request_generator::{GeneratedRequest, RequestGenerator};
+use super::run_state::SharedRunState;
 use fwit_model::plan::BaseUrl;
 use fwit_model::protocol::{Operation, OperationKind, ProtocolRequest};
 use fwit_quantities::sample::{BodyBytes, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
-use fwit_stats::errors::ErrorKey;
+use fwit_stats::error_groups::ErrorKey;
 use fwit_stats::random::RandomStream;
 
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.

@@ -8,7 +8,7 @@ use fwit_model::plan::{LoadModel, chaos};
 use serde::{Deserialize, Serialize};
 
 use super::environment::{Clock, Transport, next_or_never};
-use super::shared::SharedRunState;
+use super::run_state::SharedRunState;
 use fwit_run::timeline::TimelineEventKind;
 
 /// One action of the user during a run.

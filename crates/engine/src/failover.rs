@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use futures_util::future::join_all;
 
 use super::environment::{Clock, Transport, TransportRequest, with_timeout};
-use super::shared::SharedRunState;
+use super::run_state::SharedRunState;
 use fwit_quantities::units::Micros;
 
 /// The backoff after the first failed connection. It doubles with each further failure, up to the

@@ -6,8 +6,8 @@ use futures_util::stream::FuturesUnordered;
 use super::environment::{
     Clock, EXTERNAL_FAULT_TIMEOUT, Transport, TransportRequest, with_timeout,
 };
-use super::shared::SharedRunState;
-use super::slots::ConnectionPermit;
+use super::permits::ConnectionPermit;
+use super::run_state::SharedRunState;
 use fwit_model::plan::Plan;
 use fwit_model::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
 use fwit_model::protocol::{ProtocolFault, ProtocolRequest};

@@ -1,7 +1,7 @@
 //! Guards that count a client in a state until they are dropped.
 
 use super::environment::{Clock, Transport};
-use super::shared::SharedRunState;
+use super::run_state::SharedRunState;
 
 /// Counts a client as waiting for a connection permit.
 pub(super) struct WaitingClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunState<T, C>);

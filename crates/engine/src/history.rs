@@ -12,11 +12,11 @@ use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
-use super::choice::pool_for_key_use;
-use super::order::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
+use super::consistency_results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
+use super::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
 use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement};
-use super::value_places::ValueLocator;
-use super::verify::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
+use super::request_generator::pool_for_key_use;
+use super::value_locator::ValueLocator;
 use fwit_run::verification::ViolationKind;
 
 /// Maximum number of keys that are tracked and read back.

@@ -14,20 +14,20 @@ use futures_util::stream::FuturesUnordered;
 use super::arrivals::ArrivalSchedule;
 use super::capacity::CapacitySearch;
 use super::client::SimulatedClient;
+use super::consistency_results::ReadBackResult;
 use super::controls::RunControl;
+use super::disturbance_monitor::HEARTBEAT_INTERVAL;
 use super::environment::{Clock, Transport};
 use super::environment::{next_or_never, with_timeout};
-use super::find_leader::ROLE_POLL_INTERVAL;
-use super::instrument::HEARTBEAT_INTERVAL;
-use super::shared::SharedRunState;
+use super::leader_search::ROLE_POLL_INTERVAL;
+use super::run_state::SharedRunState;
 use super::subscriber;
 use super::trust::UntrustedLeader;
-use super::verify::ReadBackResult;
 use fwit_model::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
+use fwit_run::format::RunEndReason;
+use fwit_run::health::BrowserCalibration;
 pub use fwit_run::timeline::LiveRunPhase;
-use fwit_run::verdict::BrowserCalibration;
-use fwit_run::wire::RunEndReason;
 
 type BoxedTask<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 

@@ -10,8 +10,8 @@
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 
-use super::choice::{GeneratedRequest, RequestGenerator};
 use super::environment::ConcurrencyLimits;
+use super::request_generator::{GeneratedRequest, RequestGenerator};
 use fwit_model::plan::{LoadModel, Plan};
 use fwit_model::protocol::{OperationArgs, OperationKind, Protocol};
 use fwit_quantities::units::Micros;

@@ -9,13 +9,13 @@ use std::pin::pin;
 use futures_util::future::{Either, join_all, select};
 use futures_util::stream::{self, StreamExt};
 
-use super::choice::{MAX_COUNTERS, counter_key};
+use super::consistency_results::{ConsistencyFinding, ReadBackResult};
 use super::environment::{Clock, Transport, TransportRequest, with_timeout};
 use super::error_message::failure_message;
 use super::history::{CounterHistory, read_result_from_outcome};
 use super::register::{ObservedValue, ReadVerdict};
-use super::shared::SharedRunState;
-use super::verify::{ConsistencyFinding, ReadBackResult};
+use super::request_generator::{MAX_COUNTERS, counter_key};
+use super::run_state::SharedRunState;
 use fwit_model::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;

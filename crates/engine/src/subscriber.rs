@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use super::environment::{Clock, EventStream, StreamItem, Transport};
 use super::error_message::extract_stream_error;
-use super::shared::SharedRunState;
+use super::run_state::SharedRunState;
 use fwit_model::protocol::{EventStreamKind, StreamPosition};
 use fwit_quantities::units::Micros;
 

@@ -6,8 +6,8 @@
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
-use super::choice::{GeneratedRequest, RequestGenerator};
 use super::environment::{Clock, Transport, TransportRequest, with_timeout};
+use super::request_generator::{GeneratedRequest, RequestGenerator};
 use super::topology::ClusterTopology;
 use fwit_model::plan::Plan;
 use fwit_model::protocol::{NodeStatus, ProtocolRequest};

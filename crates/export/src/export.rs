@@ -3,11 +3,11 @@
 use fwit_present::document::run;
 use fwit_present::library::run_file_name;
 use fwit_report::run::view::RunView;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 use crate::error::ExportError;
-use crate::form::{ExportFormat, ExportOutput, ExportSelection};
-use crate::{hgrm, hlog, html, markdown, metrics, seconds, summary};
+use crate::format::{ExportFormat, ExportOutput, ExportSelection};
+use crate::{hgrm, hlog, html, markdown, openmetrics, seconds_csv, summary_csv};
 
 /// Exports a run in the given format.
 ///
@@ -29,11 +29,11 @@ pub fn export_run(
             html::embed_run_in_report(&html::render_html_report(&document()), file)
         }
         ExportFormat::Markdown => markdown::render_markdown(&document()),
-        ExportFormat::SecondsCsv => seconds::export_seconds_csv(file, view)?,
-        ExportFormat::SummaryCsv => summary::export_summary_csv(view)?,
+        ExportFormat::SecondsCsv => seconds_csv::export_seconds_csv(file, view)?,
+        ExportFormat::SummaryCsv => summary_csv::export_summary_csv(view)?,
         ExportFormat::HdrPercentiles => hgrm::export_hgrm(file, selection)?,
         ExportFormat::HdrLog => hlog::export_hlog(file, selection.measure)?,
-        ExportFormat::OpenMetrics => metrics::export_openmetrics(file),
+        ExportFormat::OpenMetrics => openmetrics::export_openmetrics(file),
     };
     let name = run_file_name(&view.name, &view.id);
     let name = name.strip_suffix(".fwit.json").unwrap_or(&name);

@@ -3,11 +3,11 @@
 
 use std::fmt::Write as _;
 
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use hdrhistogram::Histogram;
 
 use crate::error::ExportError;
-use crate::form::ExportSelection;
+use crate::format::ExportSelection;
 use crate::histograms;
 
 /// The default of all HdrHistogram libraries.

@@ -10,13 +10,13 @@ use std::fmt::Write as _;
 use hdrhistogram::Histogram;
 
 use fwit_quantities::sample::Measure;
-use fwit_run::hist;
-use fwit_run::wire::{OperationSecondStats, RunFile};
+use fwit_run::format::{OperationSecondStats, RunFile};
+use fwit_run::histogram_codec;
 use fwit_stats::sparse::{SparseHistogram, bucket_range};
 
 use crate::error::ExportError;
-use crate::seconds::{RunPhase, phase_of_second};
-use crate::{histograms, when};
+use crate::seconds_csv::{RunPhase, phase_of_second};
+use crate::{histograms, timestamps};
 
 /// One line of the log.
 struct LogInterval {
@@ -35,7 +35,7 @@ pub(crate) fn export_hlog(file: &RunFile, measure: Measure) -> Result<String, Ex
         let name = measure.label();
         return Err(ExportError::MissingData(format!("The run has no {name} times.")));
     }
-    let start_s = when::parse_epoch_seconds(&file.started_at).unwrap_or(0.0);
+    let start_s = timestamps::parse_epoch_seconds(&file.started_at).unwrap_or(0.0);
     let mut out = String::new();
     // `write!` to a String never fails.
     let _ = write!(
@@ -47,7 +47,7 @@ pub(crate) fn export_hlog(file: &RunFile, measure: Measure) -> Result<String, Ex
          \"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"\n",
         env!("CARGO_PKG_VERSION"),
         measure.label(),
-        when::format_time_after_start(&file.started_at, 0),
+        timestamps::format_time_after_start(&file.started_at, 0),
     );
     let tags = unique_tags(intervals.iter().map(|i| i.op.as_str()));
     for interval in &intervals {
@@ -58,7 +58,7 @@ pub(crate) fn export_hlog(file: &RunFile, measure: Measure) -> Result<String, Ex
             "Tag={tag},{:.3},{:.3},{max_ms:.3},{}",
             interval.start_s,
             interval.length_s,
-            hist::encode_histogram(&interval.histogram)
+            histogram_codec::encode_histogram(&interval.histogram)
         );
     }
     Ok(out)

@@ -7,12 +7,12 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
-use fwit_chart::{sign, svg};
+use fwit_chart::{legend_symbol, svg};
 use fwit_model::json;
 use fwit_model::secret::redact_secrets_in_json;
 use fwit_present::document::html::{self, escape_html, text_element};
 use fwit_present::document::{Block, ChartPanel, Document, DocumentTable};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use std::io::Write as _;
 
 const REPORT_CSS: &str = concat!(
@@ -147,7 +147,7 @@ impl HtmlRenderer {
         let keys = chart.legend().into_iter().map(|key| {
             format!(
                 "<li>{} {}</li>",
-                sign::render_symbol_svg(key.symbol, key.colour),
+                legend_symbol::render_symbol_svg(key.symbol, key.colour),
                 escape_html(&key.label)
             )
         });

@@ -13,23 +13,23 @@
 //! The tests in `tests/` cover golden files, round trips through fwit's importers, and hostile and
 //! empty runs.
 
-mod cells;
+mod csv_writer;
 mod error;
 mod export;
-mod form;
+mod format;
 mod hgrm;
 mod histograms;
 mod hlog;
 mod html;
 pub mod k6;
 mod markdown;
-pub mod metrics;
-mod seconds;
-mod summary;
-mod when;
+pub mod openmetrics;
+mod seconds_csv;
+mod summary_csv;
+mod timestamps;
 
 pub use error::ExportError;
 pub use export::export_run;
-pub use form::{ExportFormat, ExportOutput, ExportSelection};
+pub use format::{ExportFormat, ExportOutput, ExportSelection};
 pub use html::render_html_report;
 pub use markdown::{escape_markdown, render_markdown};

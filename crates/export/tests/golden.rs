@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::Measure;
 use fwit_report::run::summary;
-use fwit_run::hist;
+use fwit_run::histogram_codec;
 
 fn assert_matches_golden(name: &str, text: &str) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
@@ -50,7 +50,7 @@ fn hlog_export_matches_golden_file() {
         export_run(ExportFormat::HdrLog, &file, &view, &ExportSelection::default()).unwrap().text;
     let line = |line: &str| match line.rsplit_once(",HIST") {
         Some((head, packed)) => {
-            let h = hist::decode_histogram(&format!("HIST{packed}")).unwrap();
+            let h = histogram_codec::decode_histogram(&format!("HIST{packed}")).unwrap();
             format!("{head},({} values up to {})\n", h.len(), h.max())
         }
         None => format!("{line}\n"),

@@ -14,8 +14,8 @@ use fwit_quantities::sample::Measure;
 use fwit_report::run::compare::build_run_comparison;
 use fwit_report::run::summary;
 use fwit_report::run::view::{RunView, available_measures};
-use fwit_run::hist;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
+use fwit_run::histogram_codec;
 use proptest::prelude::*;
 use serde_json::Value;
 
@@ -130,7 +130,10 @@ fn hostile_names_are_escaped_in_every_format() {
                 for line in text.lines().filter(|l| l.starts_with("Tag=")) {
                     let cells: Vec<&str> = line.split(',').collect();
                     assert_eq!(cells.len(), 5, "{line}");
-                    assert!(hist::decode_histogram(cells[4]).is_ok() && !cells[0].contains(' '));
+                    assert!(
+                        histogram_codec::decode_histogram(cells[4]).is_ok()
+                            && !cells[0].contains(' ')
+                    );
                 }
                 let other = text.lines().filter(|l| !l.starts_with("Tag=")).count();
                 assert_eq!(other, 5, "no name opens a line");

@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use fwit_export::k6::{K6ExportError, export_k6_script};
-use fwit_model::plan::{Plan, SIM_PRESETS, preset_plan, wire};
+use fwit_model::plan::{Plan, SIM_PRESETS, preset_plan, serialization};
 use fwit_model::protocol::{BUILT_IN_PROTOCOLS, OperationArgs, ProtocolResponse};
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ fn three_node_plan(change: impl FnOnce(&mut Value)) -> Plan {
             "duration_s": 20, "timeout_ms": 2000 },
     });
     change(&mut file);
-    wire::parse_plan(&file.to_string()).unwrap()
+    serialization::parse_plan(&file.to_string()).unwrap()
 }
 
 /// Loads the plan's script, runs the JavaScript `snippet`, and returns its result.

@@ -5,12 +5,12 @@
 use crate::simulated;
 
 use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_present::table::{StatColumn, latency_table_cell};
+use fwit_present::table_cells::{StatColumn, latency_table_cell};
 use fwit_quantities::sample::Measure;
 use fwit_report::run::summary;
 use fwit_report::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
 
-fn export_html_report(file: &fwit_run::wire::RunFile) -> (String, RunView) {
+fn export_html_report(file: &fwit_run::format::RunFile) -> (String, RunView) {
     let view = summary::build_run_view(file);
     let text = export_run(ExportFormat::HtmlReport, file, &view, &ExportSelection::default())
         .unwrap()
@@ -54,7 +54,8 @@ fn report_figures_match_page() {
             }
             // This run has “not found” responses, but no conflicts.
             let not_found = row.outcome_count(fwit_quantities::sample::RequestOutcome::NotFound);
-            expected.insert(expected.len() - 1, fwit_present::figure::format_integer(not_found));
+            expected
+                .insert(expected.len() - 1, fwit_present::number_format::format_integer(not_found));
             assert!(found.contains(&expected), "{measure:?}: {expected:?}");
         }
     }
@@ -64,7 +65,7 @@ fn report_figures_match_page() {
         found.iter().any(|r| Some(&r[0]) == row.node.as_ref() && r[7].ends_with(&p99))
     }));
     for expected_text in [
-        fwit_present::sentence::describe_run_totals(&view),
+        fwit_present::run_messages::describe_run_totals(&view),
         view.latency_groups.headline.clone(),
         "50 clients, sticky".into(),
         "2026-11-21 10:00:00 UTC".into(),
@@ -208,7 +209,7 @@ fn ten_minute_report_is_under_two_megabytes() {
 #[test]
 fn exports_replace_control_characters_in_names() {
     let text = serde_json::to_string(&simulated::sample_run_file(5.0)).unwrap();
-    let mut file: fwit_run::wire::RunFile =
+    let mut file: fwit_run::format::RunFile =
         serde_json::from_str(&text.replace("\"set\"", "\"set\\u001b]0;x\\u0007\"")).unwrap();
     file.name = "a\u{1b}[31m\u{9b}".into();
     let view = summary::build_run_view(&file);

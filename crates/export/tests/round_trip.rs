@@ -11,7 +11,7 @@ use fwit_import::{ImportedItem, import_file};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_report::run::summary;
 use fwit_report::run::view::RunView;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 fn simulated_run() -> (RunFile, RunView) {
     let file = simulated::sample_run_file(20.0);

@@ -3,10 +3,10 @@
 //!
 //! The browser, Leptos and results are out of scope.
 
-pub mod address_words;
-pub mod addresses;
+pub mod address_messages;
 pub mod experiment_form;
+pub mod extra_addresses;
 pub mod node_list;
 pub mod preflights;
 pub mod protocol;
-pub mod reach;
+pub mod reachability;

@@ -7,7 +7,7 @@ use fwit_engine::preflights::{
 };
 use fwit_quantities::units::Micros;
 
-use fwit_present::figure::format_percent;
+use fwit_present::number_format::format_percent;
 
 /// Derives the inputs of the preflight forecast from a connection check: the shortest time for
 /// which a preflight is cached, and the longest round trip. If a node does not report the time, the

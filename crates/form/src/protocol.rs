@@ -3,7 +3,7 @@
 use fwit_model::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
 use fwit_model::protocol::import::import_protocol;
 use fwit_model::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
-use fwit_present::form;
+use fwit_present::plan_form;
 
 /// The available protocols: names in plans, and titles.
 pub fn protocol_options() -> Vec<(&'static str, String)> {
@@ -57,7 +57,7 @@ pub fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<S
     let imported = import_protocol(text)?;
     let count = imported.file.operations.len();
     let mut added = Vec::new();
-    form::edit_draft(draft, |draft| {
+    plan_form::edit_draft(draft, |draft| {
         draft.protocol = CUSTOM_PROTOCOL.into();
         draft.custom = fwit_model::json::to_pretty_string(&imported.file);
         draft.apply_protocol_change();
@@ -132,8 +132,8 @@ mod tests {
         assert!(import_protocol_into_draft(&mut draft, "nothing").is_err() && draft == before);
         // A plan with its own protocol must be the same after conversion to a file or link and
         // back.
-        let json = fwit_model::plan::wire::plan_to_json(&changed);
-        assert_eq!(fwit_model::plan::wire::parse_plan(&json).as_ref(), Ok(&changed));
+        let json = fwit_model::plan::serialization::plan_to_json(&changed);
+        assert_eq!(fwit_model::plan::serialization::parse_plan(&json).as_ref(), Ok(&changed));
         assert_eq!(
             fwit_model::plan::decode_plan_link(&fwit_model::plan::encode_plan_link(&changed)),
             Ok(changed)

@@ -12,17 +12,17 @@ use std::collections::{BTreeMap, HashMap};
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_report::run::view::{ErrorGroup, ErrorSample, SubscriberResults, ThresholdResult};
+use fwit_run::format::OperationSecondStats;
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 use fwit_run::measurements::{
     Measurements, OperationNodeStats as Measured, RequestCounts, RunPhase,
 };
-use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
-use fwit_run::wire::OperationSecondStats;
 
-use crate::planned::ExportedScriptResults;
-use crate::reading::Interpretation;
-pub use crate::request_rules::{
+use crate::overrides::Interpretation;
+pub use crate::request_classification::{
     classify_failure, kind_from_method, outcome_from_status, url_origin,
 };
+use crate::script_results::ExportedScriptResults;
 use crate::slowest::SlowestByOperation;
 
 /// Maximum number of distinct operations. The rest are counted as `(others)`.

@@ -7,7 +7,7 @@
 use std::io::{BufRead, BufReader, Cursor, Read};
 
 use crate::error::ImportError;
-use crate::reading::ImportOverrides;
+use crate::overrides::ImportOverrides;
 
 /// Size of the start of a file that importers may inspect to detect its format.
 pub const HEAD_BYTES: usize = 64 * 1024;

@@ -10,29 +10,29 @@
 //!
 //! The integration tests in `tests/` use fixtures that the real tools produced.
 
-mod decoded;
-mod documents;
+mod csv_normalization;
+pub mod csv_rows;
 pub mod draft;
+mod encoding;
 pub mod error;
-mod finish;
+pub mod file_groups;
 pub mod input;
-pub mod joined_files;
-mod logged;
+mod json_extraction;
+mod log_cleanup;
 mod open;
-pub mod pack;
-mod planned;
-mod reading;
-mod request_rules;
-pub mod rows;
-mod seconds;
+mod overrides;
+mod request_classification;
+mod run_file;
+mod script_results;
 mod slowest;
-mod table;
+mod time_series;
 pub mod tools;
 pub mod units;
 mod unpack;
+pub mod zip_export;
 
 pub use error::ImportError;
-pub use reading::{ImportOverrides, Interpretation};
+pub use overrides::{ImportOverrides, Interpretation};
 pub use unpack::MAX_ARCHIVE_FILES;
 
 pub use open::{

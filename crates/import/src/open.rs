@@ -5,18 +5,18 @@ use std::io::{Cursor, Read, Seek, SeekFrom};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_run::{RunFileError, gzip};
 
-use crate::decoded::Utf8Transcoder;
-use crate::documents::{self, JsonDocumentReader};
+use crate::csv_normalization::CsvStyle;
 use crate::draft::RunDraft;
+use crate::encoding::Utf8Transcoder;
 use crate::error::ImportError;
+use crate::file_groups::{JoinedRun, PendingRuns};
 use crate::input::{ChunkReader, HEAD_BYTES, ImportInput, MAX_TEXT_BYTES, cancellation_error};
-use crate::joined_files::{JoinedRun, PendingRuns};
-use crate::logged::LogDecoration;
-use crate::reading::{ImportOverrides, Interpretation};
-use crate::table::CsvStyle;
+use crate::json_extraction::{self, JsonDocumentReader};
+use crate::log_cleanup::LogDecoration;
+use crate::overrides::{ImportOverrides, Interpretation};
 use crate::tools::{self, Importer, MAX_RUNS_PER_FILE, RecordLayout, locust_files};
 use crate::unpack::{ReadSeek, unpack};
 
@@ -191,7 +191,7 @@ fn parse_file_content(
     });
     // `jq -s` puts a single result into a list.
     let is_list = importer.is_none() && input.head().trim_ascii_start().starts_with(b"[");
-    if is_document && (is_list || documents::has_mixed_content(input.head())) {
+    if is_document && (is_list || json_extraction::has_mixed_content(input.head())) {
         let unknown = tools::unsupported_format_error(input.head());
         let is_complete = input.head().len() < HEAD_BYTES;
         let unknown =
@@ -217,7 +217,7 @@ fn parse_file_content(
         return Ok(FileContent::Items(vec![kind.parse_item(bytes)]));
     };
     let mut drafts = run_importer(importer, &mut input)?;
-    warnings.extend(saw_non_utf8.get().then(|| crate::decoded::NOT_UTF8_WARNING.to_string()));
+    warnings.extend(saw_non_utf8.get().then(|| crate::encoding::NOT_UTF8_WARNING.to_string()));
     for draft in &mut drafts {
         warnings.iter().for_each(|text| draft.warn(text));
         draft

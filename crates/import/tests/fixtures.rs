@@ -17,7 +17,7 @@ use crate::common::{
     self, Fixture, format_golden_summary, import_bytes, import_fixture_runs, load_fixtures,
 };
 use fwit_import::{ImportEntry, ImportError, ImportedItem, tools};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 #[test]
 fn exactly_one_importer_recognizes_each_fixture() {
@@ -92,7 +92,7 @@ fn file_name_compression_and_bom_do_not_change_run() {
                 );
                 // It must be detected as a duplicate of the existing run.
                 let [a, b] = [a, b].map(fwit_model::json::to_compact_string);
-                assert!(fwit_run::rename::is_same_run(&a, &b), "{} in {wrapping}", fixture.name);
+                assert!(fwit_run::relabel::is_same_run(&a, &b), "{} in {wrapping}", fixture.name);
             }
         }
     }

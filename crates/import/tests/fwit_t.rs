@@ -8,7 +8,7 @@
 
 use crate::common::{Fixture, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::ImportedItem;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 fn find_fwit_t_fixture(name: &str) -> Option<Fixture> {
     load_fixtures().into_iter().find(|f| f.folder == "fwit-t" && f.name == name)

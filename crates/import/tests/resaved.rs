@@ -3,7 +3,7 @@
 
 use crate::common::{self, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::tools;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 /// Changes a row's cells to the notation of another program.
 type RowTransform = fn(Vec<String>) -> Vec<String>;

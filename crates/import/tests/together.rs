@@ -3,9 +3,9 @@
 use std::io::{Cursor, Write as _};
 use std::path::{Path, PathBuf};
 
-use fwit_import::joined_files::group_files_by_run;
+use fwit_import::file_groups::group_files_by_run;
 use fwit_import::{ImportEntry, ImportError, ImportedItem, import_file};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 use crate::common;
 

@@ -22,7 +22,7 @@ use fwit_engine::live_run::RunStartError;
 use fwit_engine::trial::TrialStep;
 use fwit_report::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_report::run::intervals::RunIntervals;
-use fwit_report::run::pairs::OperationAliases;
+use fwit_report::run::operation_aliases::OperationAliases;
 use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::{BrowserCalibration, DisturbanceKind, LiveSnapshot, Measure, RunView};
 

@@ -9,8 +9,8 @@
 //! depends only on `fwit-quantities`.
 
 pub mod json;
-pub mod packed;
+pub mod link_compression;
 pub mod plan;
 pub mod protocol;
 pub mod secret;
-pub mod text;
+pub mod text_encoding;

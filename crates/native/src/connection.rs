@@ -24,8 +24,8 @@ use tokio::task::spawn_local;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-use crate::lack::ExhaustedResource;
 use crate::origin::OriginEndpoint;
+use crate::resource_exhaustion::ExhaustedResource;
 
 /// Time after which the next address of a name is tried, too.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);

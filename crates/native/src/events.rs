@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
 use fwit_engine::environment::{Clock as _, EventStream, StreamItem, TransportError};
-use fwit_model::protocol::split::{SplitterOutput, StreamSplitter};
+use fwit_model::protocol::stream_splitter::{SplitterOutput, StreamSplitter};
 use fwit_model::protocol::{EventStreamKind, EventSubscription};
 use http_body_util::{BodyExt as _, Full};
 use hyper::header::{self, HeaderName, HeaderValue};

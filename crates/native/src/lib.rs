@@ -13,13 +13,13 @@
 mod body;
 pub mod clock;
 mod connection;
+pub mod cpu_usage;
 pub mod events;
-pub mod files;
 mod headers;
-mod lack;
-pub mod machine;
+pub mod open_file_limit;
 mod origin;
+mod resource_exhaustion;
 pub mod runs;
-mod threads;
+mod sender_threads;
 mod trace;
 pub mod transport;

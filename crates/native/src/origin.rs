@@ -10,7 +10,7 @@ use fwit_quantities::units::Micros;
 use hyper::header::{HeaderMap, HeaderValue};
 
 use crate::connection::HttpConnection;
-use crate::lack::ExhaustedResource;
+use crate::resource_exhaustion::ExhaustedResource;
 
 /// A parsed base URL, with its idle connections.
 #[derive(Debug)]

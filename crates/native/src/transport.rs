@@ -25,9 +25,9 @@ use crate::body::{BodyMemoryBudget, BodyTextReader, BudgetedBuffer, ExceededBody
 use crate::clock::NativeClock;
 use crate::connection::{HttpConnection, format_error_chain};
 use crate::events::NativeEventStream;
-use crate::lack::ExhaustedResource;
 use crate::origin::{IdleConnection, OriginEndpoint};
-use crate::threads::SenderThreadPool;
+use crate::resource_exhaustion::ExhaustedResource;
+use crate::sender_threads::SenderThreadPool;
 use crate::{headers, trace};
 
 const MAX_REDIRECTS: usize = 5;

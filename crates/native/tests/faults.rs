@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;
-use fwit_test_support::faulty;
+use fwit_test_support::faulty_server;
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use fwit_native::transport::NativeTransport;
 use tokio::task::LocalSet;
 
 use common::single_node_transport;
-use faulty::{FaultyServerState, ServerFault, start_faulty_server};
+use faulty_server::{FaultyServerState, ServerFault, start_faulty_server};
 
 async fn get_test_item(
     transport: &NativeTransport,

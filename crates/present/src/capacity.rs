@@ -1,18 +1,18 @@
 //! Presents a capacity search: a two-sentence summary, progress messages, and a chart of latency by
 //! request rate.
 
+use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineChart;
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::region::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_model::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
 use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_report::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 
 use crate::charts::{OptionalChart, some_chart};
-use crate::figure::format_integer;
-use crate::sentence::format_planned_duration;
+use crate::number_format::format_integer;
+use crate::run_messages::format_planned_duration;
 
 const MAX_NAMED_NODES: usize = 5;
 

@@ -6,8 +6,8 @@ use fwit_quantities::units::format_three_digits;
 use fwit_report::run::compare::{ChangeAssessment, ComparedMetric, MetricChange, ValueUnit};
 
 use crate::document::ColorTone;
-use crate::figure;
-use crate::method::{CONTROL, SECTIONS};
+use crate::number_format;
+use crate::statistical_methods::{CONTROL, SECTIONS};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeDescription {
@@ -40,7 +40,7 @@ impl ChangeDescription {
         let d = change.difference.abs();
         let size = match metric.unit {
             ValueUnit::PerSecond => format!("{}/s", format_three_digits(d)),
-            ValueUnit::Micros => format!("{} ms", figure::format_ms(d)),
+            ValueUnit::Micros => format!("{} ms", number_format::format_ms(d)),
             ValueUnit::Share => format!("{} points", format_three_digits(d * 100.0)),
             ValueUnit::Count => format_three_digits(d),
         };

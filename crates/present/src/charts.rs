@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::compared_runs::RunStyle;
-pub use crate::over_time::{
+use crate::shift::confidence_band;
+pub use crate::strip_chart::{client_strip_chart, client_strip_chart_with_selection};
+pub use crate::time_series::{
     TimelineMarks, complete_seconds, concurrency_chart, latency_time_series_chart,
     littles_law_chart, live_latency_chart, p50_by_operation_chart, throughput_chart,
     time_series_measure,
 };
-use crate::over_time::{operation_colour, p50_and_p99_us, title_with_measure};
-use crate::shift::confidence_band;
-pub use crate::strip::{client_strip_chart, client_strip_chart_with_selection};
+use crate::time_series::{operation_colour, p50_and_p99_us, title_with_measure};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::{Chart, ChartError};

@@ -3,7 +3,7 @@
 use fwit_quantities::units::capitalize;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
 
-use crate::figure::{format_count, format_integer};
+use crate::number_format::{format_count, format_integer};
 
 /// How many checks have each status: `1 of 7 checks failed, 2 not checked.`
 pub fn summarize_checks(checks: &[Check]) -> String {

@@ -11,7 +11,7 @@ use fwit_chart::figure::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
 use fwit_model::protocol::encode_query;
 use fwit_report::run::compare::run_letter;
-use fwit_report::run::pairs::OperationAliases;
+use fwit_report::run::operation_aliases::OperationAliases;
 
 /// Limited by the number of distinct colours and line styles.
 pub const MAX_COMPARED_RUNS: usize = SERIES_COLOUR_COUNT;

@@ -398,7 +398,7 @@ pub fn describe_mean_latency_for_mix(
 mod tests {
     use super::*;
     use fwit_model::plan::preset_plan;
-    use fwit_model::plan::wire::to_plan_file;
+    use fwit_model::plan::serialization::to_plan_file;
     use fwit_report::experiment::sample::sample_latency_metric;
     use fwit_report::experiment::stickiness_experiment;
     use fwit_report::experiment::view::{

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use fwit_model::plan::wire::PlanFile;
+use fwit_model::plan::serialization::PlanFile;
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
 use fwit_report::run::view::{PercentileVisibility, RunEndReason, RunView, shown};
 use fwit_run::labels::UserLabels;
-use fwit_run::moment::parse_rfc3339;
+use fwit_run::timestamp::parse_rfc3339;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
 pub const CARD_VERSION: u32 = 7;

@@ -2,7 +2,7 @@
 
 use crate::library::LibraryCard;
 use fwit_run::labels::UserLabels;
-use fwit_run::rename::{replace_labels_in_json, replace_name_in_json};
+use fwit_run::relabel::{replace_labels_in_json, replace_name_in_json};
 
 /// Fields that are `None` stay unchanged. Editing a recovered run saves it permanently.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

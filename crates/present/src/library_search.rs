@@ -2,7 +2,7 @@
 //! `sticky tag:"base line" is:experiment`. Case and accents are ignored.
 
 use crate::library::{LibraryCard, LibraryCardKind};
-use crate::library_words;
+use crate::library_labels;
 use fwit_report::run::view::RunEndReason;
 
 /// Values accepted by the `is:` filter.
@@ -86,7 +86,7 @@ fn searchable_text(card: &LibraryCard) -> String {
         &card.labels.note,
         &card.tool,
         &card.search_text,
-        &library_words::card_plan_summary(card),
+        &library_labels::card_plan_summary(card),
         &card.id,
         &card.answer,
         &card.started_at,

@@ -10,7 +10,7 @@ use fwit_report::run::view::RunView;
 use serde::{Deserialize, Serialize};
 
 use crate::library::LibraryCard;
-use crate::{figure, sentence};
+use crate::{number_format, run_messages};
 
 /// Version of the index format.
 pub const INDEX_VERSION: u32 = 1;
@@ -62,7 +62,7 @@ impl PublishedRuns {
         if text.len() > MAX_INDEX_BYTES {
             return Err(format!(
                 "It is longer than {}.",
-                figure::format_bytes(MAX_INDEX_BYTES as u64)
+                number_format::format_bytes(MAX_INDEX_BYTES as u64)
             ));
         }
         let list: PublishedRuns = serde_json::from_slice(text.as_bytes())
@@ -142,14 +142,18 @@ fn describe_run(view: &RunView) -> String {
         parts.push("simulated".to_string());
     }
     if view.concurrency.clients > 0 {
-        parts.push(format!("{} clients", figure::format_integer(view.concurrency.clients.into())));
+        parts.push(format!(
+            "{} clients",
+            number_format::format_integer(view.concurrency.clients.into())
+        ));
     }
     if !view.nodes.is_empty() {
         parts.push(format!("{} nodes", view.nodes.len()));
     }
-    parts
-        .push(sentence::format_planned_duration(Micros::from_secs(view.window.measured_s.round())));
-    parts.push(format!("{} requests", figure::format_integer(view.total.successes())));
+    parts.push(run_messages::format_planned_duration(Micros::from_secs(
+        view.window.measured_s.round(),
+    )));
+    parts.push(format!("{} requests", number_format::format_integer(view.total.successes())));
     if let Some(tool) = &view.source {
         parts.push(format!("from {}", tool.tool));
     }
@@ -186,7 +190,7 @@ mod tests {
         list.runs[0].experiment = true;
         assert!(runs_offered_for_comparison(&list.runs).is_empty(), "one alone is not compared");
         assert_eq!(read.runs[0].name, "run a");
-        let requests = format!(" s, {} requests", figure::format_integer(2_000));
+        let requests = format!(" s, {} requests", number_format::format_integer(2_000));
         assert!(read.runs[0].about.ends_with(&requests), "{}", read.runs[0].about);
     }
 

@@ -4,7 +4,7 @@ use fwit_quantities::units::format_three_digits;
 use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::{Measure, RunView, StatsRow};
 
-use super::figure;
+use super::number_format;
 
 /// The whole seconds of a span in a chart over time: all that overlap it, at least one.
 pub fn round_out_to_seconds([from, to]: [f64; 2]) -> (u32, u32) {
@@ -103,13 +103,13 @@ pub fn selection_table_rows(
 
 fn selection_table_row(name: String, row: &StatsRow, measure: Measure) -> SelectionTableRow {
     let summary = row.latency(measure);
-    let percentile = |i: usize| figure::percentile_cell(summary, i).text;
-    let ms = |known: bool, us: f64| if known { figure::format_ms(us) } else { "–".into() };
+    let percentile = |i: usize| number_format::percentile_cell(summary, i).text;
+    let ms = |known: bool, us: f64| if known { number_format::format_ms(us) } else { "–".into() };
     let max = ms(summary.sample_count() > 0, summary.max_us as f64);
     let cells = [
-        figure::format_integer(row.successes()),
+        number_format::format_integer(row.successes()),
         format_three_digits(row.rate_per_s),
-        figure::format_integer(row.errors()),
+        number_format::format_integer(row.errors()),
         // If seconds are selected, nodes have only a mean.
         ms(summary.mean_us > 0.0, summary.mean_us),
         percentile(0),
@@ -167,7 +167,7 @@ mod tests {
             ["selection", "whole run"]
         );
         assert_eq!(list[0].cells[3], "–");
-        assert_eq!(list[1].cells[0], figure::format_integer(run.total.successes()));
+        assert_eq!(list[1].cells[0], number_format::format_integer(run.total.successes()));
         selected.run.by_op.push(row("set"));
         assert_eq!(selection_table_rows(&selected, &run, Measure::Response).len(), 4);
     }

@@ -10,8 +10,8 @@ use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_report::experiment::Experiment;
 use fwit_report::run::view::RunView;
 
-use super::figure::format_percent;
-use super::sentence::format_planned_duration;
+use super::number_format::format_percent;
+use super::run_messages::format_planned_duration;
 
 /// Simulation speed of a browser: client-seconds (closed load) or requests (open load) per
 /// wall-clock second. Ten minutes of 50 clients take one second on a fast machine.

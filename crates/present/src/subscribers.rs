@@ -3,7 +3,7 @@
 use fwit_report::run::view::{OperationKind, RunView, SubscriberResults};
 
 use super::document::ColorTone;
-use super::figure::{format_integer, percentile_cell};
+use super::number_format::{format_integer, percentile_cell};
 
 /// The delivered and the lost events in one line. `None` without subscribers, or if the run
 /// publishes nothing.

@@ -4,18 +4,18 @@
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
 //! line connects runs of different plans or tools, or a real run with a simulated one.
 
+use fwit_chart::annotations::{HighlightKind, HighlightedRange, LaneSegment, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::region::{HighlightKind, HighlightedRange, LaneSegment, TimeAnnotations};
 use fwit_report::run::compare::{diff_plan_json, run_letter};
 
 use crate::charts::{OptionalChart, some_chart};
-use crate::form::{field_label, format_field_value};
+use crate::import_source::has_start_time;
 use crate::library::{LibraryCard, LibraryCardKind};
-use crate::source::has_start_time;
+use crate::plan_form::{field_label, format_field_value};
 
 /// With more plan changes than this, their labels would be unreadable and are omitted.
 const MAX_LABELLED_CHANGES: usize = 8;

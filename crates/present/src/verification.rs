@@ -5,7 +5,7 @@ use fwit_quantities::units::Micros;
 use fwit_report::run::view::{UncheckedCount, VerificationResult, ViolationKind};
 use fwit_run::verification::LinearizabilityResult;
 
-use super::figure::format_integer;
+use super::number_format::format_integer;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VerificationSeverity {

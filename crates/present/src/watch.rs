@@ -1,11 +1,13 @@
 //! Presents the progress of a run that other browsers are executing.
 
 use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_report::run::remote_progress::{
+    BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
+};
 use fwit_report::run::view::LiveRunPhase;
-use fwit_report::run::watch::{BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgress};
 
-use super::figure::{format_clock_time, format_integer, format_ms};
-use super::sentence;
+use super::number_format::{format_clock_time, format_integer, format_ms};
+use super::run_messages;
 
 /// One browser's cells.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +77,7 @@ pub fn period_prefix(progress: &RemoteProgress) -> String {
 /// The progress: `measuring, 0:12 of 0:30`. For an experiment, the pair and the variant come first.
 pub fn progress_label(progress: &RemoteProgress) -> String {
     let period = period_prefix(progress);
-    let phase = sentence::phase_label(progress.phase, false);
+    let phase = run_messages::phase_label(progress.phase, false);
     if progress.phase == LiveRunPhase::Starting {
         return format!("{period}{phase}");
     }
@@ -86,7 +88,7 @@ pub fn progress_label(progress: &RemoteProgress) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_report::run::watch::PeriodProgress;
+    use fwit_report::run::remote_progress::PeriodProgress;
 
     #[test]
     fn formats_browser_rows_and_progress() {

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::wire::RunEndReason;
+use crate::format::RunEndReason;
 use serde::{Deserialize, Serialize};
 
+use crate::health::GeneratorHealth;
 use crate::percentiles::LatencySummary;
-use crate::verdict::GeneratorHealth;
 use fwit_quantities::sample::TimeSourceCounts;
 
 /// One browser of a merged run. Its counts are in the run's totals.

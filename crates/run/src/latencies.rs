@@ -6,7 +6,7 @@ use fwit_stats::histogram::new_histogram;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::hist;
+use super::histogram_codec;
 
 /// A latency histogram. It takes little memory, and is written as the same text that it was read
 /// from.
@@ -20,7 +20,10 @@ pub struct EncodedHistogram {
 
 impl EncodedHistogram {
     pub fn from_histogram(histogram: &Histogram<u64>) -> EncodedHistogram {
-        EncodedHistogram::from_text_and_histogram(hist::encode_histogram(histogram), histogram)
+        EncodedHistogram::from_text_and_histogram(
+            histogram_codec::encode_histogram(histogram),
+            histogram,
+        )
     }
 
     /// Decodes a file's text.
@@ -28,7 +31,7 @@ impl EncodedHistogram {
         if text.is_empty() {
             return Ok(EncodedHistogram::default());
         }
-        let histogram = hist::decode_histogram(&text)?;
+        let histogram = histogram_codec::decode_histogram(&text)?;
         Ok(EncodedHistogram::from_text_and_histogram(text, &histogram))
     }
 

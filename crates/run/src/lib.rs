@@ -10,33 +10,33 @@
 pub mod browsers;
 pub mod capacity;
 pub mod checks;
-pub mod counted;
+pub mod count_format;
 pub mod faults;
+#[cfg(any(test, feature = "sample"))]
+pub mod fixtures;
+pub mod format;
 pub mod gzip;
-pub mod hist;
+pub mod health;
+pub mod histogram_codec;
+pub mod import_source;
 pub mod labels;
 pub mod latencies;
+pub mod latency_breakdown;
+pub mod latency_histograms;
 pub mod leadership;
 pub mod measurements;
-pub mod moment;
-pub mod parts;
 pub mod percentiles;
-pub mod plausible;
 mod read;
-pub mod rename;
-#[cfg(any(test, feature = "sample"))]
-pub mod sample;
+pub mod relabel;
+pub mod server_metrics;
 pub mod slowest;
-pub mod source;
 pub mod subscribers;
 pub mod timeline;
-pub mod times;
+pub mod timestamp;
 mod upgrade;
-pub mod verdict;
+pub mod validation;
 pub mod verification;
-pub mod vitals;
 pub mod warning;
-pub mod wire;
 
 pub use read::{
     MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode, into_validated_run, parse_run,

@@ -9,14 +9,14 @@ use std::collections::BTreeMap;
 
 use hdrhistogram::Histogram;
 
-use crate::hist;
-use crate::latencies::EncodedHistogram;
-use crate::parts::LatencyBreakdownSums;
-use crate::times::LatencyHistograms;
-use crate::wire::{
+use crate::format::{
     CensoredLatencyRecord, LatencyBreakdownRecord, LatencyRecord, NodeCountsRecord, OutcomeCounts,
     RunFile,
 };
+use crate::histogram_codec;
+use crate::latencies::EncodedHistogram;
+use crate::latency_breakdown::LatencyBreakdownSums;
+use crate::latency_histograms::LatencyHistograms;
 use fwit_quantities::sample::{BodyBytes, Measure, RequestOutcome, TimeSourceCounts};
 use fwit_stats::histogram::new_histogram;
 
@@ -289,7 +289,7 @@ impl Measurements {
         let Some(first) = list.next() else { return Cow::Owned(new_histogram()) };
         // A single histogram is not copied.
         let mut sum = Cow::Borrowed(first);
-        list.for_each(|more| hist::add_histogram(sum.to_mut(), more));
+        list.for_each(|more| histogram_codec::add_histogram(sum.to_mut(), more));
         sum
     }
 
@@ -306,7 +306,9 @@ impl Measurements {
             let copy = sorted.stats_by_name_mut(op, node);
             copy.clone_from(stats);
             let times = copy.times.iter_mut().flatten();
-            times.flat_map(|t| t.histograms_mut()).for_each(|h| *h = hist::canonical_histogram(h));
+            times
+                .flat_map(|t| t.histograms_mut())
+                .for_each(|h| *h = histogram_codec::canonical_histogram(h));
         }
         sorted
     }
@@ -379,7 +381,7 @@ fn latency_records(
             redirected,
             measure,
             count: histogram.len(),
-            mean_us: hist::round_to_three_decimals(mean_us),
+            mean_us: histogram_codec::round_to_three_decimals(mean_us),
             max_us,
             hist: EncodedHistogram::from_histogram(histogram),
             first_byte: first_byte.map(EncodedHistogram::from_histogram).unwrap_or_default(),

@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 
 use fwit_model::json::{self, JsonError};
-use fwit_model::text::{InvalidUtf16Error, to_utf8_without_bom};
+use fwit_model::text_encoding::{InvalidUtf16Error, to_utf8_without_bom};
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::format::{RUN_FORMAT_VERSION, RunFile};
 use crate::gzip::{self, GzipError};
-use crate::plausible::ImplausibleValue;
-use crate::wire::{RUN_FORMAT_VERSION, RunFile};
+use crate::validation::ImplausibleValue;
 
 /// The `format` field of a run file.
 const RUN_FORMAT_NAME: &str = "fwit-run";
@@ -52,14 +52,14 @@ impl From<ImplausibleValue> for RunFileError {
 pub fn read_run_file(bytes: &[u8]) -> Result<RunFile, RunFileError> {
     let mut file = parse_run(&decompress_and_decode(bytes)?)?;
     // Not in `parse_run`: links are in UTC already, and their first screen loads no date library.
-    crate::moment::convert_to_utc(&mut file.started_at);
-    crate::moment::convert_to_utc(&mut file.finished_at);
+    crate::timestamp::convert_to_utc(&mut file.started_at);
+    crate::timestamp::convert_to_utc(&mut file.finished_at);
     into_validated_run(file)
 }
 
 /// The run, if its numbers are plausible.
 pub fn into_validated_run(file: RunFile) -> Result<RunFile, RunFileError> {
-    crate::plausible::validate_run(&file)?;
+    crate::validation::validate_run(&file)?;
     Ok(file)
 }
 

@@ -1,11 +1,11 @@
 //! Upgrades run files from older versions.
 
 use crate::faults::FaultResult;
+use crate::format::{LatencyRecord, RUN_FORMAT_VERSION, RunFile};
+use crate::health::GeneratorHealth;
 use crate::timeline::TimelineEventKind;
-use crate::verdict::GeneratorHealth;
 use crate::verification::{UncheckedReason, VerificationResult};
 use crate::warning::{RunWarning, WarningKind, WarningLevel};
-use crate::wire::{LatencyRecord, RUN_FORMAT_VERSION, RunFile};
 use fwit_quantities::sample::Measure;
 
 /// Upgrades a file of any known version to the newest one.

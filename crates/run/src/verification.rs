@@ -4,7 +4,7 @@
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
-use crate::counted::format_with_commas;
+use crate::count_format::format_with_commas;
 
 pub const MAX_FINDINGS_PER_KIND: usize = 20;
 

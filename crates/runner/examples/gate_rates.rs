@@ -13,11 +13,11 @@
 #[path = "../../stats/examples/common/share.rs"]
 mod share;
 
-use fwit_model::plan::wire;
+use fwit_model::plan::serialization;
 use fwit_report::run::intervals::regression::{self, BaselineRule, RuleVerdict, RunWithView};
 use fwit_report::run::summary::build_run_view;
 use fwit_report::run::view::RunView;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_runner::report::RunMetadata;
 use fwit_test_support::simulated;
 use share::format_proportion_with_interval;
@@ -27,7 +27,7 @@ const RULES: [&str; 4] =
 
 /// Runs twelve clients for a minute; all times at the cluster are multiplied by `factor`.
 fn simulate_run(seed: u64, factor: f64) -> (RunFile, RunView) {
-    let mut plan = wire::parse_plan(
+    let mut plan = serialization::parse_plan(
         r#"{"cluster":{"dialect":"sim","sim":{"preset":"no difference"}},"mix":{"get":2,"set":1},"subscribers":0,
             "load":{"entities":12,"think_ms":20,"think_jitter_ms":20,"warmup_s":2,"duration_s":62}}"#,
     )

@@ -74,7 +74,7 @@ fn measure_merge(case: MergeCase) {
     let merged = merge.into_merged_run("merged").unwrap();
     let finishing = thread_cpu_time() - began;
     let requests: u64 = merged.totals.values().map(|counts| counts.issued).sum();
-    assert!(merged.totals.values().all(fwit_run::wire::OutcomeCounts::outcomes_sum_to_issued));
+    assert!(merged.totals.values().all(fwit_run::format::OutcomeCounts::outcomes_sum_to_issued));
     let size = serde_json::to_vec(&merged).unwrap().len();
     let mb = |bytes: usize| format!("{:.1} MB", bytes as f64 / 1e6);
     println!(

@@ -17,7 +17,7 @@ use hdrhistogram::Histogram;
 use crate::report::RunReport;
 use fwit_report::run::compare::percentile_name;
 use fwit_report::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
-use fwit_run::verdict::ThresholdResult;
+use fwit_run::health::ThresholdResult;
 
 /// Measured time between checks, and before the first one.
 const CHECK_INTERVAL: Micros = Micros(1_000_000);

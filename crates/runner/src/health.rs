@@ -9,21 +9,21 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use crate::littles_law;
+use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::environment::ConcurrencyLimits;
 use fwit_engine::failover::PauseTotals;
-use fwit_engine::instrument::DisturbanceMonitor;
 use fwit_engine::recorder::Recorder;
 use fwit_engine::trust::OriginTrust;
 use fwit_model::plan::{LoadModel, NodeConfig, Plan};
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_run::counted::format_with_commas;
-use fwit_run::hist::round_to_three_decimals;
-use fwit_run::measurements::{RequestCounts, RunPhase};
-use fwit_run::verdict::{
+use fwit_run::count_format::format_with_commas;
+use fwit_run::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
 };
+use fwit_run::histogram_codec::round_to_three_decimals;
+use fwit_run::measurements::{RequestCounts, RunPhase};
 use fwit_run::warning::{WarningKind, WarningLevel};
 
 /// If a larger fraction of the clients waits for a connection, the connection limit is the

@@ -5,12 +5,12 @@
 //!
 //! `tests/` runs whole plans and experiments on virtual time.
 
+mod cluster_events;
 pub mod early_stop;
 pub mod experiment;
-mod happened;
 mod health;
 mod littles_law;
-mod numbers;
 pub mod period;
 pub mod report;
-mod verified;
+mod run_metrics;
+mod verification;

@@ -1,12 +1,12 @@
 //! Creates the file of a finished run, and snapshots of a run in progress for the page.
 
-use crate::happened;
-use crate::verified::collect_verification;
+use crate::cluster_events;
+use crate::verification::collect_verification;
 use fwit_engine::client::SimulatedClient;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::recorder::{ClientTally, Recorder};
-use fwit_model::plan::{LoadModel, wire as plan_wire};
+use fwit_model::plan::{LoadModel, serialization as plan_wire};
 use fwit_quantities::sample::{HttpVersion, Measure};
 use fwit_quantities::units::Micros;
 use fwit_report::checks;
@@ -14,16 +14,16 @@ use fwit_report::run::view::{
     ErrorGroup, LiveRunPhase, LiveSnapshot, RunEndReason, RunView, SubscriberResults,
     SubscriberStats,
 };
-use fwit_report::run::{settled, summary};
-use fwit_run::hist::round_to_three_decimals;
+use fwit_report::run::{summary, warmup_check};
+use fwit_run::format::{
+    ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord, OperationRecord, RunFile,
+    WindowDurations,
+};
+use fwit_run::histogram_codec::round_to_three_decimals;
 use fwit_run::latencies::EncodedHistogram;
 use fwit_run::measurements::RunPhase;
 use fwit_run::slowest::SlowRequest;
 use fwit_run::warning::WarningKind;
-use fwit_run::wire::{
-    ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord, OperationRecord, RunFile,
-    WindowDurations,
-};
 use fwit_stats::slowest::SlowRequestRecord;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -65,7 +65,9 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             let seconds: Vec<_> = whole
                 .map(|cell| summary::build_second_view(cell, &cell.total_of_operations()))
                 .collect();
-            if let Some(hint) = settled::short_warmup_hint(&seconds, from.since(start).as_secs()) {
+            if let Some(hint) =
+                warmup_check::short_warmup_hint(&seconds, from.since(start).as_secs())
+            {
                 file.health.add_hint(WarningKind::NotSettled, hint);
             }
         }
@@ -115,7 +117,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
                 .map(|slow| self.to_slow_request(slow))
                 .collect(),
             verification: collect_verification(self.run, ended),
-            vitals: happened::collect_server_metrics(self.run, to),
+            vitals: cluster_events::collect_server_metrics(self.run, to),
             ..run
         };
         file.checks = checks::evaluate_checks(&file);
@@ -175,8 +177,8 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             thresholds: self.evaluate_thresholds(&total, &by_op, &health, &subscribers, to),
             subscribers,
             health,
-            leadership: happened::collect_leadership(self.run, to),
-            timeline: happened::collect_timeline(self.run, to),
+            leadership: cluster_events::collect_leadership(self.run, to),
+            timeline: cluster_events::collect_timeline(self.run, to),
             capacity: self.run.capacity_result(),
             ..RunFile::new(plan_wire::to_plan_file(&shared.plan))
         };
@@ -215,7 +217,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             waiting: recorder.in_flight_and_waiting_gauges().1.value(),
             latched: self.sticky_clients_by_node(),
             events_received: shared.ledger.borrow().total_received(),
-            pending_user_actions: happened::pending_user_prompts(self.run),
+            pending_user_actions: cluster_events::pending_user_prompts(self.run),
             target_load: shared.target_load(),
         }
     }

@@ -9,10 +9,10 @@
 
 use std::collections::BTreeSet;
 
-use fwit_model::plan::wire as plan;
+use fwit_model::plan::serialization as plan;
 use fwit_report::experiment::benchmark::BenchmarkResults;
+use fwit_report::experiment::format::PeriodFile;
 use fwit_report::experiment::view::VariantComparison;
-use fwit_report::experiment::wire::PeriodFile;
 use fwit_report::run::view::BrowserResult;
 use fwit_report::{experiment, run};
 use fwit_stats::sparse::{SparseHistogram, bucket_index};

@@ -1,7 +1,7 @@
 //! Every version of every format can be read. There is one original file for each.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use fwit_model::plan::wire;
+use fwit_model::plan::serialization;
 use fwit_model::protocol;
 use fwit_report::experiment;
 use fwit_report::run::{self, link::decode_run_link};
@@ -18,7 +18,7 @@ fn as_utf8(bytes: &[u8]) -> &str {
 
 #[test]
 fn plans_and_protocols_open() {
-    let plan = wire::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap();
+    let plan = serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap();
     assert_eq!((plan.cluster.nodes.len(), plan.thresholds.is_empty()), (3, false));
     let protocol = protocol::parse_protocol("custom", as_utf8(fixture!("dialect-1.json"))).unwrap();
     assert!(
@@ -79,7 +79,7 @@ fn results_with_now_rejected_addresses_still_open() {
 #[test]
 fn files_of_the_last_release_open_with_their_checks() {
     use fwit_report::checks::{CheckKind, CheckStatus, overall_status};
-    wire::parse_plan(as_utf8(fixture!("release-2026-12/plan.json"))).unwrap();
+    serialization::parse_plan(as_utf8(fixture!("release-2026-12/plan.json"))).unwrap();
     protocol::parse_protocol("custom", as_utf8(fixture!("release-2026-12/protocol.json"))).unwrap();
     let (_, plain) = run::open_run(fixture!("release-2026-12/run.fwit.json")).unwrap();
     assert_eq!(overall_status(&plain.checks), CheckStatus::Passed, "{:?}", plain.checks);
@@ -121,9 +121,9 @@ fn files_of_the_last_release_open_with_their_checks() {
 
 #[test]
 fn a_file_has_the_newest_version_only_if_it_needs_it() {
-    let version = |plan: &fwit_model::plan::Plan| wire::to_plan_file(plan).version;
-    assert_eq!(version(&wire::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
-    assert_eq!(version(&wire::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
+    let version = |plan: &fwit_model::plan::Plan| serialization::to_plan_file(plan).version;
+    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
+    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
     let (file, view) = experiment::open_experiment(fixture!("experiment-4.json")).unwrap();
     assert!(
         file.version == 4 && view.comparisons[0].primaries.iter().any(|m| m.difference.is_some())

@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 
 use crate::cluster::FakeCluster;
 use fwit_engine::live_run::{LiveRun, StopHandle};
-use fwit_model::plan::{decode_plan_link, encode_plan_link, preset_plan, wire};
+use fwit_model::plan::{decode_plan_link, encode_plan_link, preset_plan, serialization};
 use fwit_model::protocol::{self, OperationArgs, ProtocolResponse};
 use fwit_quantities::units::Micros;
 use fwit_report::run::recovery::{RunCheckpoint, recover_run};
@@ -23,7 +23,7 @@ use fwit_runner::report::{RunMetadata, RunReport};
 use proptest::prelude::*;
 
 /// A whole run on a fake cluster, with stages, thresholds, events and a read-back.
-static SAMPLE_RUN: LazyLock<fwit_run::wire::RunFile> = LazyLock::new(|| {
+static SAMPLE_RUN: LazyLock<fwit_run::format::RunFile> = LazyLock::new(|| {
     let mut plan = preset_plan("quick").unwrap();
     (plan.load.clients, plan.load.duration) = (4, Micros::from_secs(5.0));
     (plan.subscribers, plan.verify) = (1, true);
@@ -62,7 +62,7 @@ fn rejects_invalid_histogram_with_its_json_path() {
 #[test]
 fn file_labels_round_trip_and_are_bounded() {
     use fwit_run::labels::UserLabels;
-    use fwit_run::rename::replace_labels_in_json;
+    use fwit_run::relabel::replace_labels_in_json;
     let labels = UserLabels::from_user_input("base line, é", "two\nlines").unwrap();
     let too_many = UserLabels { tags: vec!["x".into(); 21], note: String::new() };
     let run_json = serde_json::to_string(&*SAMPLE_RUN).unwrap();
@@ -205,9 +205,9 @@ proptest! {
     #[test]
     fn mutated_plans_and_links_never_panic(edits in mutations_strategy(), any in "\\PC{0,80}") {
         let plan = preset_plan("quick").unwrap();
-        let text = apply_mutations(wire::plan_to_json(&plan).as_bytes(), &edits);
-        if let Ok(plan) = wire::parse_plan(&String::from_utf8_lossy(&text)) {
-            prop_assert_eq!(wire::parse_plan(&wire::plan_to_json(&plan)), Ok(plan));
+        let text = apply_mutations(serialization::plan_to_json(&plan).as_bytes(), &edits);
+        if let Ok(plan) = serialization::parse_plan(&String::from_utf8_lossy(&text)) {
+            prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan));
         }
         let link = apply_mutations(encode_plan_link(&plan).as_bytes(), &edits);
         let _ = decode_plan_link(&String::from_utf8_lossy(&link));

@@ -17,5 +17,5 @@ mod hostile;
 mod link;
 mod merge;
 use fwit_test_support::hashed_run;
-#[path = "../../stats/src/vectors.rs"]
+#[path = "../../stats/src/reference_values.rs"]
 mod vectors;

@@ -12,8 +12,8 @@ use std::io::Write;
 
 use fwit_stats::buckets::BucketedSample;
 use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
-use fwit_stats::latency_groups::clusters::optimal_kmeans_1d;
 use fwit_stats::latency_groups::dip::dip_test;
+use fwit_stats::latency_groups::kmeans::optimal_kmeans_1d;
 use fwit_stats::latency_groups::pipeline::find_request_modes;
 use fwit_stats::latency_groups::valley::find_clearest_valley;
 use fwit_stats::random::RandomStream;

@@ -1,7 +1,7 @@
 //! Tests whether a series drifts: the Mann-Kendall test, and Theil and Sen's slope.
 
+use super::distributions::normal_cdf;
 use super::error::{StatsError, median_of_sorted, require_finite};
-use super::special::normal_cdf;
 
 /// A trend test with its slope.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -63,7 +63,7 @@ pub fn mann_kendall_test(x: &[f64]) -> Result<MannKendallTrend, StatsError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
+    use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
     use proptest::prelude::*;
 
     #[test]

@@ -10,15 +10,15 @@
 //!
 //! Published reference values for the tests are in tests/fixtures/vectors.json.
 
+pub mod distributions;
 pub mod error;
-pub mod errors;
+pub mod error_groups;
 pub mod gauge;
 pub mod histogram;
 pub mod moments;
 pub mod random;
 pub mod slowest;
 pub mod sparse;
-pub mod special;
 
 pub mod buckets;
 pub mod multiplicity;
@@ -34,7 +34,7 @@ pub mod verdict;
 
 pub mod capacity;
 pub mod design;
-pub mod search;
+pub mod version_search;
 
 pub mod drift;
 pub mod latency_groups;
@@ -44,4 +44,4 @@ pub mod series;
 pub mod warmup;
 
 #[cfg(test)]
-pub(crate) mod vectors;
+pub(crate) mod reference_values;

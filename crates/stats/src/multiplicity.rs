@@ -35,16 +35,16 @@ fn indices_by_ascending_p(p: &[f64]) -> Result<Vec<usize>, StatsError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vectors;
+    use crate::reference_values;
     use proptest::prelude::*;
 
     #[test]
     fn matches_reference_values() {
-        let v = &vectors::load_reference_values()["multiplicity"];
-        let p = vectors::as_f64_list(&v["p"]);
-        vectors::assert_close(
+        let v = &reference_values::load_reference_values()["multiplicity"];
+        let p = reference_values::as_f64_list(&v["p"]);
+        reference_values::assert_close(
             &hochberg_adjust(&p).unwrap(),
-            &vectors::as_f64_list(&v["hochberg"]),
+            &reference_values::as_f64_list(&v["hochberg"]),
             1e-12,
         );
     }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::error::mean_and_variance;
-use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
+use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
 use proptest::prelude::*;
 
 #[test]

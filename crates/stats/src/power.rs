@@ -5,8 +5,8 @@
 //! The planned difference is larger than the margin. If it were equal to the margin, no number of
 //! pairs could reliably show that the difference is larger than the margin.
 
+use super::distributions::{chi2_upper_tail, normal_quantile};
 use super::error::{StatsError, require_in_range};
-use super::special::{chi2_upper_tail, normal_quantile};
 
 /// The effect size that the number of pairs is planned for, as a multiple of the margin.
 pub const PLANNED_EFFECT_IN_MARGINS: f64 = 1.5;

@@ -15,9 +15,9 @@
 use std::ops::Range;
 
 use super::buckets::{PercentileVisibility, percentile_visibility};
+use super::distributions::t_quantile;
 use super::series::autocorrelation;
 use super::sparse::SparseHistogram;
-use super::special::t_quantile;
 
 pub const SECTION_COUNT: usize = 6;
 /// The minimum length of a run for an interval, in seconds.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::random::RandomStream;
-use crate::vectors::assert_close;
+use crate::reference_values::assert_close;
 
 #[test]
 fn section_lengths_differ_by_at_most_one_second() {

@@ -14,8 +14,8 @@
 
 use hdrhistogram::Histogram;
 
+use super::distributions::{beta_quantile, binomial_cdf, normal_quantile, t_quantile};
 use super::series::effective_sample_size;
-use super::special::{beta_quantile, binomial_cdf, normal_quantile, t_quantile};
 
 /// The maximum fraction of runs that are stopped wrongly, over all looks and thresholds.
 pub const MAX_FALSE_STOP_RATE: f64 = 0.01;

@@ -5,7 +5,7 @@
 //! ranks (Hollander, Wolfe and Chicken, *Nonparametric Statistical Methods*, 3.1); intervals from
 //! Walsh averages, ibid. 3.3.
 
-use super::special::{normal_cdf, normal_quantile};
+use super::distributions::{normal_cdf, normal_quantile};
 
 /// The maximum number of pairs for the exact distribution.
 pub const MAX_PAIRS_FOR_EXACT_DISTRIBUTION: usize = 50;
@@ -109,7 +109,7 @@ pub fn walsh_interval_rank(n: usize, level: f64) -> Option<(usize, f64)> {
 mod tests {
     use super::*;
     use crate::random::RandomStream;
-    use crate::vectors::{as_f64, as_f64_list, load_reference_values};
+    use crate::reference_values::{as_f64, as_f64_list, load_reference_values};
 
     #[test]
     fn matches_reference_values() {

@@ -73,7 +73,7 @@ pub fn mser5_truncation(x: &[f64]) -> Result<WarmupTruncation, StatsError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
+    use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
 
     #[test]
     fn matches_reference_values() {

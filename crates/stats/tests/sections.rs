@@ -5,7 +5,7 @@
 mod common;
 
 use common::simulate_coverage;
-use fwit_stats::special::clopper_pearson_interval;
+use fwit_stats::distributions::clopper_pearson_interval;
 
 #[test]
 fn single_run_intervals_reach_nominal_coverage() {

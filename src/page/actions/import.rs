@@ -6,16 +6,16 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};
+use crate::browser::fetch::fetch_blob;
 use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
-use crate::browser::links::fetch_blob;
-use crate::browser::store::RunStoreError;
+use crate::browser::run_store::RunStoreError;
 use crate::page::state::{AmbiguousFile, LibraryItem, navigate_to};
 use fwit_messages::{OpenedItem, OpenedRun};
-use fwit_model::plan::wire;
+use fwit_model::plan::serialization;
 use fwit_present::library::LibraryCard;
 use fwit_present::library_edit::LibraryEdit;
 use fwit_present::route::{PlanPrefill, Route};
-use fwit_run::rename::{is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id};
+use fwit_run::relabel::{is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id};
 
 /// Maximum number of files whose errors are shown individually.
 const MAX_ERRORS_SHOWN: usize = 5;
@@ -212,7 +212,7 @@ impl PageActions {
     }
 
     fn load_plan_into_form(self, name: &str, text: &str) -> Result<Route, String> {
-        let plan = wire::parse_plan(text).map_err(|problems| {
+        let plan = serialization::parse_plan(text).map_err(|problems| {
             problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
         })?;
         self.plan_form.fill_from_plan(&plan);

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, KeyboardEvent, PointerEvent};
 
-use super::hidden::HiddenSeries;
+use super::hidden_series::HiddenSeries;
 use super::legend::ChartLegend;
 use super::plot::{CanvasPlot, FigureSignals, PlotCell};
 use super::table::ChartDataTable;

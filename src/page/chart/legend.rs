@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 
 use fwit_chart::figure::LegendEntry;
-use fwit_chart::sign;
+use fwit_chart::legend_symbol;
 use fwit_chart::viewport::{ChartInput, Viewport};
 
 /// Clicking a series shows or hides it; double-clicking shows only that series. Entries without a
@@ -16,7 +16,7 @@ pub fn ChartLegend(
 ) -> impl IntoView {
     let count = move || entries.with(|e| e.iter().filter(|e| e.series.is_some()).count());
     let item = move |entry: LegendEntry| {
-        let symbol = sign::render_symbol_svg(entry.symbol, entry.colour);
+        let symbol = legend_symbol::render_symbol_svg(entry.symbol, entry.colour);
         let Some(n) = entry.series else {
             return view! {
                 <li class="chart-key chart-key-plain">

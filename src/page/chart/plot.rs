@@ -7,9 +7,9 @@ use wasm_bindgen::JsValue;
 use web_sys::{Element, HtmlCanvasElement};
 
 use crate::browser::canvas::{CanvasPainter, CanvasSurface, device_pixel_ratio};
-use crate::browser::frame::FrameScheduler;
-use crate::browser::observe::ResizeWatcher;
-use crate::browser::{save, theme};
+use crate::browser::frame_scheduler::FrameScheduler;
+use crate::browser::observers::ResizeWatcher;
+use crate::browser::{download, theme};
 use fwit_chart::figure::{Chart, DrawnChart};
 use fwit_chart::scale::PlotFrame;
 use fwit_chart::scene::{ChartSize, Scene};
@@ -167,7 +167,7 @@ impl CanvasPlot {
             chart.title(),
             &chart.summary_text(),
         );
-        save::save_text(&file_name_from_title(chart.title(), "svg"), &text, "image/svg+xml")
+        download::save_text(&file_name_from_title(chart.title(), "svg"), &text, "image/svg+xml")
     }
 
     /// Saves the picture without its cursor as PNG, with two pixels per CSS pixel.
@@ -178,7 +178,7 @@ impl CanvasPlot {
             wasm_bindgen::JsCast::unchecked_into(document.create_element("canvas")?);
         let surface = CanvasSurface::new(&canvas)?;
         self.painter.paint_opaque(&surface, &scene, 2.0);
-        save::save_png(
+        download::save_png(
             &file_name_from_title(signals.chart.get_untracked().title(), "png"),
             surface.canvas(),
         )

@@ -2,11 +2,11 @@
 
 use leptos::prelude::*;
 
-use super::stretch::ComparedTimeRange;
+use super::time_range::ComparedTimeRange;
 use crate::page::blocks::{DocumentInteraction, memo_without_eq};
+use crate::page::components::MeasureSwitch;
 use crate::page::intervals::ComputationState;
 use crate::page::intervals::{IntervalComputation, OpenedRuns};
-use crate::page::parts::MeasureSwitch;
 use crate::page::sections::{DocumentView, SaveDocumentButtons};
 use crate::page::state::CurrentRoute;
 use fwit_present::compared_runs::RunStyle;
@@ -14,7 +14,7 @@ use fwit_present::document::PageControl;
 use fwit_present::document::comparison::{ComparisonInput, comparison_document};
 use fwit_present::route::{Route, TrendQuery};
 use fwit_present::selection::describe_compared_time_range;
-use fwit_present::table::StatColumn;
+use fwit_present::table_cells::StatColumn;
 use fwit_present::view_state::ResultTab;
 use fwit_report::run::compare::build_run_comparison;
 use fwit_report::run::intervals::add_intervals_to_comparison;
@@ -84,7 +84,9 @@ pub(super) fn ComparisonBody(
             view! { <MeasureSwitch measure measures=measures.clone() /> }.into_any()
         }
         PageControl::Selection => view! { <SelectionStatus compared intervals /> }.into_any(),
-        PageControl::PairOperations => super::pairs::operation_pairing_menus(&original_runs),
+        PageControl::PairOperations => {
+            super::operation_pairing::operation_pairing_menus(&original_runs)
+        }
         _ => ().into_any(),
     };
     let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));

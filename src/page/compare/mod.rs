@@ -2,9 +2,9 @@
 //! and the style of each.
 
 mod body;
-mod pairs;
-mod runs;
-mod stretch;
+mod operation_pairing;
+mod run_list;
+mod time_range;
 
 use std::sync::Arc;
 
@@ -12,9 +12,9 @@ use futures_util::future::join_all;
 use leptos::prelude::*;
 
 use self::body::ComparisonBody;
-use self::runs::ComparedRunList;
+use self::run_list::ComparedRunList;
 use super::intervals::OpenedRuns;
-use super::load::detached_resource;
+use super::resource::detached_resource;
 use super::state::{CurrentRoute, RunLibrary};
 use fwit_present::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
 use fwit_present::route::{Route, TrendQuery};

@@ -3,13 +3,13 @@
 
 use leptos::prelude::*;
 
-use crate::page::load::detached_resource;
-use crate::page::parts::MethodLink;
+use crate::page::components::MethodLink;
 use crate::page::plan_form::ToggleField;
+use crate::page::resource::detached_resource;
 use crate::page::state::{ExperimentFormState, RunLibrary};
 use fwit_present::experiment as words;
 use fwit_present::library::LibraryCardKind;
-use fwit_present::method::{E_VALUES, POWER};
+use fwit_present::statistical_methods::{E_VALUES, POWER};
 use fwit_report::experiment::{Experiment, PRIMARY_METRIC_NAMES, PriorExperiment};
 
 /// Number of recent experiments that are searched for one on this cluster.

@@ -4,8 +4,8 @@
 //! `fwit_report::experiment` and the messages in `fwit_present::experiment`, with their tests. The
 //! views are tested in tests/e2e.
 
+mod add_pairs;
 mod design;
-mod more;
 mod progress;
 mod result;
 mod setup;

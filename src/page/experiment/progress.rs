@@ -5,16 +5,16 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::page::blocks::render_plain_blocks;
+use crate::page::components::{Icon, MethodLink, SimulatedBadge};
 use crate::page::live::UnresponsiveWorkerWarning;
-use crate::page::parts::{Icon, MethodLink, SimulatedBadge};
 use crate::page::state::{EngineClient, EngineStatus};
 use fwit_present::charts::{self, TimelineMarks};
 use fwit_present::document::experiment::period_charts_block;
 use fwit_present::document::lead::key_metric_tiles;
 use fwit_present::document::{ChartSync, charts_block, hint_block};
-use fwit_present::method::E_VALUES;
 use fwit_present::simulated::{self, SimulationProgress};
-use fwit_present::{experiment as words, figure};
+use fwit_present::statistical_methods::E_VALUES;
+use fwit_present::{experiment as words, number_format};
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::view::LiveRunPhase;
 
@@ -149,7 +149,7 @@ fn ExperimentProgressBar(engine: EngineClient) -> impl IntoView {
         if remaining_us == 0 {
             String::new()
         } else {
-            format!("about {} left", figure::format_clock_time(remaining_us))
+            format!("about {} left", number_format::format_clock_time(remaining_us))
         }
     });
     view! {

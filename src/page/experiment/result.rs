@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::more::AddPairsPanel;
+use super::add_pairs::AddPairsPanel;
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::blocks::{DocumentInteraction, memo_without_eq};
+use crate::page::components::Icon;
 use crate::page::labels::TagsAndNoteLine;
-use crate::page::load::detached_resource;
-use crate::page::parts::Icon;
+use crate::page::resource::detached_resource;
 use crate::page::sections::{DocumentView, SaveDocumentButtons, render_byline};
 use crate::page::state::{NoticeQueue, RunLibrary, navigate_to};
 use fwit_messages::OpenedExperiment;

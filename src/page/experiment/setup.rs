@@ -7,7 +7,7 @@ use super::variants::VariantsEditor;
 use crate::browser::document;
 use crate::browser::files;
 use crate::page::actions::PageActions;
-use crate::page::parts::{FilePicker, Icon, render_error_list};
+use crate::page::components::{FilePicker, Icon, render_error_list};
 use crate::page::plan_form::{
     ExtraAddressButtons, ExtraAddressNotes, FormErrorSummary, TextField,
     find_addresses_before_start,
@@ -15,10 +15,10 @@ use crate::page::plan_form::{
 use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState,
 };
-use fwit_form::address_words::summarize_connections;
+use fwit_form::address_messages::summarize_connections;
 use fwit_form::experiment_form;
 use fwit_model::plan::PlanDraft;
-use fwit_present::{experiment as words, sentence};
+use fwit_present::{experiment as words, run_messages};
 use fwit_report::experiment::{
     Experiment, ExperimentDraft, ExperimentTemplate, min_pairs_for_order,
 };
@@ -129,7 +129,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
         plan_form.draft.with(|d| {
             d.to_plan().map_or_else(
                 |_| "The plan in the form can't start yet: see what it lacks there.".to_string(),
-                |plan| sentence::describe_plan(&plan),
+                |plan| run_messages::describe_plan(&plan),
             )
         })
     });

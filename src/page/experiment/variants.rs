@@ -3,12 +3,12 @@
 use leptos::prelude::*;
 
 use crate::browser::document;
-use crate::page::parts::Icon;
+use crate::page::components::Icon;
 use crate::page::plan_form::{SelectField, TextAreaField, TextField};
 use crate::page::state::{ExperimentFormState, PlanFormState};
 use fwit_form::experiment_form::{cell_options, plan_field_label, variant_label};
 use fwit_model::plan::PlanField;
-use fwit_present::form::input_mode;
+use fwit_present::plan_form::input_mode;
 use fwit_report::experiment::MAX_VARIANTS;
 
 #[component]

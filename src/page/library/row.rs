@@ -5,15 +5,15 @@ use leptos::prelude::*;
 use crate::browser::document;
 use crate::browser::environment::{format_local_date, format_local_time};
 use crate::page::actions::PageActions;
+use crate::page::components::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge};
 use crate::page::labels::TagButtons;
-use crate::page::parts::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge};
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
-use fwit_present::figure;
+use fwit_present::import_source::has_start_time;
 use fwit_present::library::{LibraryCard, LibraryCardKind};
 use fwit_present::library_edit::LibraryEdit;
-use fwit_present::library_words;
-use fwit_present::sentence;
-use fwit_present::source::has_start_time;
+use fwit_present::library_labels;
+use fwit_present::number_format;
+use fwit_present::run_messages;
 use fwit_quantities::units::format_three_digits;
 use fwit_report::run::view::RunEndReason;
 
@@ -165,7 +165,7 @@ fn RunNameCell(card: Memo<Option<LibraryCard>>) -> impl IntoView {
                 let simulated = c.simulated.then(|| view! { <SimulatedBadge /> });
                 let tool = (!c.tool.is_empty()).then(|| view! { <Badge text=c.tool.clone() /> });
                 let ended = (c.ended != RunEndReason::Completed)
-                    .then(|| view! { <Badge text=sentence::end_reason_label(c.ended) tone=BadgeTone::Warn /> });
+                    .then(|| view! { <Badge text=run_messages::end_reason_label(c.ended) tone=BadgeTone::Warn /> });
                 let warnings =
                     (c.warning_count > 0).then(|| view! { <Badge text="warnings" tone=BadgeTone::Warn /> });
                 let expiry = (!c.expires_at.is_empty()).then(|| {
@@ -194,9 +194,9 @@ fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
         Memo::new(move |_| card.with(|c| c.as_ref().map(get).unwrap_or_default()))
     };
     fn format_percentile_ms(us: Option<u64>) -> String {
-        us.map_or_else(|| "–".to_string(), |us| figure::format_ms(us as f64))
+        us.map_or_else(|| "–".to_string(), |us| number_format::format_ms(us as f64))
     }
-    let plan = text(library_words::card_plan_summary);
+    let plan = text(library_labels::card_plan_summary);
     let has_errors = Memo::new(move |_| card.with(|c| c.as_ref().is_some_and(|c| c.errors > 0)));
     view! {
         <td class="when" role="cell">{text(|c| format_start_time(&c.started_at))}</td>
@@ -207,9 +207,9 @@ fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
         <td class="number" role="cell" data-label="p50 ms">{text(|c| format_percentile_ms(c.p50_us))}</td>
         <td class="number" role="cell" data-label="p99 ms">{text(|c| format_percentile_ms(c.p99_us))}</td>
         <td class="number" role="cell" data-label="errors" class:wrong=move || has_errors.get()>
-            {text(library_words::card_errors_label)}
+            {text(library_labels::card_errors_label)}
         </td>
-        <td class="number size" role="cell">{text(|c| figure::format_bytes(c.bytes))}</td>
+        <td class="number size" role="cell">{text(|c| number_format::format_bytes(c.bytes))}</td>
     }
 }
 

@@ -6,7 +6,7 @@ use super::capacity::CapacityPanel;
 use crate::browser::files;
 use crate::browser::{document, environment};
 use crate::page::actions::PageActions;
-use crate::page::parts::{DropdownMenu, FilePicker, Icon, MenuItem};
+use crate::page::components::{DropdownMenu, FilePicker, Icon, MenuItem};
 use crate::page::state::{
     ConnectionCheckState, EngineClient, EngineStatus, ExperimentFormState, NoticeQueue,
     PlanFormState, TrialState,
@@ -14,8 +14,8 @@ use crate::page::state::{
 use fwit_engine::preflights::forecast_preflights;
 use fwit_form::preflights;
 use fwit_messages::K6Script;
-use fwit_model::plan::{Plan, PlanDraft, wire};
-use fwit_present::{browser_share, sentence, simulated};
+use fwit_model::plan::{Plan, PlanDraft, serialization};
+use fwit_present::{browser_overhead, run_messages, simulated};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::ExperimentTemplate;
 
@@ -62,13 +62,13 @@ pub fn PlanActionBar(
                     let duration_text =
                         duration_text.map(|t| format!(" Takes {t}.")).unwrap_or_default();
                     let requirements =
-                        sentence::describe_resource_estimate(&plan).map(|n| format!(" {n}"));
+                        run_messages::describe_resource_estimate(&plan).map(|n| format!(" {n}"));
                     // The timeout may have been set for another cluster.
                     let timeout = plan.load.timeout;
                     let timeout_text = if timeout < SHORT_TIMEOUT_THRESHOLD {
                         format!(
                             " Requests fail after {}.",
-                            sentence::format_planned_duration(timeout)
+                            run_messages::format_planned_duration(timeout)
                         )
                     } else {
                         String::new()
@@ -76,7 +76,7 @@ pub fn PlanActionBar(
                     let requirements = requirements.unwrap_or_default();
                     format!(
                         "{}{duration_text}{timeout_text}{requirements}",
-                        sentence::describe_plan(&plan)
+                        run_messages::describe_plan(&plan)
                     )
                 },
             )
@@ -100,12 +100,13 @@ pub fn PlanActionBar(
         engine.calibration.with(|c| match (c.running, &c.failure, &c.latest) {
             (true, ..) => Some("Measuring how fast this browser is…".to_string()),
             (_, Some(failure), _) => Some(failure.clone()),
-            (_, _, Some(known)) => Some(sentence::describe_calibration(known)),
+            (_, _, Some(known)) => Some(run_messages::describe_calibration(known)),
             _ => None,
         })
     });
     // The host of a page never changes.
-    let calibration_error = browser_share::check_calibration_allowed(&document::page_host()).err();
+    let calibration_error =
+        browser_overhead::check_calibration_allowed(&document::page_host()).err();
     let may_measure = calibration_error.is_none();
     let calibrate = move |_| {
         if let Some(plan) = plan_or_show_problems(form) {
@@ -131,20 +132,23 @@ pub fn PlanActionBar(
         notices.ok_or_show_error(files::download_text_file(
             &name,
             "application/json",
-            &wire::plan_to_json(&plan),
+            &serialization::plan_to_json(&plan),
         ));
     };
     let capacity = RwSignal::new(false);
     let exported = RwSignal::new(None);
     let export_k6 = move |_| {
         if let Some(plan) = plan_or_show_problems(form) {
-            engine.send_request(K6Script { plan_json: wire::plan_to_json(&plan) }, move |reply| {
-                let saved = reply.and_then(|(file, omissions)| {
-                    files::download_text_file(&file.name, &file.mime, &file.text)
-                        .map(|()| (file.name, omissions))
-                });
-                exported.try_set(notices.ok_or_show_error(saved));
-            });
+            engine.send_request(
+                K6Script { plan_json: serialization::plan_to_json(&plan) },
+                move |reply| {
+                    let saved = reply.and_then(|(file, omissions)| {
+                        files::download_text_file(&file.name, &file.mime, &file.text)
+                            .map(|()| (file.name, omissions))
+                    });
+                    exported.try_set(notices.ok_or_show_error(saved));
+                },
+            );
         }
     };
     view! {

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::action_bar::plan_or_show_problems;
 use crate::browser::document;
 use crate::page::actions::PageActions;
-use crate::page::parts::{Icon, ManualLink};
+use crate::page::components::{Icon, ManualLink};
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState, RunMode};
 use fwit_engine::capacity::{CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION};
 use fwit_model::plan::{Plan, PlanDraft};

@@ -5,40 +5,40 @@
 //! tests. The form is tested in tests/e2e.
 
 mod action_bar;
-mod addresses;
 mod capacity;
-mod check;
+mod connection_check;
+mod error_summary;
 mod examples;
+mod extra_addresses;
 mod field;
-mod load;
+mod load_fields;
+mod network_access;
+mod node_status;
 mod nodes;
 mod protocol;
-mod question;
-mod reach;
-mod status;
-mod summary;
+mod start_prompt;
 mod trial;
 
-pub use addresses::{
+pub use error_summary::FormErrorSummary;
+pub use extra_addresses::{
     ExtraAddressButtons, ExtraAddressNotes, find_addresses_before_start, find_addresses_on_request,
 };
 pub use field::{SelectField, TextAreaField, TextField, ToggleField};
-pub use summary::FormErrorSummary;
 
 use leptos::prelude::*;
 
 use self::action_bar::{PlanActionBar, check_connections, plan_or_show_problems};
-use self::check::ConnectionCheckReport;
-use self::load::{EssentialLoadFields, MoreSettings};
+use self::connection_check::ConnectionCheckReport;
+use self::load_fields::{EssentialLoadFields, MoreSettings};
 use self::nodes::ClusterSection;
-use self::question::{StartPrompt, StartPromptChoice, StartPromptState, UnavailableNodes};
+use self::start_prompt::{StartPrompt, StartPromptChoice, StartPromptState, UnavailableNodes};
 use self::trial::TrialReport;
 use super::actions::PageActions;
 use super::published::SampleResultLinks;
 use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
 use fwit_form::node_list::{NodeProbeState, format_node_list};
-use fwit_present::form::field_label;
+use fwit_present::plan_form::field_label;
 use fwit_present::route::PlanPrefill;
 
 #[component]
@@ -47,8 +47,8 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     let actions = expect_context::<PageActions>();
     form.apply_prefill(&prefill, notices);
     let engine = expect_context::<EngineClient>();
-    addresses::auto_find_extra_addresses(form, engine);
-    status::auto_probe_nodes(form, engine);
+    extra_addresses::auto_find_extra_addresses(form, engine);
+    node_status::auto_probe_nodes(form, engine);
     let start = move || {
         let Some(plan) = plan_or_show_problems(form) else { return };
         form.save_as_last_plan(&plan);
@@ -101,15 +101,16 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
         is_submitting.set_value(true);
         // `try_set_value` returns `None` if the value was set. It returns the value if the user has
         // left the view in the meantime.
-        reach::ensure_network_access(form, notices, move |is_allowed| {
+        network_access::ensure_network_access(form, notices, move |is_allowed| {
             if !is_allowed {
                 is_submitting.try_set_value(false);
                 return;
             }
-            addresses::find_addresses_before_start(form, engine, notices, move || {
-                let probes = status::probe_nodes(form, engine, form.entered_api_key(), |state| {
-                    state != Some(NodeProbeState::Ready)
-                });
+            extra_addresses::find_addresses_before_start(form, engine, notices, move || {
+                let probes =
+                    node_status::probe_nodes(form, engine, form.entered_api_key(), |state| {
+                        state != Some(NodeProbeState::Ready)
+                    });
                 leptos::task::spawn_local(async move {
                     probes.await;
                     form.may_probe.set(true);

@@ -3,16 +3,16 @@
 
 use leptos::prelude::*;
 
-use super::addresses::{ExtraAddressButtons, ExtraAddressNotes};
+use super::extra_addresses::{ExtraAddressButtons, ExtraAddressNotes};
 use super::field::{TextAreaField, TextField};
+use super::network_access::NetworkAccessNotes;
 use super::protocol::ProtocolPicker;
-use super::reach::NetworkAccessNotes;
-use super::{find_addresses_on_request, status};
+use super::{find_addresses_on_request, node_status};
 use crate::page::blocks::render_plain_blocks;
-use crate::page::parts::{Icon, ManualLink};
+use crate::page::components::{Icon, ManualLink};
 use crate::page::state::NoticeQueue;
 use crate::page::state::{EngineClient, PlanFormState};
-use fwit_form::addresses::{
+use fwit_form::extra_addresses::{
     LoopbackAliasKind, add_loopback_addresses, address_count_to_add, can_add_loopback_addresses,
     set_node_address,
 };
@@ -20,7 +20,7 @@ use fwit_form::node_list::format_node_list;
 use fwit_model::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
 use fwit_model::secret::api_key_problem;
 use fwit_present::document::Block;
-use fwit_present::form::simulated_preset;
+use fwit_present::plan_form::simulated_preset;
 
 /// The cluster: the user's own, or a simulated one.
 #[component]
@@ -161,7 +161,7 @@ fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoV
     let value = Memo::new(move |_| form.draft.with(|draft| format_node_list(&draft.nodes)));
     let apply_addresses = move |text: String| {
         form.set_nodes_from_text(&text);
-        drop(status::probe_nodes(form, engine, None, |state| state.is_none()));
+        drop(node_status::probe_nodes(form, engine, None, |state| state.is_none()));
     };
     let field = NodeRef::<leptos::html::Textarea>::new();
     // Pasted text is in the field only after the next frame.
@@ -214,7 +214,7 @@ fn NodeStatusList(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoView 
 fn ApiKeyField(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let try_key = move |_| {
-        drop(status::probe_nodes(form, engine, form.entered_api_key(), |_| true));
+        drop(node_status::probe_nodes(form, engine, form.entered_api_key(), |_| true));
         find_addresses_on_request(form, engine, || ());
     };
     let key_error = Memo::new(move |_| form.api_key.with(|key| api_key_problem(key.trim())));

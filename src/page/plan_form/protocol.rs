@@ -4,7 +4,7 @@ use leptos::prelude::*;
 
 use super::field::TextAreaField;
 use crate::browser::files::InputFile;
-use crate::page::parts::{FilePicker, ManualLink};
+use crate::page::components::{FilePicker, ManualLink};
 use crate::page::state::EngineClient;
 use crate::page::state::PlanFormState;
 use fwit_form::protocol::{

@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 
-use crate::page::parts::{Badge, BadgeTone};
+use crate::page::components::{Badge, BadgeTone};
 use crate::page::state::{EngineClient, PlanFormState, TrialState};
 use fwit_engine::trial::TrialStep;
 use fwit_model::plan::PlanDraft;

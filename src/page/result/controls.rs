@@ -5,11 +5,11 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::clients::SelectedClientsPanel;
-use super::head::sticky_experiment_click_handler;
-use super::multiples::SmallMultiplesPanel;
+use super::header::sticky_experiment_click_handler;
+use super::small_multiples::SmallMultiplesPanel;
 use crate::browser::{files, prefs};
 use crate::page::actions::PageActions;
-use crate::page::parts::{Icon, ManualLink, MeasureSwitch};
+use crate::page::components::{Icon, ManualLink, MeasureSwitch};
 use crate::page::plan_form::find_addresses_on_request;
 use crate::page::selection::SelectionPanel;
 use crate::page::state::{
@@ -18,8 +18,8 @@ use crate::page::state::{
 use fwit_messages::OpenedRun;
 use fwit_model::plan::validate_plan;
 use fwit_present::document::PageControl;
+use fwit_present::import_source::reimport_button_label;
 use fwit_present::route::{PlanPrefill, Route};
-use fwit_present::source::reimport_button_label;
 use fwit_report::run::view::{RunView, available_measures};
 
 /// Number of connections that a browser opens to a node without extra addresses.
@@ -104,7 +104,7 @@ fn save_contradiction_button(run: &RunView, i: usize) -> Option<AnyView> {
 fn NearReadsExperimentButton(plan: fwit_model::plan::Plan) -> impl IntoView {
     view! {
         <button type="button" class="button-link" on:click=sticky_experiment_click_handler(plan)>
-            {fwit_present::answer::NEAR_READS_BUTTON_LABEL}
+            {fwit_present::verdict::NEAR_READS_BUTTON_LABEL}
         </button>
     }
 }

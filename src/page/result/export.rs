@@ -5,7 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::browser::files;
-use crate::page::parts::{DropdownMenu, MenuItem};
+use crate::page::components::{DropdownMenu, MenuItem};
 use crate::page::state::{NoticeQueue, RunLibrary};
 use fwit_export::ExportFormat;
 use fwit_messages::OpenedRun;

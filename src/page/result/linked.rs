@@ -6,12 +6,14 @@ use leptos::prelude::*;
 
 use crate::browser::{clipboard, document};
 use crate::page::actions::PageActions;
-use crate::page::parts::Icon;
+use crate::page::components::Icon;
 use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary};
 use fwit_messages::{LINK_FORMAT, OpenedRun};
 use fwit_model::plan::BaseUrl;
-use fwit_present::linked::{describe_link_contents, describe_link_length, omitted_data_message};
 use fwit_present::route::Route;
+use fwit_present::share_link_messages::{
+    describe_link_contents, describe_link_length, omitted_data_message,
+};
 use fwit_report::run::link::decode_run_link;
 
 /// A context that marks the run as not in the library. It cannot be renamed, tagged, compared or

@@ -7,23 +7,23 @@
 mod clients;
 mod controls;
 mod export;
-mod head;
+mod header;
 mod linked;
-mod multiples;
+mod small_multiples;
 
 use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use self::head::ResultHeader;
+use self::header::ResultHeader;
 use self::linked::{LinkedRunNotice, UnsavedRunMarker};
 use super::blocks::{DocumentInteraction, memo_without_eq};
 use super::chart::HiddenSeries;
-use super::load::detached_resource;
+use super::resource::detached_resource;
 use super::sections::DocumentView;
 use super::state::{ResultFilters, RunLibrary};
 use fwit_messages::OpenedRun;
-use fwit_present::clients::toggle_clients;
+use fwit_present::client_selection::toggle_clients;
 use fwit_present::document::run::{RunFilters, run_document};
 use fwit_report::run::link::decode_run_link;
 use fwit_report::run::summary;

@@ -12,7 +12,7 @@ use gloo_timers::future::TimeoutFuture;
 
 use super::item::LibraryItem;
 use crate::browser::worker_link::WorkerLink;
-use crate::browser::worker_program;
+use crate::browser::worker_module;
 use fwit_messages::OpenedItem;
 use fwit_messages::run_cache::RunCache;
 use fwit_messages::{
@@ -20,7 +20,7 @@ use fwit_messages::{
     ToWorker, WorkerQuery,
 };
 use fwit_report::run::intervals::RunIntervals;
-use fwit_report::run::pairs::OperationAliases;
+use fwit_report::run::operation_aliases::OperationAliases;
 use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::Measure;
 
@@ -288,7 +288,7 @@ pub fn try_open_on_main_thread(bytes: &[u8]) -> Option<OpenedItem> {
     // Gzip makes a run up to five times smaller.
     let size = bytes.len() * if bytes.starts_with(b"{") { 1 } else { 5 };
     if size > MAX_MAIN_THREAD_FILE_BYTES
-        || worker_program::is_loaded()
+        || worker_module::is_loaded()
         || WAS_USED.swap(true, Ordering::Relaxed)
     {
         return None;

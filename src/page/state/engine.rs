@@ -3,8 +3,8 @@
 //!
 //! Snapshots are written to signals at most once per frame.
 
-mod asks;
-mod keep;
+mod checkpoint;
+mod requests;
 mod watchdog;
 
 use std::cell::RefCell;
@@ -14,13 +14,13 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use self::asks::AddressSearch;
-pub use self::asks::{CalibrationState, ConnectionCheckState, TrialState};
-use self::keep::acquire_run_locks;
-pub use self::keep::{ProgressCheckpoint, run_lock_name, run_name_from_lock};
+use self::checkpoint::acquire_run_locks;
+pub use self::checkpoint::{ProgressCheckpoint, run_lock_name, run_name_from_lock};
+use self::requests::AddressSearch;
+pub use self::requests::{CalibrationState, ConnectionCheckState, TrialState};
 use self::watchdog::WorkerWatchdog;
 use super::item::LibraryItem;
-use crate::browser::frame::FrameScheduler;
+use crate::browser::frame_scheduler::FrameScheduler;
 use crate::browser::listener::EventListener;
 use crate::browser::locks::WebLockGuard;
 use crate::browser::page_lifecycle::PageLifecycleWatcher;
@@ -30,11 +30,11 @@ use fwit_engine::capacity::CapacityOptions;
 use fwit_engine::check::NodeConnectionCheck;
 use fwit_engine::controls::RunControl;
 use fwit_messages::{FromWorker, RunFailure, StartRequest, ToWorker, WorkerQuery};
-use fwit_model::plan::{Plan, wire};
-use fwit_present::inbox::{SnapshotBuffer, extend_history};
+use fwit_model::plan::{Plan, serialization};
+use fwit_present::snapshot_buffer::{SnapshotBuffer, extend_history};
 use fwit_report::experiment::Experiment;
+use fwit_report::experiment::format::PeriodFile;
 use fwit_report::experiment::view::{ExperimentProgress, ExperimentView};
-use fwit_report::experiment::wire::PeriodFile;
 use fwit_report::run::view::{BrowserCalibration, LiveSnapshot, SecondView};
 
 /// The state of the engine.
@@ -238,7 +238,14 @@ impl EngineClient {
         let message = |start: Box<StartRequest>| {
             ToWorker::Start(Box::new(StartRequest { begin_at_ms, capacity, ..*start }))
         };
-        self.start_in_worker(message, wire::plan_to_json(&plan), plan, api_key, None, on_end)?;
+        self.start_in_worker(
+            message,
+            serialization::plan_to_json(&plan),
+            plan,
+            api_key,
+            None,
+            on_end,
+        )?;
         self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
         Ok(())
     }

@@ -2,13 +2,13 @@
 
 use leptos::prelude::*;
 
-use super::checks::FormValidation;
+use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
 use super::plan_form::PlanFormState;
 use crate::browser::prefs;
 use fwit_form::experiment_form::assign_problems_to_controls;
 use fwit_model::json;
-use fwit_model::plan::{PlanDraft, PlanField, ValidationProblem, wire};
+use fwit_model::plan::{PlanDraft, PlanField, ValidationProblem, serialization};
 use fwit_present::route::Route;
 use fwit_report::experiment::{self, Experiment, ExperimentDraft, ExperimentTemplate};
 
@@ -93,7 +93,8 @@ impl ExperimentFormState {
         let (file, _) =
             experiment::read_experiment(json.as_bytes()).map_err(|error| error.to_string())?;
         let base = fwit_model::json::to_compact_string(&file.base);
-        let plan = wire::parse_plan(&base).map_err(|_| "Its plan can't be read.".to_string())?;
+        let plan =
+            serialization::parse_plan(&base).map_err(|_| "Its plan can't be read.".to_string())?;
         form.fill_from_plan(&plan);
         self.draft.set(Some(ExperimentDraft::from_file(&file)));
         self.validation.reset();

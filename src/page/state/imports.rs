@@ -13,7 +13,7 @@ use leptos::prelude::*;
 use super::analysis::{MAX_MAIN_THREAD_FILE_BYTES, try_open_on_main_thread};
 use crate::browser::files::InputFile;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
-use crate::browser::worker_program;
+use crate::browser::worker_module;
 use fwit_messages::{FromWorker, OpenedItem, ToWorker};
 
 /// The progress of the import.
@@ -153,7 +153,7 @@ impl ImportQueue {
         initial_cancel_count: u32,
         on_item: &mut impl AsyncFnMut(ImportedEntry),
     ) -> Result<(), String> {
-        if !worker_program::is_loaded()
+        if !worker_module::is_loaded()
             && file.size <= MAX_MAIN_THREAD_FILE_BYTES as u64
             && let Ok(bytes) = file.read_bytes().await
             && let Some(run) = try_open_on_main_thread(&bytes)

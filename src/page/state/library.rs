@@ -1,9 +1,9 @@
 //! This browser's saved runs and experiments: the list of cards, the store behind it, and a cache
 //! of recently opened items.
 
+mod checkpoints;
 mod deleted;
 pub(super) mod edit;
-mod under_way;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -16,9 +16,9 @@ use leptos::prelude::*;
 use self::deleted::UndoableDeletion;
 use super::analysis::{AnalysisClient, ComparisonUpdate, PendingComparison};
 use super::item::LibraryItem;
-use crate::browser::channel::TabChannel;
 use crate::browser::environment::now_rfc3339;
-use crate::browser::store::{RunStore, RunStoreError, StoredRun};
+use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
+use crate::browser::tab_channel::TabChannel;
 use fwit_messages::{OpenedExperiment, OpenedRun, RunKey};
 use fwit_present::library::{
     LibraryCard, expired_run_ids, nearest_run_with_setting, next_card_to_evict, parse_card_expiry,

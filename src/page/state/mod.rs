@@ -8,9 +8,9 @@
 //! tests/e2e.
 
 mod analysis;
-mod checks;
 mod engine;
 mod experiment_form;
+mod form_validation;
 mod imports;
 mod item;
 mod library;
@@ -22,12 +22,12 @@ mod result_filters;
 mod theme;
 
 pub use self::analysis::{ComparisonUpdate, PendingComparison};
-pub use self::checks::FormValidation;
 pub use self::engine::{
     ConnectionCheckState, EngineClient, EngineStatus, ProgressCheckpoint, RunMode, RunOutcome,
     TrialState, run_lock_name, run_name_from_lock,
 };
 pub use self::experiment_form::ExperimentFormState;
+pub use self::form_validation::FormValidation;
 pub use self::imports::{AmbiguousFile, FileImportProgress, ImportQueue};
 pub use self::item::LibraryItem;
 pub use self::library::RunLibrary;

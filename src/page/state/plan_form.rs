@@ -4,21 +4,23 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use leptos::prelude::*;
 
-use super::checks::FormValidation;
+use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
 use super::notices::NoticeQueue;
 use super::notices::UNDO_LABEL;
 use crate::browser::{document, prefs};
 use fwit_engine::check::NodeConnectionCheck;
-use fwit_form::addresses::{self, AddressSearchTrigger, ExtraAddressState, ExtraAddressStates};
+use fwit_form::extra_addresses::{
+    self, AddressSearchTrigger, ExtraAddressState, ExtraAddressStates,
+};
 use fwit_form::node_list::{NodeProbeResults, with_nodes_from_text};
 use fwit_form::protocol::default_custom_protocol_json;
 use fwit_model::json;
 use fwit_model::plan::{
-    BaseUrl, NodeDraft, Plan, PlanDraft, SIM_PRESETS, decode_plan_link, preset_plan, wire,
+    BaseUrl, NodeDraft, Plan, PlanDraft, SIM_PRESETS, decode_plan_link, preset_plan, serialization,
 };
 use fwit_model::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL, built_in_protocol};
-use fwit_present::form::{
+use fwit_present::plan_form::{
     apply_preset, draft_with_nodes, edit_draft, is_loopback_host, next_unused_node_name,
     sort_problems, use_own_cluster, use_simulated_cluster,
 };
@@ -59,7 +61,8 @@ impl PlanFormState {
     pub fn new() -> PlanFormState {
         let before = prefs::get_tab_value(DRAFT_STORAGE_KEY)
             .and_then(|json| json::parse_json(json.as_bytes()).ok());
-        let last = prefs::get_preference("plan").and_then(|json| wire::parse_plan(&json).ok());
+        let last =
+            prefs::get_preference("plan").and_then(|json| serialization::parse_plan(&json).ok());
         // Visitors of a hosted page have no cluster yet.
         let simulates = last.is_none() && !is_loopback_host(&document::page_host());
         let plan = last.or_else(|| preset_plan("quick"));
@@ -140,7 +143,7 @@ impl PlanFormState {
         // A plan from a file may name nodes that this user does not want to contact.
         self.may_probe.set(false);
         self.address_cache
-            .update(|cache| addresses::mark_chosen_by_user(cache, &plan.cluster.nodes));
+            .update(|cache| extra_addresses::mark_chosen_by_user(cache, &plan.cluster.nodes));
         self.replace_draft(PlanDraft::from_plan(plan));
     }
 
@@ -226,7 +229,7 @@ impl PlanFormState {
     /// is necessary.
     pub fn address_search_plan(self, trigger: AddressSearchTrigger) -> Option<Plan> {
         let plan = self.draft.with(PlanDraft::to_plan).ok()?;
-        self.address_cache.with(|cache| addresses::plan_address_probes(&plan, cache, trigger))
+        self.address_cache.with(|cache| extra_addresses::plan_address_probes(&plan, cache, trigger))
     }
 
     /// Adds the results of a search for extra addresses.
@@ -236,19 +239,19 @@ impl PlanFormState {
         checks: &[NodeConnectionCheck],
     ) {
         self.update_extra_addresses(|draft, cache| {
-            addresses::apply_search_results(draft, cache, trigger, checks)
+            extra_addresses::apply_search_results(draft, cache, trigger, checks)
         });
     }
 
     /// Adapts the number of extra addresses that the page found to what the plan needs now.
     pub fn resize_extra_addresses(self) {
         self.update_extra_addresses(|draft, cache| {
-            addresses::resize_found_addresses(draft, cache);
+            extra_addresses::resize_found_addresses(draft, cache);
         });
     }
 
     pub fn remove_extra_addresses(self) {
-        self.update_extra_addresses(addresses::remove_extra_addresses);
+        self.update_extra_addresses(extra_addresses::remove_extra_addresses);
     }
 
     /// Records that the user has edited this node's extra addresses.
@@ -281,7 +284,7 @@ impl PlanFormState {
 
     /// Saves a plan for the next visit.
     pub fn save_as_last_plan(self, plan: &Plan) {
-        prefs::set_preference("plan", Some(&wire::plan_to_json(plan)));
+        prefs::set_preference("plan", Some(&serialization::plan_to_json(plan)));
     }
 
     fn replace_draft(self, draft: PlanDraft) {

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tokio::runtime::{self, Runtime};
 
 use crate::command::ChromedriverCommand;
-use crate::given;
+use crate::test_env;
 
 /// Maximum time of a single command. One command waits for a whole run.
 pub const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);
@@ -123,7 +123,7 @@ impl Browser {
 
     /// Like [`Browser::start`], with additional arguments for Chromium.
     pub fn start_with_args(extra_args: &[String]) -> Result<Self> {
-        let chrome = given::path_from_env("CHROME")?;
+        let chrome = test_env::path_from_env("CHROME")?;
         let mut capabilities = Capabilities::new();
         let mut args: Vec<&str> =
             CHROMIUM_ARGS.into_iter().chain(extra_args.iter().map(String::as_str)).collect();
@@ -133,7 +133,7 @@ impl Browser {
             .insert("goog:chromeOptions".to_owned(), json!({ "binary": chrome, "args": args }));
         capabilities.insert("goog:loggingPrefs".to_owned(), json!({ "browser": "ALL" }));
         let browser =
-            Self::start_session(&chrome, &given::path_from_env("CHROMEDRIVER")?, capabilities)?;
+            Self::start_session(&chrome, &test_env::path_from_env("CHROMEDRIVER")?, capabilities)?;
         browser.resize(1280, 800)?;
         Ok(browser)
     }
@@ -164,9 +164,10 @@ impl Browser {
 
     /// The path of a program, which may be missing outside CI.
     fn optional_program_path(variable: &str) -> Result<Option<PathBuf>> {
-        if xtask::need::is_ci() || std::env::var_os(variable).is_some_and(|value| !value.is_empty())
+        if xtask::optional_tools::is_ci()
+            || std::env::var_os(variable).is_some_and(|value| !value.is_empty())
         {
-            return given::path_from_env(variable).map(Some);
+            return test_env::path_from_env(variable).map(Some);
         }
         eprintln!("SKIPPED: {variable} is not set, so nothing runs in Firefox here");
         Ok(None)

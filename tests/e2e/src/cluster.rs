@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail};
 use xtask::cluster::{ClusterNode, ClusterProcess as Running};
 use xtask::ports::ensure_port_free;
 
-use crate::given;
+use crate::test_env;
 
 /// Maximum time for the cluster to elect its first leader, or to respond.
 const CLUSTER_TIMEOUT: Duration = Duration::from_secs(60);
@@ -30,7 +30,7 @@ impl TestCluster {
     /// # Errors
     /// When `FWIT_CLUSTER_BIN` is not set, no ports are free, or the cluster does not become ready.
     pub fn start(nodes: u16, flags: &[&str]) -> Result<Self> {
-        let program = given::path_from_env("FWIT_CLUSTER_BIN")?;
+        let program = test_env::path_from_env("FWIT_CLUSTER_BIN")?;
         let (port, count) = (find_free_ports(nodes)?.to_string(), nodes.to_string());
         let mut all = vec!["--nodes", &count, "--port", &port];
         all.extend(flags);
@@ -126,7 +126,7 @@ impl TestCluster {
         let first = self.nodes().first().context("the cluster has no nodes")?;
         let port = first.url.rsplit(':').next().context("a node's URL has a port")?;
         let id = name.trim_start_matches('n');
-        let mut command = Command::new(given::path_from_env("FWIT_CLUSTER_BIN")?);
+        let mut command = Command::new(test_env::path_from_env("FWIT_CLUSTER_BIN")?);
         command.args(["node", "--id", id, "--port", port]);
         command.args(["--nodes", &self.nodes().len().to_string()]).arg("--data").arg(data);
         command.args(flags).stdout(Stdio::null());

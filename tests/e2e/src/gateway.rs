@@ -4,10 +4,10 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use xtask::service::BackgroundProcess;
+use xtask::background_process::BackgroundProcess;
 
 use crate::cluster::find_free_ports;
-use crate::{PageServer, given};
+use crate::{PageServer, test_env};
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -26,7 +26,7 @@ impl TestGateway {
     /// # Errors
     /// When `FWIT_GATEWAY_BIN` or `FWIT_DIST` is not set, or the gateway does not become ready.
     pub fn start(nodes: &[String], key: Option<(&str, &str)>) -> Result<Self> {
-        let mut command = Command::new(given::path_from_env("FWIT_GATEWAY_BIN")?);
+        let mut command = Command::new(test_env::path_from_env("FWIT_GATEWAY_BIN")?);
         let first = find_free_ports(u16::try_from(nodes.len())? + 1)?;
         command
             .arg("--page")

@@ -7,8 +7,8 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_export::k6::export_k6_script;
 use fwit_import::ImportedItem;
-use fwit_model::plan::wire;
-use fwit_run::wire::RunFile;
+use fwit_model::plan::serialization;
+use fwit_run::format::RunFile;
 use serde_json::Value;
 use xtask::process;
 
@@ -62,7 +62,7 @@ impl K6Runner {
     /// # Errors
     /// When the plan is invalid, k6 fails, or fwit can't read its output.
     pub fn run_plan(&self, plan: &Value) -> Result<K6RunOutput> {
-        let plan = wire::parse_plan(&plan.to_string())
+        let plan = serialization::parse_plan(&plan.to_string())
             .map_err(|problems| anyhow::anyhow!("the plan is none: {problems:?}"))?;
         let script = export_k6_script(&plan)?;
         let folder = tempfile::tempdir()?;

@@ -30,13 +30,11 @@
 //! stopped on drop.
 
 pub mod axe;
-pub mod bare;
 pub mod bench;
 pub mod browser;
 pub mod cluster;
 mod command;
 pub mod gateway;
-mod given;
 pub mod grid;
 pub mod host;
 pub mod k6;
@@ -45,9 +43,11 @@ pub mod npm;
 pub mod page;
 pub mod pypi;
 pub mod python;
+pub mod reference_loop;
 pub mod server;
 pub mod states;
 pub mod systems;
+mod test_env;
 
 pub use browser::{Browser, ColourScheme, PooledBrowser};
 pub use cluster::{RestartedNode, TestCluster};
@@ -61,5 +61,5 @@ pub use systems::{EtcdCluster, WebdisCluster};
 /// # Errors
 /// When `FWIT_BIN` is not set, or there is no such file.
 pub fn fwit_binary_path() -> anyhow::Result<std::path::PathBuf> {
-    given::path_from_env("FWIT_BIN")
+    test_env::path_from_env("FWIT_BIN")
 }

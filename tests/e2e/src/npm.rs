@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
-use xtask::{need, process, tools};
+use xtask::{optional_tools, process, tools};
 
 /// Returns the folder of a package such as `speedscope@1.25.0`, and installs it if it is missing.
 /// Returns `None`, and prints a message, if npm is missing; whatever needs the package can then be
@@ -28,7 +28,7 @@ pub fn install_package(spec: &str) -> Result<Option<PathBuf>> {
     if marker_file.is_file() {
         return Ok(Some(package));
     }
-    let Some(npm) = need::find_program_or_skip("npm", "apt-get install npm")? else {
+    let Some(npm) = optional_tools::find_program_or_skip("npm", "apt-get install npm")? else {
         return Ok(None);
     };
     let mut install = Command::new(npm);

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use xtask::page::PageServerProcess as Served;
+use xtask::page_server::PageServerProcess as Served;
 
-use crate::given;
+use crate::test_env;
 
 /// A served page. The server stops when dropped.
 #[derive(Debug)]
@@ -24,7 +24,7 @@ impl PageServer {
 
     /// The folder of the built page.
     pub fn dist_folder() -> Result<PathBuf> {
-        given::path_from_env("FWIT_DIST")
+        test_env::path_from_env("FWIT_DIST")
     }
 
     /// The folder of another build in `FWIT_BEFORE`. Measurements then compare the two builds.
@@ -37,7 +37,9 @@ impl PageServer {
     /// # Errors
     /// When `FWIT_CLUSTER_BIN` is not set, or the folder has no page.
     pub fn serve_folder(folder: &Path) -> Result<Self> {
-        Ok(Self { served: Served::serve(&given::path_from_env("FWIT_CLUSTER_BIN")?, folder, 0)? })
+        Ok(Self {
+            served: Served::serve(&test_env::path_from_env("FWIT_CLUSTER_BIN")?, folder, 0)?,
+        })
     }
 
     /// The page's origin, `http://127.0.0.1:PORT`, as needed for a cluster's `--page-origin`.

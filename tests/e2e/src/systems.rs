@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 use serde_json::{Value, json};
-use xtask::need;
+use xtask::optional_tools;
 
 use crate::cluster::{find_free_ports, parse_metrics};
 
@@ -78,8 +78,9 @@ pub struct EtcdCluster {
 impl EtcdCluster {
     /// Starts three members and waits for a leader. Returns `None` if etcd is missing outside CI.
     pub fn start() -> Result<Option<Self>> {
-        let program = need::find_program_or_skip("etcd", "apt-get install etcd-server")?;
-        let etcdctl = need::find_program_or_skip("etcdctl", "apt-get install etcd-client")?;
+        let program = optional_tools::find_program_or_skip("etcd", "apt-get install etcd-server")?;
+        let etcdctl =
+            optional_tools::find_program_or_skip("etcdctl", "apt-get install etcd-client")?;
         let (Some(program), Some(etcdctl)) = (program, etcdctl) else { return Ok(None) };
         let folder = tempfile::tempdir()?;
         let mut etcd = Self {
@@ -224,8 +225,9 @@ impl WebdisCluster {
     /// # Errors
     /// When they don't start, or a program is missing in CI.
     pub fn start() -> Result<Option<Self>> {
-        let redis = need::find_program_or_skip("redis-server", "apt-get install redis-server")?;
-        let webdis = need::find_program_or_skip("webdis", "apt-get install webdis")?;
+        let redis =
+            optional_tools::find_program_or_skip("redis-server", "apt-get install redis-server")?;
+        let webdis = optional_tools::find_program_or_skip("webdis", "apt-get install webdis")?;
         let (Some(redis), Some(webdis)) = (redis, webdis) else { return Ok(None) };
         let (folder, port) = (tempfile::tempdir()?, find_free_ports(3)?);
         let mut processes = Vec::new();

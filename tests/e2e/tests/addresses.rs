@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer, TestCluster};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::RUN_TIMEOUT;

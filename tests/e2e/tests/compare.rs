@@ -2,7 +2,7 @@
 //! baseline, and exports a report. Also opens a run from the trend.
 
 use fwit_e2e::{Browser, PageServer};
-use fwit_model::plan::{preset_plan, wire};
+use fwit_model::plan::{preset_plan, serialization};
 use serde_json::{Value, json};
 
 use crate::clicks::{click_button, fill_field};
@@ -10,7 +10,7 @@ use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
 /// Runs a simulated minute with this number of clients, and returns the run's id.
 fn simulate_one_minute_run(browser: &Browser, name: &str, clients: u32) -> String {
-    let text = wire::plan_to_json(&preset_plan("three regions").unwrap());
+    let text = serialization::plan_to_json(&preset_plan("three regions").unwrap());
     let mut plan: Value = serde_json::from_str(&text).unwrap();
     let load = json!({ "entities": clients, "warmup_s": 2, "duration_s": 60 });
     merge_plan_changes(&mut plan, json!({ "name": name, "load": load }));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use fwit_e2e::{Browser, PageServer};
-use fwit_run::wire::OutcomeCounts;
+use fwit_run::format::OutcomeCounts;
 
 use crate::clicks::{click_button, fill_field};
 use crate::plain_server::{self, PlainRequest};

@@ -14,11 +14,11 @@ use fwit_drive::{
 };
 use fwit_e2e::grid::SeleniumGrid;
 use fwit_e2e::{PageServer, TestCluster};
-use fwit_model::plan::{Plan, wire};
+use fwit_model::plan::{Plan, serialization};
 use fwit_report::experiment::stickiness_experiment;
 use fwit_report::run::summary;
 use fwit_report::run::view::{Measure, PERCENTILES, RunEndReason, RunView};
-use fwit_run::wire::{LatencyRecord, RunFile};
+use fwit_run::format::{LatencyRecord, RunFile};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -34,7 +34,7 @@ fn cluster_plan(cluster: &TestCluster, clients: u32, seconds: u64) -> Plan {
         "mix": { "get": 3, "set": 2, "bump": 1 },
         "subscribers": 0,
     });
-    wire::parse_plan(&text.to_string()).unwrap()
+    serialization::parse_plan(&text.to_string()).unwrap()
 }
 
 fn local_browser_settings(page: &PageServer, browsers: u32) -> BrowserSettings {
@@ -170,7 +170,7 @@ fn two_browsers_produce_one_merged_run() {
         .map(|node| std::mem::take(&mut node.extra_addresses))
         .collect();
     assert!(addresses.iter().all(|addresses| addresses.len() > 1), "{addresses:?}");
-    assert_eq!(executed_plan, wire::to_plan_file(&plan));
+    assert_eq!(executed_plan, serialization::to_plan_file(&plan));
     let summed = |p: &RemoteProgress| {
         p.sum.answers > 0
             && p.sum.answers == p.browsers.iter().map(|b| b.numbers.answers).sum::<u64>()

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
-use fwit_model::plan::wire;
+use fwit_model::plan::serialization;
 use fwit_report::run::view::Measure;
 use serde_json::{Value, json};
 
@@ -68,7 +68,8 @@ fn assert_same_url_requests_are_timed_individually(browser: &Browser) {
 
 fn assert_simulated_run_matches_native(browser: &Browser) {
     let plan: Value =
-        serde_json::from_str(&wire::plan_to_json(&hashed_run::all_features_plan())).unwrap();
+        serde_json::from_str(&serialization::plan_to_json(&hashed_run::all_features_plan()))
+            .unwrap();
     start_run(browser, &plan);
     let (_, file, _) = wait_for_run(browser);
     // Keys and messages contain the run's id.

@@ -12,9 +12,9 @@ use fwit_e2e::TestCluster;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::kept::FaultyStore;
+use crate::cli_run::{exit_code_and_output, fwit_run_command};
+use crate::correctness::FaultyStore;
 use crate::plain_server::{self, PlainRequest, PlainResponse};
-use crate::program::{exit_code_and_output, fwit_run_command};
 
 /// A fault: its name, how the server responds to data requests, the expected exit code, and a JUnit
 /// test that must fail.

@@ -7,7 +7,7 @@ use fwit_e2e::cluster::REDIRECTS_KEY;
 use fwit_e2e::{Browser, PageServer, PythonEnv, TestCluster};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::Measure;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};

@@ -11,14 +11,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster, WebdisCluster};
-use fwit_engine::order::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
+use fwit_engine::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
 use fwit_quantities::units::Micros;
 use fwit_run::verification::LinearizabilityResult;
 use fwit_stats::random::RandomStream;
 use reqwest::blocking::Client;
 use serde_json::{Value, json};
 
-use fwit_test_support::checker;
+use fwit_test_support::linearizability;
 
 use crate::runs::{RUN_TIMEOUT, open_library, start_run, wait_for_run};
 
@@ -160,7 +160,7 @@ fn another_checker_agrees_on_histories_of_the_local_cluster() {
         let each = ops.iter().map(|(client_id, writes, value, began, ended)| {
             (*client_id as usize, *writes, *value, *began, *ended)
         });
-        let theirs = checker::is_linearizable(each);
+        let theirs = linearizability::is_linearizable(each);
         assert_eq!(orders.violating_key_count() == 0, theirs, "{ops:?}");
         wrong += u32::from(!theirs);
     }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use fwit_e2e::EtcdCluster;
 use fwit_e2e::cluster::find_free_ports;
-use xtask::need;
+use xtask::optional_tools;
 
 const PROXIES_DOC: &str = include_str!("../../../docs/proxies.md");
 const PROXY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -90,7 +90,9 @@ fn assert_cors_and_timing_headers(first: u16) {
 
 #[test]
 fn nginx_config_adds_cors_and_timing_headers() {
-    let Some(nginx) = need::find_program_or_skip("nginx", "apt-get install nginx").unwrap() else {
+    let Some(nginx) =
+        optional_tools::find_program_or_skip("nginx", "apt-get install nginx").unwrap()
+    else {
         return;
     };
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
@@ -109,7 +111,9 @@ fn nginx_config_adds_cors_and_timing_headers() {
 
 #[test]
 fn caddy_config_adds_cors_and_timing_headers() {
-    let Some(caddy) = need::find_program_or_skip("caddy", "apt-get install caddy").unwrap() else {
+    let Some(caddy) =
+        optional_tools::find_program_or_skip("caddy", "apt-get install caddy").unwrap()
+    else {
         return;
     };
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use fwit_report::run::view::RunEndReason;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::RUN_TIMEOUT;

@@ -5,12 +5,12 @@ use std::process::Command;
 
 use fwit_e2e::{Browser, PageServer, PythonEnv, npm};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_model::plan::{preset_plan, wire};
+use fwit_model::plan::{preset_plan, serialization};
 use fwit_present::selection::selection_table_rows;
 use fwit_quantities::units::Micros;
 use fwit_report::run::select::{RunSelection, view_selection};
 use fwit_report::run::view::{Measure, RunView};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use serde_json::json;
 
 use crate::clicks::click_button;
@@ -28,7 +28,7 @@ fn selection_and_all_exports_match_native_output() {
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let mut plan = preset_plan("busy leader").unwrap();
     plan.load.duration = Micros::from_secs(60.0);
-    start_run(&browser, &serde_json::from_str(&wire::plan_to_json(&plan)).unwrap());
+    start_run(&browser, &serde_json::from_str(&serialization::plan_to_json(&plan)).unwrap());
     let (_, file, view) = wait_for_run(&browser);
     browser.eval(&format!("location.hash = '#/run/{}';", view.id), &[]).unwrap();
     browser.wait_for("document.querySelector('.selection .chip')", RUN_TIMEOUT).unwrap();

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use fwit_e2e::{Browser, PageServer, PooledBrowser};
 use fwit_report::run::view::RunView;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use serde_json::{Value, json};
 
 /// Maximum time of a run in these tests.

@@ -1,7 +1,7 @@
 //! Runs, servers and checkers that the tests of several crates use.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
-pub mod checker;
-pub mod faulty;
+pub mod faulty_server;
 pub mod hashed_run;
+pub mod linearizability;
 pub mod simulated;

@@ -5,7 +5,7 @@ use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_model::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 /// The API key of the runs: no export may contain it.

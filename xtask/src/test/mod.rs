@@ -4,7 +4,7 @@
 //! checks themselves are tests, lints and budgets elsewhere. A requested step either runs or fails;
 //! none is skipped silently.
 
-mod table;
+mod summary_table;
 
 use std::process::Command;
 use std::thread::{self, JoinHandle};
@@ -17,9 +17,9 @@ use crate::browser::{self, ChromeInstallation, FirefoxInstallation};
 use crate::tools::{
     self, CLIPPY_WRAPPER_ARGS, cargo_command, with_low_priority, workspace_cargo_command,
 };
-use crate::{build, e2e, need, process, prove, workspace};
+use crate::{build, e2e, optional_tools, process, prove, workspace};
 
-use table::{StepOutcome, StepResult};
+use summary_table::{StepOutcome, StepResult};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TestStep {
@@ -127,7 +127,7 @@ pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
             break;
         }
     }
-    eprintln!("\n{}", table::format_summary_table(&results, started.elapsed()));
+    eprintln!("\n{}", summary_table::format_summary_table(&results, started.elapsed()));
     let failed: Vec<&str> = results
         .iter()
         .filter(|line| line.outcome != StepOutcome::Passed)
@@ -230,7 +230,7 @@ fn build_without_warnings(command: &mut Command) -> Result<()> {
 /// waits.
 fn install_e2e_dependencies() -> Result<ChromeInstallation> {
     let browser = ChromeInstallation::find_or_install()?;
-    if need::is_ci() {
+    if optional_tools::is_ci() {
         FirefoxInstallation::find_or_skip()?;
     }
     browser::ensure_python_venv()?;

@@ -12,20 +12,20 @@ use std::{env, fs};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_model::json;
-use fwit_model::plan::{Plan, wire};
+use fwit_model::plan::{Plan, serialization};
 use fwit_report::checks::{Check, CheckKind, planned_checks};
 use fwit_report::experiment::extend_experiment;
 use fwit_report::experiment::view::ExperimentView;
-use fwit_stats::search::{
+use fwit_stats::version_search::{
     LogRatioSummary, PAIRS_AT_ANALYSES, VersionBisection, VersionTestResult, classify_version,
     confirm_change,
 };
 use serde::{Deserialize, Serialize};
 
 use self::result::{BisectResult, CommitEffect, GitCommit, Slowdown};
-use super::contest::{self, AbRun, PeriodDesign};
-use super::processes::ProcessFaults;
-use super::side::VariantBuild;
+use super::ab_run::{self, AbRun, PeriodDesign};
+use super::process_faults::ProcessFaults;
+use super::variant_build::VariantBuild;
 use super::worktree;
 use crate::exit::ExitOutcome;
 use crate::files;
@@ -91,7 +91,7 @@ struct Bisection<'a> {
 
 /// Runs `fwit bisect`.
 pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
-    let mut plan = contest::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
+    let mut plan = ab_run::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
     let commits = worktree::commits_between(&flags.good, &flags.bad)?;
     let commits: Vec<_> =
         commits.into_iter().map(|(hash, subject)| GitCommit { hash, subject }).collect();
@@ -143,7 +143,7 @@ fn short_hash(hash: &str) -> &str {
 fn create_cache_folder(plan: Option<&Plan>, flags: &BisectFlags, good: &str) -> Result<PathBuf> {
     let mut hasher = DefaultHasher::new();
     let bad = worktree::resolve_commit(&flags.bad)?;
-    let plan = plan.map(wire::plan_to_json).unwrap_or_default();
+    let plan = plan.map(serialization::plan_to_json).unwrap_or_default();
     (plan, good, bad, &flags.build, &flags.run, flags.period).hash(&mut hasher);
     if flags.load.load.is_some() || flags.load.prepare.is_some() {
         flags.load.hash(&mut hasher);
@@ -297,7 +297,7 @@ impl Bisection<'_> {
             period_s: self.flags.period,
             random_order: true,
         };
-        let mut file = contest::create_ab_experiment(self.plan.as_ref(), &builds, design)?;
+        let mut file = ab_run::create_ab_experiment(self.plan.as_ref(), &builds, design)?;
         let one_at_a_time = self.flags.one_at_a_time;
         let (interrupt, progress) = (&self.interrupt, &self.progress);
         let ab_run = AbRun::new(

@@ -6,7 +6,7 @@ use anyhow::Result;
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
 use fwit_report::checks::{CheckKind, CheckStatus, default_check};
 use fwit_report::experiment::view::{ExperimentView, MetricUnit};
-use fwit_stats::search::VersionEffectEstimate;
+use fwit_stats::version_search::VersionEffectEstimate;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

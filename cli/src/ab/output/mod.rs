@@ -16,7 +16,7 @@ mod units;
 use std::io::Cursor;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use fwit_present::figure::format_percent;
+use fwit_present::number_format::format_percent;
 use fwit_report::experiment::benchmark::{BenchmarkMetric, BenchmarkMetricKind};
 use fwit_report::experiment::view::MetricUnit;
 use fwit_report::run::columns::StatColumn;

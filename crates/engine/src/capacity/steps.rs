@@ -5,11 +5,11 @@ use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_stats::sparse::{SparseHistogram, bucket_range};
 
-use super::gave_way::{LatencyTotals, StepMeasurements};
+use super::bottleneck::{LatencyTotals, StepMeasurements};
 use super::{CapacityResult, CapacitySearch, CapacityStep, MAX_FAILURE_FRACTION, to_search_step};
 use crate::environment::{Clock, Transport};
 use crate::live_run::{LiveRun, TICK_INTERVAL};
-use fwit_run::verdict::DisturbanceKind;
+use fwit_run::health::DisturbanceKind;
 
 /// The start of a step, in which the cluster adapts to the rate, s. It is not measured.
 const SETTLE_TIME_S: u64 = 1;

@@ -21,11 +21,11 @@ use fwit_quantities::sample::{
     HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
 };
 use fwit_quantities::units::Micros;
+use fwit_run::format::MAX_SERIES_BUCKETS;
+use fwit_run::format::OperationSecondStats;
+use fwit_run::latency_histograms::LatencyHistograms;
 use fwit_run::measurements::{Measurements, RequestCounts, RunPhase};
-use fwit_run::times::LatencyHistograms;
-use fwit_run::wire::MAX_SERIES_BUCKETS;
-use fwit_run::wire::OperationSecondStats;
-use fwit_stats::errors::ErrorAggregator;
+use fwit_stats::error_groups::ErrorAggregator;
 use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
 use fwit_stats::histogram::{new_histogram, record_latency};
 use fwit_stats::moments::Moments;
@@ -503,8 +503,8 @@ impl Recorder {
     }
 }
 
+mod accessors;
 mod nodes;
-mod read;
 mod tallies;
 #[cfg(test)]
 mod tests;

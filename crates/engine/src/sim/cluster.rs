@@ -4,11 +4,11 @@
 //! processing can be computed immediately: when it starts, how long it takes, and whether a crash
 //! interrupts it (crashes are known in advance).
 
-use super::ask::{self, SimRequest, SimWrite};
 use super::event_streams::SimEventStreams;
+use super::outage_timeline::OutageTimeline;
+use super::request_parser::{self, SimRequest, SimWrite};
 use super::service_time::{DriftProcess, ServiceTimeDistribution, sample_one_way_delay};
 use super::store::{SimKeyValueStore, StoredValue};
-use super::timeline::OutageTimeline;
 use fwit_model::plan::{FollowerReadMode, FollowerWriteMode, SimCluster, SimDelay, SimRateLimit};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
@@ -21,7 +21,7 @@ pub struct SimClusterState {
     /// Round trips between nodes, at index `from * n + to`.
     links: Vec<SimDelay>,
     link_random: RandomStream,
-    factors: [f64; ask::OPERATION_COUNT],
+    factors: [f64; request_parser::OPERATION_COUNT],
     fsync: ServiceTimeDistribution,
     drift: DriftProcess,
     /// Which nodes are up, and which one leads.
@@ -120,7 +120,7 @@ impl SimClusterState {
             links,
             link_random: stream("sim link", 0),
             factors: std::array::from_fn(|op| {
-                sim.factors.get(ask::operation_name(op)).copied().unwrap_or(1.0)
+                sim.factors.get(request_parser::operation_name(op)).copied().unwrap_or(1.0)
             }),
             fsync: ServiceTimeDistribution::new(&sim.fsync),
             drift: DriftProcess::new(sim.drift, seed),

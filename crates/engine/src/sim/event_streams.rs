@@ -6,7 +6,7 @@ use std::collections::BinaryHeap;
 use std::rc::Rc;
 use std::task::Waker;
 
-use super::ask::substring_between;
+use super::request_parser::substring_between;
 use super::service_time::sample_one_way_delay;
 use fwit_model::plan::SimEventDelivery;
 use fwit_quantities::units::Micros;

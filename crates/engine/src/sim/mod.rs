@@ -9,10 +9,10 @@
 pub mod clock;
 pub mod transport;
 
-mod ask;
 mod cluster;
 mod event_streams;
+mod outage_timeline;
+mod request_parser;
 mod service_time;
 mod store;
-mod timeline;
 pub mod variants;

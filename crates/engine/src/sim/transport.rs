@@ -10,10 +10,10 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::task::Poll;
 
-use super::ask::{self, SimRequest, substring_between};
 use super::clock::VirtualClock;
 use super::cluster::{NO_LEADER_MESSAGE, RequestDisposition, SimClusterState, SimResponseBody};
 use super::event_streams::SubscriberInbox;
+use super::request_parser::{self, SimRequest, substring_between};
 use crate::environment::{
     Clock, ConcurrencyLimits, EventStream, StreamItem, TimingAvailability, Transport,
     TransportError, TransportRequest, TransportResponse,
@@ -247,7 +247,7 @@ impl Transport for SimTransport {
         let Some(first) = first else {
             return Err(TransportError("there is no such simulated node".into()));
         };
-        let (ask, operation) = ask::parse_request(call.request);
+        let (ask, operation) = request_parser::parse_request(call.request);
         let text = &*call.request.body;
         let mut node = first;
         for _ in 0..MAX_HOPS {

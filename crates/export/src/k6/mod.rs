@@ -11,14 +11,14 @@
 //! Tests: tests/k6.rs runs the script against a mock of k6, and `cargo xtask prove k6` runs it with
 //! k6 itself.
 
-mod left_out;
+mod limitations;
 mod options;
 mod protocol;
 
 use fwit_model::json;
-use fwit_model::plan::{Plan, wire};
+use fwit_model::plan::{Plan, serialization};
 
-pub use left_out::describe_limitations;
+pub use limitations::describe_limitations;
 
 /// The parts of the script that are the same for all plans: one for users and nodes, one that
 /// interprets the protocol.
@@ -57,7 +57,7 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
         return Err(K6ExportError::Simulated);
     }
     let limitations = describe_limitations(plan);
-    let mut file = wire::to_plan_file(plan);
+    let mut file = serialization::to_plan_file(plan);
     file.seed &= MAX_SEED;
     let data = format!(
         "// The plan, as fwit's files have it.\nconst PLAN = {};\n\n\

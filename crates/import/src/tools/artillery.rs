@@ -12,11 +12,11 @@
 use std::collections::BTreeMap;
 
 use fwit_model::protocol::OperationKind;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
 use super::{Importer, RecordLayout};
 use crate::draft::{RunDraft, SourceInfo, outcome_from_status};
 use crate::error::ImportError;
@@ -38,8 +38,8 @@ const PERIOD_MS: i64 = 10_000;
 
 fn is_artillery_report(head: &[u8]) -> bool {
     let keys = ["\"aggregate\"", "\"counters\"", "\"firstCounterAt\""];
-    figures::is_json_object_containing(head, &keys)
-        || figures::is_json_object_containing(
+    json_summary::is_json_object_containing(head, &keys)
+        || json_summary::is_json_object_containing(
             head,
             &["\"aggregate\"", "\"counters\"", "\"vusers.created\""],
         )
@@ -106,7 +106,7 @@ impl PeriodMetrics {
     }
 
     fn counter(&self, name: &str) -> u64 {
-        self.counters.get(name).and_then(figures::parse_count).unwrap_or_default()
+        self.counters.get(name).and_then(json_summary::parse_count).unwrap_or_default()
     }
 
     fn latency_summary(&self, name: &str) -> Option<&LatencySummary> {
@@ -119,7 +119,7 @@ impl PeriodMetrics {
         let mut all: BTreeMap<&str, OutcomeCounts> = BTreeMap::new();
         for (name, n) in &self.counters {
             let Some(rest) = name.strip_prefix(prefix) else { continue };
-            let Some(n) = figures::parse_count(n).filter(|n| *n > 0) else { continue };
+            let Some(n) = json_summary::parse_count(n).filter(|n| *n > 0) else { continue };
             if let Some((endpoint, code)) = rest.rsplit_once("codes.") {
                 if let Ok(code) = code.parse::<u16>() {
                     *all.entry(endpoint).or_default().codes.entry(code).or_default() += n;
@@ -135,7 +135,7 @@ impl PeriodMetrics {
 
 fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut file: ArtilleryReport =
-        figures::parse_json_document(FORMAT_NAME, &input.read_remaining_text()?)?;
+        json_summary::parse_json_document(FORMAT_NAME, &input.read_remaining_text()?)?;
     std::iter::once(&mut file.aggregate)
         .chain(&mut file.intermediate)
         .for_each(PeriodMetrics::normalize_metric_names);
@@ -172,7 +172,9 @@ fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
 
 /// Wall-clock time in ms, if it is between 1970 and 2201.
 fn parse_timestamp_ms(value: &Value) -> Option<i64> {
-    figures::parse_finite_number(value).filter(|ms| (0.0..7.3e12).contains(ms)).map(|ms| ms as i64)
+    json_summary::parse_finite_number(value)
+        .filter(|ms| (0.0..7.3e12).contains(ms))
+        .map(|ms| ms as i64)
 }
 
 /// Counts requests by endpoint, and those that belong to no endpoint.
@@ -193,13 +195,13 @@ fn add_request_counts(draft: &mut RunDraft, all: &PeriodMetrics) {
             let left = rest.codes.entry(*code).or_default();
             let n = (*n).min(*left);
             *left -= n;
-            figures::add_status_count(draft, op_node, *code, n);
+            json_summary::add_status_count(draft, op_node, *code, n);
         }
         for (text, n) in &outcomes.errors {
             let left = rest.errors.entry(text.clone()).or_default();
             let n = (*n).min(*left).min(unanswered);
             (*left, unanswered) = (*left - n, unanswered - n);
-            figures::add_transport_failures(draft, op_node, text, n);
+            json_summary::add_transport_failures(draft, op_node, text, n);
         }
         if let Some(times) = all.latency_summary(&format!("{ENDPOINT_LATENCY_PREFIX}{name}")) {
             times.to_reported_latency().add_for_operation(draft, op_node);
@@ -214,16 +216,16 @@ fn add_request_counts(draft: &mut RunDraft, all: &PeriodMetrics) {
     let name = if hops { "redirects" } else { "other requests" };
     let op_node = draft.op_node_index(name, OperationKind::Read, "");
     for (code, n) in &rest.codes {
-        figures::add_status_count(draft, op_node, *code, *n);
+        json_summary::add_status_count(draft, op_node, *code, *n);
     }
     let mut scenarios = 0_u64;
     for (text, n) in &rest.errors {
         let of_requests = (*n).min(unanswered);
         unanswered -= of_requests;
         scenarios = scenarios.saturating_add(*n - of_requests);
-        figures::add_transport_failures(draft, op_node, text, of_requests);
+        json_summary::add_transport_failures(draft, op_node, text, of_requests);
     }
-    figures::add_transport_failures(draft, op_node, "no answer", unanswered);
+    json_summary::add_transport_failures(draft, op_node, "no answer", unanswered);
     if scenarios > 0 {
         draft.warn(format!(
             "Artillery counts {scenarios} errors of scenarios that are no request without an \
@@ -244,11 +246,12 @@ impl LatencySummary {
             (99.0, &self.p99),
             (99.9, &self.p999),
         ];
-        let percentile = |(p, value)| Some((p, figures::parse_rounded_latency_us(value, 1e3)?));
+        let percentile =
+            |(p, value)| Some((p, json_summary::parse_rounded_latency_us(value, 1e3)?));
         ReportedLatency {
-            count: figures::parse_count(&self.count).unwrap_or_default(),
-            mean_us: figures::parse_latency_us(&self.mean, 1e3),
-            max_us: figures::parse_rounded_latency_us(&self.max, 1e3),
+            count: json_summary::parse_count(&self.count).unwrap_or_default(),
+            mean_us: json_summary::parse_latency_us(&self.mean, 1e3),
+            max_us: json_summary::parse_rounded_latency_us(&self.max, 1e3),
             percentiles: list.into_iter().filter_map(percentile).collect(),
             ..ReportedLatency::default()
         }
@@ -287,8 +290,8 @@ fn add_period_series(
         let missing = period.counter("http.requests").saturating_sub(sums[0] + sums[1]);
         sums[1] += missing;
         let times = period.latency_summary("http.response_time");
-        let p50 = times.and_then(|t| figures::parse_rounded_latency_us(&t.median, 1e3));
-        let p99 = times.and_then(|t| figures::parse_rounded_latency_us(&t.p99, 1e3));
+        let p50 = times.and_then(|t| json_summary::parse_rounded_latency_us(&t.median, 1e3));
+        let p99 = times.and_then(|t| json_summary::parse_rounded_latency_us(&t.p99, 1e3));
         for i in 0..seconds {
             let began_us = (first + i * 1_000) * 1_000;
             let part = |sum: u64| {

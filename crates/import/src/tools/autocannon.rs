@@ -12,11 +12,11 @@ use std::collections::BTreeMap;
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
 use super::{Importer, RecordLayout};
 use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
@@ -33,7 +33,7 @@ pub const JSON_IMPORTER: Importer = Importer {
 
 fn is_autocannon_json(head: &[u8]) -> bool {
     let keys = ["\"non2xx\"", "\"pipelining\"", "\"timeouts\"", "\"latency\"", "\"throughput\""];
-    figures::is_json_object_containing(head, &keys)
+    json_summary::is_json_object_containing(head, &keys)
 }
 
 #[derive(Default, Deserialize)]
@@ -74,7 +74,7 @@ struct RequestTotals {
 
 fn parse_autocannon_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     // Several runs (`--forever`) are one document per line.
-    let (files, parse_warning) = figures::parse_json_documents::<AutocannonResult>(
+    let (files, parse_warning) = json_summary::parse_json_documents::<AutocannonResult>(
         "autocannon JSON",
         &input.read_remaining_text()?,
     )?;
@@ -95,12 +95,12 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
         latency: "from sending a request to the end of its answer; answers of any status",
     });
     draft.name = file.title.as_str().unwrap_or_default().to_string();
-    draft.duration_s = figures::parse_duration_s(&file.duration, 1.0);
+    draft.duration_s = json_summary::parse_duration_s(&file.duration, 1.0);
     draft.started_us = file.start.as_str().and_then(parse_rfc3339);
-    let connections = figures::parse_count(&file.connections).filter(|n| *n <= 1_000_000);
+    let connections = json_summary::parse_count(&file.connections).filter(|n| *n <= 1_000_000);
     draft.clients_planned = connections.and_then(|n| u32::try_from(n).ok());
-    let pipelining = figures::parse_count(&file.pipelining).unwrap_or_default();
-    let workers = figures::parse_count(&file.workers).unwrap_or_default();
+    let pipelining = json_summary::parse_count(&file.pipelining).unwrap_or_default();
+    let workers = json_summary::parse_count(&file.workers).unwrap_or_default();
     for (label, n) in [("pipelining", pipelining), ("workers", workers)] {
         if n > 0 {
             draft.environment.push((label.to_string(), n.to_string()));
@@ -117,19 +117,20 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
         },
         _ => "",
     };
-    let op_node = draft.op_node_index(figures::op_name_from_url(url), OperationKind::Read, url);
+    let op_node =
+        draft.op_node_index(json_summary::op_name_from_url(url), OperationKind::Read, url);
     let responses = add_status_counts(&mut draft, op_node, file);
-    let timeouts = figures::parse_count(&file.timeouts).unwrap_or_default();
+    let timeouts = json_summary::parse_count(&file.timeouts).unwrap_or_default();
     // Its errors are failed connections and timeouts.
-    let errors = figures::parse_count(&file.errors).unwrap_or_default();
-    figures::add_transport_failures(&mut draft, op_node, "timeout", timeouts);
-    figures::add_transport_failures(
+    let errors = json_summary::parse_count(&file.errors).unwrap_or_default();
+    json_summary::add_transport_failures(&mut draft, op_node, "timeout", timeouts);
+    json_summary::add_transport_failures(
         &mut draft,
         op_node,
         "connection failed",
         errors.saturating_sub(timeouts),
     );
-    if let Some(sent) = figures::parse_count(&file.requests.sent) {
+    if let Some(sent) = json_summary::parse_count(&file.requests.sent) {
         let ended = responses.all.saturating_add(errors.max(timeouts));
         // Requests that were in flight at the end.
         let rest = sent.saturating_sub(ended);
@@ -148,7 +149,7 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
         ),
         (&file.resets, "times the request pipeline was reset"),
     ] {
-        if let Some(n) = figures::parse_count(value).filter(|n| *n > 0) {
+        if let Some(n) = json_summary::parse_count(value).filter(|n| *n > 0) {
             draft.warn(format!("{n} {text}."));
         }
     }
@@ -174,22 +175,22 @@ fn add_status_counts(
         (&file.status_4xx, 400),
         (&file.status_5xx, 500),
     ];
-    let status_2xx = figures::parse_count(&file.status_2xx).unwrap_or_default();
+    let status_2xx = json_summary::parse_count(&file.status_2xx).unwrap_or_default();
     let mut listed = BTreeMap::new();
     let mut sum = 0_u64;
     for (code, stats) in file.statuses.iter().take(MAX_LIST_ENTRIES) {
         let n = stats.get("count").cloned().unwrap_or_default();
-        sum = sum.saturating_add(figures::parse_count(&n).unwrap_or_default());
+        sum = sum.saturating_add(json_summary::parse_count(&n).unwrap_or_default());
         listed.insert(code.clone(), n);
     }
-    let counts = hundreds.map(|(n, code)| (figures::parse_count(n).unwrap_or_default(), code));
+    let counts = hundreds.map(|(n, code)| (json_summary::parse_count(n).unwrap_or_default(), code));
     let all = counts.iter().fold(0_u64, |sum, (n, _)| sum.saturating_add(*n));
     if sum > 0 {
-        figures::add_status_counts(draft, op_node, &listed);
+        json_summary::add_status_counts(draft, op_node, &listed);
         return ResponseCounts { all: sum, status_2xx };
     }
     for (n, code) in counts {
-        figures::add_status_count(draft, op_node, code, n);
+        json_summary::add_status_count(draft, op_node, code, n);
     }
     ResponseCounts { all, status_2xx }
 }
@@ -200,7 +201,7 @@ fn add_latency_summary(
     file: &AutocannonResult,
     responses: &ResponseCounts,
 ) {
-    let total_count = file.latency.get("totalCount").and_then(figures::parse_count);
+    let total_count = file.latency.get("totalCount").and_then(json_summary::parse_count);
     draft.source_info.corrected = match total_count {
         // autocannon has added latencies of requests that it would have sent in the meantime.
         Some(latency_count) if latency_count > responses.all => OmissionCorrection::Corrected,
@@ -222,16 +223,17 @@ fn add_latency_summary(
         draft.warn("The latencies are of 2xx answers only (--excludeErrorStats).");
     }
     let named = |(key, value): (&String, &Value)| {
-        Some((parse_percentile_key(key)?, figures::parse_rounded_latency_us(value, 1e3)?))
+        Some((parse_percentile_key(key)?, json_summary::parse_rounded_latency_us(value, 1e3)?))
     };
     let value_of = |key: &str| file.latency.get(key);
-    let lowest =
-        value_of("min").and_then(|v| figures::parse_rounded_latency_us(v, 1e3)).map(|us| (0.0, us));
+    let lowest = value_of("min")
+        .and_then(|v| json_summary::parse_rounded_latency_us(v, 1e3))
+        .map(|us| (0.0, us));
     let mean = value_of("mean").or_else(|| value_of("average"));
     let reported = ReportedLatency {
         count: total_count.unwrap_or(responses.all),
-        mean_us: mean.and_then(|v| figures::parse_latency_us(v, 1e3)),
-        max_us: value_of("max").and_then(|v| figures::parse_rounded_latency_us(v, 1e3)),
+        mean_us: mean.and_then(|v| json_summary::parse_latency_us(v, 1e3)),
+        max_us: value_of("max").and_then(|v| json_summary::parse_rounded_latency_us(v, 1e3)),
         percentiles: lowest.into_iter().chain(file.latency.iter().filter_map(named)).collect(),
         ..ReportedLatency::default()
     };

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -19,7 +19,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::{ImportInput, convert_io_error};
-use fwit_run::source::LatencyDetail;
+use fwit_run::import_source::LatencyDetail;
 
 pub const BINARY_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
@@ -105,7 +105,9 @@ impl<R: BufRead> RecordReader<R> {
                 String::from_utf16_lossy(&units.collect::<Vec<_>>())
             }
             [other] => {
-                return Err(RecordError::Invalid(format!("a text in the unknown encoding {other}")));
+                return Err(RecordError::Invalid(format!(
+                    "a text in the unknown encoding {other}"
+                )));
             }
         };
         Ok(text.replace(['\n', '\r', '\t'], " "))

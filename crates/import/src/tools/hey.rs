@@ -7,10 +7,10 @@
 //! - Timestamps: offsets are seconds from the start of the test to the start of the request.
 //! - Not in the file: failed requests, digits below 0.1 ms, and the URL.
 
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::answers::{self, ResponseColumns};
-use super::skipped::SkippedRows;
+use super::response_csv::{self, ResponseColumns};
+use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout, header_has_columns};
 use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
@@ -44,7 +44,8 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         ResponseColumns { began: "offset", latency: "response-time", status: "status-code" };
     let mut skipped = SkippedRows::default();
     let on_skipped = |_: &mut RunDraft, line| skipped.record_line(line);
-    let Some(stats) = answers::parse_response_rows(input, &mut draft, &names, on_skipped)? else {
+    let Some(stats) = response_csv::parse_response_rows(input, &mut draft, &names, on_skipped)?
+    else {
         return Err(ImportError::malformed_at_line(
             FORMAT_NAME,
             1,

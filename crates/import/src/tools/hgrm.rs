@@ -12,15 +12,15 @@
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::skipped::SkippedRows;
+use super::skipped_rows::SkippedRows;
 use super::wrk::is_wrk_output;
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
 use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::reading::Interpretation;
+use crate::overrides::Interpretation;
 use crate::units::{
     MAX_LATENCY_US, MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, TimeUnit, to_micros,
 };

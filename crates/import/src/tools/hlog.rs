@@ -15,16 +15,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::hdr::{self, HdrBucket};
+use super::hdr_encoding::{self, HdrBucket};
 use super::hgrm::find_unit_in_text;
-use super::skipped::SkippedRows;
+use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout};
 use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::reading::Interpretation;
+use crate::overrides::Interpretation;
 use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, to_micros};
 
 pub const LOG_IMPORTER: Importer = Importer {
@@ -110,7 +110,7 @@ fn infer_unit(head: &[u8]) -> (&'static str, f64, String) {
     for line in text.lines().filter(|line| !line.starts_with('#')).take(200) {
         let Some(line) = parse_interval_line(line).filter(|i| i.max > largest.0) else { continue };
         if let Some(bucket) =
-            hdr::decode_histogram(line.histogram).ok().and_then(|b| b.last().copied())
+            hdr_encoding::decode_histogram(line.histogram).ok().and_then(|b| b.last().copied())
         {
             largest = (line.max, bucket.high);
         }
@@ -344,8 +344,8 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
                 _ => continue,
             }
         }
-        let found =
-            found.and_then(|i| hdr::decode_histogram(i.histogram).map(|buckets| (i, buckets)));
+        let found = found
+            .and_then(|i| hdr_encoding::decode_histogram(i.histogram).map(|buckets| (i, buckets)));
         let added = found.and_then(|(i, buckets)| {
             let start = *start_s.get_or_insert(i.start_s);
             let early = i.start_s < start - YEAR_S;

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::ThresholdResult;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
 use super::{Importer, RecordLayout};

@@ -18,19 +18,19 @@ use std::collections::HashMap;
 use std::io::BufRead;
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::clock::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
-use super::jmeter_parts::SubSampleStatus;
-use super::jmeter_rows::JtlFileProfile;
+use super::jmeter_profile::JtlFileProfile;
+use super::jmeter_sub_samples::SubSampleStatus;
 use super::jmeter_transactions::transaction_sample_count;
+use super::timestamps::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
 use super::{Importer, MAX_RUNS_PER_FILE, RecordLayout, kind_from_op_name};
+use crate::csv_normalization::is_same_column_name;
+use crate::csv_rows::{CsvRowReader, SkippedLineCounter, truncate_name};
 use crate::draft::{MAX_CLIENTS, RequestSample, RunDraft, SourceInfo, classify_failure};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::reading::Interpretation;
-use crate::rows::{CsvRowReader, SkippedLineCounter, truncate_name};
-use crate::table::is_same_column_name;
+use crate::overrides::Interpretation;
 use crate::units::MILLISECONDS;
 
 pub const CSV_IMPORTER: Importer = Importer {
@@ -116,7 +116,7 @@ fn detect_jtl_header(head: &[u8]) -> Option<bool> {
     let is_time = if number(0) {
         began.len() == 13
     } else {
-        began.contains([':', 'E']) && clock::parse_timestamp(&began, None).is_some()
+        began.contains([':', 'E']) && timestamps::parse_timestamp(&began, None).is_some()
     };
     let success = rows.cell_text(Some(7));
     let plain = is_time && number(1) && (success == "true" || success == "false");

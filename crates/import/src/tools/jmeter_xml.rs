@@ -15,13 +15,15 @@ use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
 use super::jmeter::{JmeterRun, JtlSample, runs_into_drafts, start_next_run};
-use super::jmeter_rows::JtlFileProfile;
+use super::jmeter_profile::JtlFileProfile;
 use super::jmeter_transactions::has_transaction_marker;
 use super::{Importer, RecordLayout};
+use crate::csv_rows::{
+    RecordLimitedReader, is_record_too_long, record_too_long_error, truncate_name,
+};
 use crate::draft::RunDraft;
 use crate::error::{ImportError, truncate_to_line};
 use crate::input::{ImportInput, convert_io_error};
-use crate::rows::{RecordLimitedReader, is_record_too_long, record_too_long_error, truncate_name};
 
 pub const XML_IMPORTER: Importer = Importer {
     tool: "JMeter",

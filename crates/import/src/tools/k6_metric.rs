@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fwit_run::source::ReportedSummary;
+use fwit_run::import_source::ReportedSummary;
 use serde_json::{Map, Value};
 
 use crate::draft::RunDraft;

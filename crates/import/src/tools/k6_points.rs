@@ -18,19 +18,20 @@ use std::collections::HashSet;
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_report::run::view::ThresholdResult;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
 use super::{
-    Importer, MAX_RUNS_TO_PARSE, RecordLayout, clock, find_column, header_has_columns, k6_script,
+    Importer, MAX_RUNS_TO_PARSE, RecordLayout, find_column, header_has_columns, k6_script,
+    timestamps,
 };
+use crate::csv_normalization::is_same_column_name;
+use crate::csv_rows::{CsvRowReader, SkippedLineCounter, truncate_name};
 use crate::draft::{
     RequestSample, RunDraft, SourceInfo, classify_failure, kind_from_method, outcome_from_status,
 };
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::rows::{CsvRowReader, SkippedLineCounter, truncate_name};
-use crate::table::is_same_column_name;
 use crate::units::{millis_to_micros, parse_rfc3339};
 
 pub const JSON_IMPORTER: Importer = Importer {
@@ -598,7 +599,7 @@ impl CsvColumnIndexes {
 /// is in seconds, milli-, micro- or nanoseconds since 1970, or RFC 3339.
 fn parse_csv_timestamp(text: &str) -> (Option<i64>, bool) {
     let Ok(number) = text.parse::<i64>() else {
-        let local = || clock::parse_timestamp(text, None).and_then(|(at, _)| at);
+        let local = || timestamps::parse_timestamp(text, None).and_then(|(at, _)| at);
         return (parse_rfc3339(text).or_else(local), false);
     };
     match number {

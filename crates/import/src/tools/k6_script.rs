@@ -8,7 +8,7 @@
 //! - Ignored: `fwit_errors`, which repeats the outcomes. Warm-up requests (tag `phase`) are only
 //!   counted.
 
-use fwit_model::plan::wire::PlanFile;
+use fwit_model::plan::serialization::PlanFile;
 use fwit_model::plan::{LoadModel, Plan};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use serde::Deserialize;
@@ -17,7 +17,7 @@ use serde_json::Value;
 use super::k6_metric::{K6MetricMap, trend_to_summary};
 use super::kind_from_op_name;
 use crate::draft::{RequestSample, RunDraft};
-use crate::planned::ExportedScriptResults;
+use crate::script_results::ExportedScriptResults;
 use crate::units::millis_to_micros;
 
 /// What the script measures as latency.

@@ -17,7 +17,7 @@
 use std::collections::BTreeMap;
 
 use fwit_report::run::view::ThresholdResult;
-use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -16,7 +16,7 @@
 use std::collections::BTreeMap;
 
 use fwit_model::protocol::OperationKind;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::locust::{
     LATENCY_DESCRIPTION, MAX_COUNT, NO_FAILURE_REASONS_WARNING, add_request_counts, op_name,
@@ -25,13 +25,13 @@ use super::locust_history::{
     AGGREGATE_NAME, HistorySeries, LocustRowStats, TEN_SECOND_WINDOW_WARNING,
 };
 use super::locust_totals::{StatsRow, StatsTable};
-use super::skipped::SkippedRows;
-use super::{Importer, RecordLayout, clock, csv_error, header_has_columns};
+use super::skipped_rows::SkippedRows;
+use super::{Importer, RecordLayout, csv_error, header_has_columns, timestamps};
+use crate::csv_normalization::is_same_column_name;
+use crate::csv_rows::CsvRowReader;
 use crate::draft::{MAX_OPERATIONS, RunDraft, SourceInfo, kind_from_method};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::rows::CsvRowReader;
-use crate::table::is_same_column_name;
 use crate::units::{epoch_secs_to_micros, millis_to_micros};
 
 /// Imports `_stats.csv`.
@@ -346,7 +346,7 @@ fn is_newest_first(head: &[u8]) -> bool {
 
 /// A row's time, µs since 1970.
 fn parse_row_timestamp(text: &str) -> Option<i64> {
-    let date = || clock::parse_timestamp(text, None).and_then(|(at, _)| at);
+    let date = || timestamps::parse_timestamp(text, None).and_then(|(at, _)| at);
     text.parse().ok().and_then(epoch_secs_to_micros).or_else(date)
 }
 

@@ -10,7 +10,7 @@ use super::locust_history::TEN_SECOND_WINDOW_WARNING;
 use super::{locust, locust_csv};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::finish::file_stem;
+use crate::run_file::file_stem;
 use fwit_report::run::view::ErrorGroup;
 
 /// The tool whose files belong together.

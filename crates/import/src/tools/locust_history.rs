@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use fwit_model::protocol::OperationKind;
-use fwit_run::source::ReportedSummary;
+use fwit_run::import_source::ReportedSummary;
 
 use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
 

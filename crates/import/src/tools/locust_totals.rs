@@ -8,8 +8,8 @@ use fwit_model::protocol::OperationKind;
 use super::locust::op_name;
 use super::locust_csv::{LEGACY_AGGREGATE_NAME, MAX_NAMES};
 use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
+use crate::csv_normalization::is_same_column_name;
 use crate::draft::{RunDraft, kind_from_method};
-use crate::table::is_same_column_name;
 
 pub(super) struct StatsRow {
     /// Empty for a sum.

@@ -6,25 +6,23 @@
 //!
 //! Tests: tests/, with fixtures of every tool.
 
-mod answers;
 mod artillery;
 mod autocannon;
-mod clock;
-mod figures;
 mod fortio;
 mod fwit_t;
 mod gatling;
 mod gatling_binary;
-mod hdr;
+mod hdr_encoding;
 mod hey;
 mod hgrm;
 mod hlog;
 mod hyperfoil;
 mod jmeter;
-mod jmeter_parts;
-mod jmeter_rows;
+mod jmeter_profile;
+mod jmeter_sub_samples;
 mod jmeter_transactions;
 mod jmeter_xml;
+mod json_summary;
 mod k6_metric;
 mod k6_points;
 mod k6_script;
@@ -36,20 +34,22 @@ pub(crate) mod locust_files;
 mod locust_history;
 mod locust_totals;
 mod oha;
-mod others;
-mod skipped;
+mod response_csv;
+mod skipped_rows;
+mod timestamps;
+mod unsupported_formats;
 mod vegeta;
 mod vegeta_report;
 mod wrk;
 
-pub use others::unsupported_format_error;
+pub use unsupported_formats::unsupported_format_error;
 
 use fwit_model::protocol::OperationKind;
 
+use crate::csv_normalization::is_same_column_name;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::table::is_same_column_name;
 use crate::units::TimeUnit;
 
 /// How the records of a file are separated.

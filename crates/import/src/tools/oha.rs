@@ -14,12 +14,12 @@ use std::collections::BTreeMap;
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::answers::{self, ResponseColumns};
-use super::figures::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
+use super::response_csv::{self, ResponseColumns};
 use super::{Importer, RecordLayout, header_has_columns};
 use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
@@ -56,7 +56,7 @@ fn oha_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
 }
 
 fn is_oha_json(head: &[u8]) -> bool {
-    figures::is_json_object_containing(
+    json_summary::is_json_object_containing(
         head,
         &["\"summary\"", "\"responseTimeHistogram\"", "\"latencyPercentiles\""],
     )
@@ -84,33 +84,35 @@ struct OhaSummary {
 }
 
 fn parse_oha_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let file: OhaReport = figures::parse_json_document("oha JSON", &input.read_remaining_text()?)?;
+    let file: OhaReport =
+        json_summary::parse_json_document("oha JSON", &input.read_remaining_text()?)?;
     let mut draft = RunDraft::new(oha_source_info("JSON", LatencyDetail::Percentiles));
-    draft.duration_s = figures::parse_duration_s(&file.summary.total, 1.0);
+    draft.duration_s = json_summary::parse_duration_s(&file.summary.total, 1.0);
     let op_node = draft.op_node_index("request", OperationKind::Read, "");
-    figures::add_status_counts(&mut draft, op_node, &file.statuses);
+    json_summary::add_status_counts(&mut draft, op_node, &file.statuses);
     let responses =
-        file.statuses.values().take(MAX_LIST_ENTRIES).filter_map(figures::parse_count).sum();
+        file.statuses.values().take(MAX_LIST_ENTRIES).filter_map(json_summary::parse_count).sum();
     for (text, n) in file.errors.iter().take(MAX_LIST_ENTRIES) {
-        let Some(n) = figures::parse_count(n) else {
+        let Some(n) = json_summary::parse_count(n) else {
             draft.warn("Errors without a count were left out.");
             continue;
         };
         if text == DEADLINE_ERROR_MESSAGE {
             draft.add_requests(op_node, RequestOutcome::Aborted, n);
         } else {
-            figures::add_transport_failures(&mut draft, op_node, text, n);
+            json_summary::add_transport_failures(&mut draft, op_node, text, n);
         }
     }
     let named = |(key, value): (&String, &Value)| {
         let p = key.strip_prefix('p')?.parse().ok()?;
-        Some((p, figures::parse_rounded_latency_us(value, 1e6)?))
+        Some((p, json_summary::parse_rounded_latency_us(value, 1e6)?))
     };
-    let fastest = figures::parse_rounded_latency_us(&file.summary.fastest, 1e6).map(|us| (0.0, us));
+    let fastest =
+        json_summary::parse_rounded_latency_us(&file.summary.fastest, 1e6).map(|us| (0.0, us));
     let reported = ReportedLatency {
         count: responses,
-        mean_us: figures::parse_latency_us(&file.summary.average, 1e6),
-        max_us: figures::parse_rounded_latency_us(&file.summary.slowest, 1e6),
+        mean_us: json_summary::parse_latency_us(&file.summary.average, 1e6),
+        max_us: json_summary::parse_rounded_latency_us(&file.summary.slowest, 1e6),
         percentiles: fastest.into_iter().chain(file.percentiles.iter().filter_map(named)).collect(),
         ..ReportedLatency::default()
     };
@@ -134,7 +136,8 @@ fn parse_oha_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             "Rows without a duration or a status were left out, the first in line {first}."
         ));
     };
-    let Some(stats) = answers::parse_response_rows(input, &mut draft, &names, on_skipped)? else {
+    let Some(stats) = response_csv::parse_response_rows(input, &mut draft, &names, on_skipped)?
+    else {
         let reason = "there is no column “request-duration” or “status”";
         return Err(ImportError::malformed_at_line("oha CSV", 1, reason));
     };

@@ -12,10 +12,10 @@
 use std::borrow::Cow;
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
-use super::figures;
+use super::json_summary;
 use super::{Importer, RecordLayout};
 use crate::draft::{
     RequestSample, RunDraft, SourceInfo, classify_failure, kind_from_method, outcome_from_status,
@@ -126,7 +126,7 @@ impl ResultCollector {
         } else {
             self.op.push_str(&line.method);
             self.op.push(' ');
-            self.op.push_str(figures::op_name_from_url(&line.url));
+            self.op.push_str(json_summary::op_name_from_url(&line.url));
         }
         let good = (200..400).contains(&line.code);
         let outcome = if good {
@@ -168,8 +168,8 @@ impl ResultCollector {
 fn is_vegeta_json_lines(head: &[u8]) -> bool {
     let first = head.split(|b| *b == b'\n').next().unwrap_or_default();
     let keys = ["\"attack\":", "\"seq\":", "\"code\":", "\"timestamp\":", "\"latency\":"];
-    figures::is_json_object_containing(first, &keys)
-        && figures::is_json_object_containing(first, &["\"bytes_out\":"])
+    json_summary::is_json_object_containing(first, &keys)
+        && json_summary::is_json_object_containing(first, &["\"bytes_out\":"])
 }
 
 fn parse_vegeta_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {

@@ -14,7 +14,7 @@
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
 use super::hgrm::{PercentileTable, is_percentile_header};
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};

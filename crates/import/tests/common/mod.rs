@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use fwit_import::{ImportEntry, ImportedItem, import_file};
 use fwit_report::run::view::StatsRow;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use serde::Deserialize;
 
 /// A file written by a tool.

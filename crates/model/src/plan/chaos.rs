@@ -326,8 +326,8 @@ mod tests {
         assert!(for_ever[0].message.contains("--undo 'kill=COMMAND ${node}'"), "{for_ever:?}");
         assert_eq!((for_ever.len(), problems(|_| Some(true))), (1, vec![]));
         // Files, links and saved runs with such a plan can be opened. A page refuses to start it.
-        let json = super::super::wire::plan_to_json(&plan);
-        assert_eq!(super::super::wire::parse_plan(&json), Ok(plan.clone()));
+        let json = super::super::serialization::plan_to_json(&plan);
+        assert_eq!(super::super::serialization::parse_plan(&json), Ok(plan.clone()));
         assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Err(none));
     }
 }

@@ -2,7 +2,7 @@
 //! one can be marked at once.
 
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, find_plan_field, scalar_fields};
-use super::wire::{self, ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
+use super::serialization::{self, ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
 use super::{Plan, SimCluster, ValidationProblem, sim_node_index, stages, validate_plan};
 use crate::protocol::file::ProtocolFile;
 use crate::protocol::{CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol};
@@ -51,7 +51,7 @@ pub struct NodeDraft {
 impl PlanDraft {
     /// The form for a plan.
     pub fn from_plan(plan: &Plan) -> PlanDraft {
-        let file = wire::to_plan_file(plan);
+        let file = serialization::to_plan_file(plan);
         let values = serde_json::to_value(&file).unwrap_or_default();
         // A simulated cluster determines its nodes. They are only listed if the plan uses some of
         // them.

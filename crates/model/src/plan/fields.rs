@@ -410,11 +410,13 @@ mod tests {
             rate_per_s: 5.0,
             arrivals: super::super::ArrivalDistribution::Constant,
         };
-        let defaults = serde_json::to_value(super::super::wire::PlanFile::default()).unwrap();
+        let defaults =
+            serde_json::to_value(super::super::serialization::PlanFile::default()).unwrap();
         let at = |path: &str| format!("/{}", path.replace('.', "/"));
         for (plan, model) in [(closed, CLOSED_MODEL), (open, OPEN_MODEL)] {
             let draft = PlanDraft::from_plan(&plan);
-            let file = serde_json::to_value(super::super::wire::to_plan_file(&plan)).unwrap();
+            let file =
+                serde_json::to_value(super::super::serialization::to_plan_file(&plan)).unwrap();
             let weights =
                 comparable_plan_fields(plan.mix.iter().map(|(op, _)| op.as_str())).into_iter();
             let weights = weights.filter(|field| field.group == SECTION_MIX);

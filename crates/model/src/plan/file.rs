@@ -63,7 +63,7 @@ impl PlanFile {
     /// equal. A plan that this release can't run is returned as it is.
     pub fn with_defaults(&self) -> PlanFile {
         super::validate_plan(self)
-            .map_or_else(|_| self.clone(), |plan| super::wire::to_plan_file(&plan))
+            .map_or_else(|_| self.clone(), |plan| super::serialization::to_plan_file(&plan))
     }
 }
 

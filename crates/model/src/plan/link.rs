@@ -1,7 +1,7 @@
 //! A plan as text for a URL: its JSON, compressed.
 
-use super::{Plan, ValidationProblem, wire};
-use crate::packed::{compress_for_url, decompress_from_url};
+use super::{Plan, ValidationProblem, serialization};
+use crate::link_compression::{compress_for_url, decompress_from_url};
 use crate::secret::redact_secrets_in_json;
 
 /// Largest size of a link's plan after decompression, bytes.
@@ -9,9 +9,9 @@ const MAX_DECOMPRESSED_BYTES: usize = 256 * 1024;
 
 /// The value of a `plan=` parameter. Secrets in the headers of a plan's own protocol are removed.
 pub fn encode_plan_link(plan: &Plan) -> String {
-    compress_for_url(&redact_secrets_in_json(&crate::json::to_compact_string(&wire::to_plan_file(
-        plan,
-    ))))
+    compress_for_url(&redact_secrets_in_json(&crate::json::to_compact_string(
+        &serialization::to_plan_file(plan),
+    )))
 }
 
 /// Reads a plan from the value of a `plan=` parameter.
@@ -22,7 +22,7 @@ pub fn decode_plan_link(text: &str) -> Result<Plan, Vec<ValidationProblem>> {
     let json = decompress_from_url(text, MAX_DECOMPRESSED_BYTES).map_err(|error| {
         vec![ValidationProblem::new("", format!("The plan in this link can't be read: {error}."))]
     })?;
-    wire::parse_plan(&json)
+    serialization::parse_plan(&json)
 }
 
 #[cfg(test)]

@@ -4,28 +4,28 @@
 //! A `Plan` is always valid. Every constructor goes through [`validate_plan`], which reports all
 //! problems at once. Secrets (API keys) are not part of a plan.
 
-mod address;
 pub mod address_list;
+mod base_url;
 pub mod chaos;
 mod draft;
 mod fields;
 mod file;
-mod lines;
+mod line_rules;
 mod link;
 pub mod name;
 mod nodes;
 mod presets;
 mod problem;
+pub mod serialization;
 mod sim;
 pub mod split;
 pub mod stages;
 pub mod threshold;
-mod trusted;
+mod trusted_origins;
 mod validate;
-pub mod wire;
 
-pub use address::BaseUrl;
 pub use address_list::parse_address_list;
+pub use base_url::BaseUrl;
 pub use chaos::ChaosRule;
 pub use draft::{NodeDraft, PlanDraft, sim_cluster_to_json};
 pub use fields::{

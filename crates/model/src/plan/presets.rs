@@ -110,14 +110,14 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::{validate_plan, wire};
+    use crate::plan::{serialization, validate_plan};
 
     #[test]
     fn every_preset_is_a_valid_plan() {
         let names = PLAN_PRESETS.iter().map(|p| p.name);
         for name in names.chain(crate::plan::SIM_PRESETS.iter().map(|p| p.name)) {
             let plan = preset_plan(name).unwrap();
-            assert_eq!(validate_plan(&wire::to_plan_file(&plan)), Ok(plan));
+            assert_eq!(validate_plan(&serialization::to_plan_file(&plan)), Ok(plan));
         }
         assert!(preset_plan("none").is_none());
     }

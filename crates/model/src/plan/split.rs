@@ -161,7 +161,7 @@ fn describe_split_caveats(plan: &Plan) -> Vec<String> {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::{chaos, preset_plan, stages, threshold, validate_plan, wire};
+    use super::super::{chaos, preset_plan, serialization, stages, threshold, validate_plan};
     use super::*;
 
     /// A plan that has some of everything that is divided.
@@ -217,7 +217,7 @@ mod tests {
             seeds.dedup();
             prop_assert_eq!(seeds.len(), browsers as usize);
             for part in parts {
-                prop_assert_eq!(validate_plan(&wire::to_plan_file(&part)), Ok(part));
+                prop_assert_eq!(validate_plan(&serialization::to_plan_file(&part)), Ok(part));
             }
         }
     }
@@ -246,7 +246,7 @@ mod tests {
         assert_eq!(levels(&parts[0]), "0→17 in 20s, 1 for 2s");
         assert_eq!(levels(&parts[2]), "0→16 in 20s, 0 for 2s");
         for part in parts {
-            assert_eq!(validate_plan(&wire::to_plan_file(&part)), Ok(part));
+            assert_eq!(validate_plan(&serialization::to_plan_file(&part)), Ok(part));
         }
     }
 

@@ -6,10 +6,10 @@ use super::fields::numeric_field_default;
 use super::file::{ClusterSection, LoadSection, PlanFile};
 use super::nodes::validate_nodes;
 use super::problem::{MAX_NAME_CHARS, ProblemCollector, ValidationProblem};
-use super::trusted::validate_trusted_origins;
+use super::trusted_origins::validate_trusted_origins;
 use super::{
     ArrivalDistribution, BaseUrl, ClusterConfig, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel,
-    NodeConfig, Plan, SimCluster, lines, stages,
+    NodeConfig, Plan, SimCluster, line_rules, stages,
 };
 use crate::protocol::{
     self, BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol,
@@ -60,8 +60,9 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
             ),
         );
     }
-    let thresholds = lines::parse_thresholds(&file.thresholds, protocol.as_deref(), &mut problems);
-    let chaos = lines::parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
+    let thresholds =
+        line_rules::parse_thresholds(&file.thresholds, protocol.as_deref(), &mut problems);
+    let chaos = line_rules::parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
     if file.send_to_leader && protocol.as_ref().is_some_and(|d| !d.supports_leader_discovery()) {
         problems.add("send_to_leader", "nodes of this protocol do not name a leader: leave it out");
     }
@@ -310,7 +311,7 @@ fn validate_mix(
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::{KeyConfig, preset_plan, wire};
+    use super::super::{KeyConfig, preset_plan, serialization};
     use super::*;
 
     fn problem_field_paths(problems: &[ValidationProblem]) -> Vec<&str> {
@@ -323,7 +324,7 @@ mod tests {
               { "name": "a", "url": "http://x:1" }, { "name": "a", "url": "ftp://y" }, { "url": "http://x:1" } ] },
             "load": { "model": "closed", "entities": 0, "duration_s": -1, "warmup_s": 0, "timeout_ms": 10, "rate_per_s": 5 },
             "mix": { "fly": 1 }, "keys": { "space": 0, "known": 1, "value_bytes": 1 }, "subscribers": 101 }"#;
-        let problems = wire::parse_plan(json).unwrap_err();
+        let problems = serialization::parse_plan(json).unwrap_err();
         assert_eq!(
             problem_field_paths(&problems),
             [
@@ -344,20 +345,20 @@ mod tests {
     #[test]
     fn plan_round_trips_through_json() {
         let plan = preset_plan("fwit-t").unwrap();
-        assert_eq!(wire::parse_plan(&wire::plan_to_json(&plan)), Ok(plan));
+        assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan));
     }
 
     #[test]
     fn distinguishes_newer_versions_from_other_formats() {
-        let field = |json: &str| wire::parse_plan(json).unwrap_err()[0].field.clone();
+        let field = |json: &str| serialization::parse_plan(json).unwrap_err()[0].field.clone();
         assert_eq!(field(r#"{"format":"fwit-plan","version":3}"#), "version");
         assert_eq!(field(r#"{"format":"fwit-run","version":1}"#), "format");
-        assert!(wire::parse_plan("{").unwrap_err()[0].message.contains("not JSON"));
+        assert!(serialization::parse_plan("{").unwrap_err()[0].message.contains("not JSON"));
         assert!(
-            wire::parse_plan(r#"{"cluster":{"dialect":"insi","nodes":[]},"lod":{}}"#).unwrap_err()
-                [0]
-            .message
-            .contains("lod")
+            serialization::parse_plan(r#"{"cluster":{"dialect":"insi","nodes":[]},"lod":{}}"#)
+                .unwrap_err()[0]
+                .message
+                .contains("lod")
         );
     }
 
@@ -369,7 +370,7 @@ mod tests {
                 r#"{{"cluster":{{"dialect":"insi","nodes":[{{"url":"http://a:1"}}]}},"thresholds":["errors < 1%",""," abort: rate > 5"],
                     "load":{{{model}"warmup_s":5,"stages":[{{"duration_s":10,"{unit}":80}},{{"duration_s":30,"{unit}":20,"ramp":"step"}}]}}}}"#
             );
-            let plan = wire::parse_plan(&json).unwrap();
+            let plan = serialization::parse_plan(&json).unwrap();
             assert_eq!(
                 (plan.load.total_duration(), plan.load.duration),
                 (Micros(40_000_000), Micros(35_000_000))
@@ -383,12 +384,15 @@ mod tests {
             );
             assert_eq!(plan.load.clients, if open { 50 } else { 80 });
             assert_eq!(plan.thresholds.len(), 2);
-            assert_eq!(wire::parse_plan(&wire::plan_to_json(&plan)), Ok(plan.clone()));
+            assert_eq!(
+                serialization::parse_plan(&serialization::plan_to_json(&plan)),
+                Ok(plan.clone())
+            );
             assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
         }
         let json = r#"{"cluster":{"dialect":"insi","nodes":[{"url":"http://a:1"}]},"thresholds":["rate > 1","rate > x"],
             "load":{"warmup_s":60,"stages":[{"duration_s":10,"entities":0,"ramp":"bent"},{"duration_s":1,"rate_per_s":3}]}}"#;
-        let problems = wire::parse_plan(json).unwrap_err();
+        let problems = serialization::parse_plan(json).unwrap_err();
         assert_eq!(
             problem_field_paths(&problems),
             ["load.stages"; 4].into_iter().chain(["thresholds.1"]).collect::<Vec<_>>()
@@ -401,7 +405,7 @@ mod tests {
             let json = format!(
                 r#"{{"cluster":{{"dialect":"redis-webdis","nodes":[{nodes}]}},"subscribers":{subscribers}}}"#
             );
-            wire::parse_plan(&json).err().unwrap_or_default()
+            serialization::parse_plan(&json).err().unwrap_or_default()
         };
         let node = r#"{"url":"http://a:1"}"#;
         assert_eq!(problems(5, node), []);
@@ -415,16 +419,16 @@ mod tests {
         // WebSockets do not use these connections.
         let etcd =
             r#"{"cluster":{"dialect":"etcd","nodes":[{"url":"http://a:1"}]},"subscribers":50}"#;
-        assert!(wire::parse_plan(etcd).is_ok());
+        assert!(serialization::parse_plan(etcd).is_ok());
         let none =
             r#"{"cluster":{"dialect":"consul","nodes":[{"url":"http://a:1"}]},"subscribers":1}"#;
-        assert_eq!(wire::parse_plan(none).unwrap_err()[0].field, "subscribers");
+        assert_eq!(serialization::parse_plan(none).unwrap_err()[0].field, "subscribers");
     }
 
     #[test]
     fn validates_embedded_custom_protocol() {
         let plan = |protocol: &str, custom: &str| {
-            wire::parse_plan(&format!(
+            serialization::parse_plan(&format!(
                 r#"{{"cluster":{{"dialect":"{protocol}","custom":{custom},"nodes":[{{"url":"http://a:1"}}]}},
                     "thresholds":["get.service.p95 < 50ms"]}}"#
             ))
@@ -490,7 +494,7 @@ mod tests {
             plan.mix[0].1 += 1;
             plan.keys = KeyConfig { space, first: known, known, value_bytes };
             (plan.disable_leader_stickiness, plan.verify, plan.subscribers) = (!sticky, verify, subscribers);
-            prop_assert_eq!(wire::parse_plan(&wire::plan_to_json(&plan)), Ok(plan.clone()));
+            prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));
             prop_assert_eq!(super::super::decode_plan_link(&super::super::encode_plan_link(&plan)), Ok(plan.clone()));
             prop_assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
         }
@@ -498,12 +502,12 @@ mod tests {
         /// Any text gives a plan or a list of problems.
         #[test]
         fn any_text_is_a_plan_or_has_problems(text in "[\\PC]{0,200}", at in any::<usize>(), bit in 0..7_u8) {
-            prop_assert!(wire::parse_plan(&text).is_err());
-            let mut json = wire::plan_to_json(&preset_plan("quick").unwrap()).into_bytes();
+            prop_assert!(serialization::parse_plan(&text).is_err());
+            let mut json = serialization::plan_to_json(&preset_plan("quick").unwrap()).into_bytes();
             let at = at % json.len();
             json[at] ^= 1 << bit;
             if let Ok(json) = String::from_utf8(json)
-                && let Err(problems) = wire::parse_plan(&json)
+                && let Err(problems) = serialization::parse_plan(&json)
             {
                 prop_assert!(!problems.is_empty());
             }

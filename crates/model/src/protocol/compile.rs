@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::answers::{BodyCondition, ResponseRule, ValueExtractor};
 use super::file::{
     BodyConditionSpec, KeySelectionSpec, LeaderDiscoverySpec, OperationSpec,
     PROTOCOL_FORMAT_VERSION, ProtocolFile, RequestSpec, ResponseRuleSpec, ValueExtractorSpec,
     protocol_format_name,
 };
 use super::headers::header_problems;
+use super::response_rules::{BodyCondition, ResponseRule, ValueExtractor};
 use super::template::{
     PlaceholderEncoding, TemplateVariable, TextTemplate, encode_query, is_url_safe_char,
 };
-use super::words::{HeaderSet, HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind};
+use super::types::{HeaderSet, HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind};
 use super::{LeaderDiscovery, Operation, Protocol, RequestTemplate};
 
 /// An operation's index must fit into a byte, and tables must stay readable.
@@ -114,7 +114,8 @@ impl ProtocolCompiler {
         let hint = file.hint.as_ref().and_then(|hint| {
             match (&hint.pointer, &hint.header) {
                 (Some(pointer), None) => {
-                    return self.ok_or_report("hint.pointer", ValueExtractor::from_pointer(pointer));
+                    return self
+                        .ok_or_report("hint.pointer", ValueExtractor::from_pointer(pointer));
                 }
                 (None, Some(header)) => self.check_header("hint.header", header, ""),
                 _ => self.add_problem("hint", "needs a pointer or a header"),

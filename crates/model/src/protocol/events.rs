@@ -1,8 +1,8 @@
 //! Event subscriptions of a protocol: how to subscribe, and how to resume after an interruption.
 
-use super::answers::{ResponseBody, ValueExtractor};
+use super::response_rules::{ResponseBody, ValueExtractor};
 use super::template::{TemplateValues, TextTemplate};
-use super::words::{EventStreamKind, EventSubscription, HeaderSet, PublishedEvent};
+use super::types::{EventStreamKind, EventSubscription, HeaderSet, PublishedEvent};
 
 /// The compiled definition of a protocol's event stream.
 #[derive(Clone, Debug)]

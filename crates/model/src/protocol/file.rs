@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::words::{EventStreamKind, HttpMethod, KeyPool, OperationKind};
+use super::types::{EventStreamKind, HttpMethod, KeyPool, OperationKind};
 
 /// The newest version of the format.
 pub const PROTOCOL_FORMAT_VERSION: u32 = 1;

@@ -6,36 +6,36 @@
 //!
 //! tests/e2e runs each built-in protocol against its real system.
 
-mod answers;
 mod built_in;
 mod compile;
+mod compile_events;
 mod events;
 mod faults;
 pub mod file;
 mod headers;
 pub mod import;
-mod listen;
-pub mod split;
+mod response_rules;
+mod server_metrics;
+pub mod stream_splitter;
 mod template;
-mod vitals;
-mod words;
+mod types;
 
 use std::fmt;
 
 use fwit_quantities::sample::RequestOutcome;
 
-pub use answers::ValueExtractor;
-use answers::{BodyCondition, ResponseBody, ResponseRule};
 pub use built_in::{BUILT_IN_PROTOCOLS, built_in_protocol};
 pub use compile::{compile_protocol, parse_protocol};
 use events::EventStreamConfig;
 pub use events::StreamPosition;
 pub use faults::{ProtocolFault, validate_fault_name as check_fault_name};
 use file::{AuthSpec, ProtocolFile};
+pub use response_rules::ValueExtractor;
+use response_rules::{BodyCondition, ResponseBody, ResponseRule};
+pub use server_metrics::DEFAULT_SERVER_METRIC_NAMES;
 pub use template::encode_query;
 use template::{TemplateValues, TextTemplate};
-pub use vitals::DEFAULT_SERVER_METRIC_NAMES;
-pub use words::{
+pub use types::{
     EventStreamKind, EventSubscription, HeaderSet, HttpMethod, HttpStatusSet, KeyPool,
     KeySelection, NodeStatus, OperationArgs, OperationKind, ProtocolRequest, ProtocolResponse,
     PublishedEvent,

@@ -4,22 +4,24 @@ use fwit_quantities::ratio::{self, describe_ratio};
 use fwit_quantities::units::Micros;
 use fwit_report::run::compare::{ComparedMetric, PlanDifference, RunComparison, SimulationMix};
 use fwit_report::run::intervals::RunIntervals;
-use fwit_report::run::pairs::unmatched_operations;
+use fwit_report::run::operation_aliases::unmatched_operations;
 use fwit_report::run::view::{Measure, OperationKind, RunView};
 
 use super::table::table_row;
 use super::{
     Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TableCell, TextStyle,
-    chart_block, charts_block, groups, hint_block, new_section, note_block, number_column,
+    chart_block, charts_block, hint_block, latency_groups, new_section, note_block, number_column,
     text_block, text_column,
 };
 use crate::change::ChangeDescription;
 use crate::charts::{self, TimeSeriesMetric};
 use crate::compared_runs::RunStyle;
-use crate::form::{field_label, format_field_value};
-use crate::table::{StatColumn, format_compared_metric, partition_plan_differences};
+use crate::plan_form::{field_label, format_field_value};
+use crate::table_cells::{StatColumn, format_compared_metric, partition_plan_differences};
 use crate::view_state::ResultTab;
-use crate::{answer, checks, method, parts, sentence, shift, source};
+use crate::{
+    checks, import_source, latency_breakdown, run_messages, shift, statistical_methods, verdict,
+};
 
 /// Maximum number of plan differences listed below the verdict.
 const MAX_NAMED_DIFFERENCES: usize = 3;
@@ -47,7 +49,7 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
     let mut lead = vec![
         Block::Text(
             TextStyle::Verdict,
-            answer::comparison_headline(runs, &labels).unwrap_or_default(),
+            verdict::comparison_headline(runs, &labels).unwrap_or_default(),
         ),
         Block::Text(TextStyle::Lead, describe_plan_differences(c)),
     ];
@@ -61,7 +63,7 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
         Some(note_block(status.into(), format!("“{label}”: {line}"), reasons.collect()))
     }));
     lead.extend(
-        answer::inaccurate_timing_message(runs, &labels)
+        verdict::inaccurate_timing_message(runs, &labels)
             .map(|line| note_block(ColorTone::Warn, line, Vec::new())),
     );
     let tool = |run: &RunView| run.source.as_ref().map(|source| source.tool.clone());
@@ -118,22 +120,23 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
         ),
         unshared,
     ];
-    let bars = vec![Block::LatencyBreakdown(parts::run_breakdown_bars(named()))];
-    let groups =
-        named().flat_map(|(label, run)| groups::group_blocks_with_heading(&label, run)).collect();
+    let bars = vec![Block::LatencyBreakdown(latency_breakdown::run_breakdown_bars(named()))];
+    let groups = named()
+        .flat_map(|(label, run)| latency_groups::group_blocks_with_heading(&label, run))
+        .collect();
     let sections = vec![
         new_section(ResultTab::Operations, "numbers", "Numbers", whole)
-            .with_method(method::PERCENTILES),
+            .with_method(statistical_methods::PERCENTILES),
         new_section(ResultTab::Operations, "operations", "By operation", by_op).with_brief(true),
         new_section(ResultTab::Operations, "parts", "Where the time goes", bars),
         new_section(ResultTab::Clients, "camps", "Latency groups", groups)
-            .with_method(method::GROUPS),
+            .with_method(statistical_methods::GROUPS),
         new_section(ResultTab::Charts, "time", "Over time", series),
         new_section(ResultTab::Statistics, "says", "What these runs can say", findings_blocks(c))
-            .with_method(method::SECTIONS)
+            .with_method(statistical_methods::SECTIONS)
             .with_brief(true),
         new_section(ResultTab::Statistics, "distribution", "Shift function", shifts)
-            .with_method(method::SHIFT),
+            .with_method(statistical_methods::SHIFT),
         new_section(ResultTab::Details, "runs", "Runs", vec![run_metadata_table(c)])
             .with_brief(true),
         new_section(
@@ -197,7 +200,7 @@ fn overview_table(ComparisonInput { comparison: c, runs, styles, .. }: Compariso
     let has_kinds = |run: &&RunView| {
         [OperationKind::Read, OperationKind::Write]
             .iter()
-            .any(|kind| answer::median_us_for_kind(run, *kind).is_some())
+            .any(|kind| verdict::median_us_for_kind(run, *kind).is_some())
     };
     let by_kind = c.measure == Measure::Cluster && runs.iter().all(has_kinds);
     if by_kind {
@@ -226,9 +229,9 @@ fn overview_table(ComparisonInput { comparison: c, runs, styles, .. }: Compariso
 }
 
 fn median_cells(runs: &[&RunView], kind: OperationKind) -> Vec<TableCell> {
-    let baseline = runs.first().and_then(|run| answer::median_us_for_kind(run, kind));
+    let baseline = runs.first().and_then(|run| verdict::median_us_for_kind(run, kind));
     let cell = |(i, run): (usize, &&RunView)| {
-        let Some(us) = answer::median_us_for_kind(run, kind) else { return "–".into() };
+        let Some(us) = verdict::median_us_for_kind(run, kind) else { return "–".into() };
         let change = baseline.filter(|_| i > 0).map(|first| us as f64 / first as f64);
         let change = change
             .map(|ratio| (ColorTone::Plain, describe_ratio(ratio, ratio::ChangeWording::LATENCY)));
@@ -302,8 +305,9 @@ fn findings_blocks(c: &RunComparison) -> Vec<Block> {
 
 fn run_metadata_table(c: &RunComparison) -> Block {
     let rows = c.runs.iter().map(|run| {
-        let length = sentence::format_planned_duration(Micros::from_secs(run.measured_s));
-        let began = if source::has_start_time(&run.started_at) { &run.started_at } else { "–" };
+        let length = run_messages::format_planned_duration(Micros::from_secs(run.measured_s));
+        let began =
+            if import_source::has_start_time(&run.started_at) { &run.started_at } else { "–" };
         table_row![&run.label, &run.name, &run.id, length, &run.time_source, began]
     });
     let mut heads =

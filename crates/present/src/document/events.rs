@@ -12,27 +12,27 @@ use super::{
     Block, ColorTone, DocumentTable, PageControl, TableCell, TextStyle, chart_block, hint_block,
     note_block, number_column, text_block, text_column,
 };
-use crate::figure::format_integer;
+use crate::number_format::format_integer;
 use crate::verification::{self, VerificationSeverity};
-use crate::{browsers, contradiction, happened, subscribers, vitals};
+use crate::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
 
 pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
-    let sentences = run.leadership.iter().flat_map(happened::describe_leadership);
+    let sentences = run.leadership.iter().flat_map(event_descriptions::describe_leadership);
     let sentences = sentences
-        .chain(happened::describe_redirect_cost(run))
-        .chain(vitals::describe_memory_trends(run));
+        .chain(event_descriptions::describe_redirect_cost(run))
+        .chain(server_metrics::describe_memory_trends(run));
     let mut blocks: Vec<Block> = sentences.map(text_block).collect();
     if !run.event_impacts.is_empty() {
         let rows = run.event_impacts.iter().map(|e| {
-            let [before, during, after] =
-                [e.before, e.during, e.after].map(|s| happened::format_range_metrics(s.as_ref()));
+            let [before, during, after] = [e.before, e.during, e.after]
+                .map(|s| event_descriptions::format_range_metrics(s.as_ref()));
             table_row![
                 &e.words,
-                happened::format_episode_time(e),
+                event_descriptions::format_episode_time(e),
                 before,
                 during,
                 after,
-                happened::recovery_label(e)
+                event_descriptions::recovery_label(e)
             ]
         });
         let heads = [
@@ -183,7 +183,7 @@ pub(super) fn subscriber_blocks(run: &RunView) -> Vec<Block> {
 }
 
 pub(super) fn browser_blocks(run: &RunView) -> Vec<Block> {
-    let rows = browsers::browser_rows(run).into_iter().map(|b| {
+    let rows = browser_table::browser_rows(run).into_iter().map(|b| {
         let name = TableCell { tooltip: Some(b.environment), ..b.name.into() };
         let notes = TableCell::with_tone(
             b.status,
@@ -201,7 +201,7 @@ pub(super) fn browser_blocks(run: &RunView) -> Vec<Block> {
     heads.extend(["service p50", "p99"].map(|name| number_column(name).with_unit("ms")));
     heads.extend([number_column("began").with_unit("s"), text_column("notes")]);
     let table = DocumentTable::new("Browsers", heads, rows.collect());
-    browsers::browser_table_notes(run)
+    browser_table::browser_table_notes(run)
         .into_iter()
         .map(text_block)
         .chain([table.into_block()])

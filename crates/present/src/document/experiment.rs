@@ -7,16 +7,16 @@ use fwit_report::run::view::RunEndReason;
 use super::table::table_row;
 use super::{
     Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TableCell, TextStyle,
-    chart_block, charts_block, combined_note_block, groups, hint_block, lead, new_section,
+    chart_block, charts_block, combined_note_block, hint_block, latency_groups, lead, new_section,
     note_block, number_column, plan_json_block, text_block, text_column,
 };
 use crate::experiment::{
     self as shown, format_metric_value, format_p_value, format_ratio_change, format_ratio_interval,
 };
-use crate::figure::{format_count, format_percent};
-use crate::parts::{self, LatencyBreakdownBar};
+use crate::latency_breakdown::{self, LatencyBreakdownBar};
+use crate::number_format::{format_count, format_percent};
 use crate::view_state::ResultTab;
-use crate::{charts, checks, method, sentence};
+use crate::{charts, checks, run_messages, statistical_methods};
 
 pub fn experiment_document(view: &ExperimentView) -> Document {
     let mut facts = vec![
@@ -31,7 +31,7 @@ pub fn experiment_document(view: &ExperimentView) -> Document {
     facts.extend(
         view.ended
             .filter(|e| *e != RunEndReason::Completed)
-            .map(|e| sentence::end_reason_label(e).into()),
+            .map(|e| run_messages::end_reason_label(e).into()),
     );
     let per_comparison = |blocks: fn(&VariantComparison) -> Vec<Block>| {
         let named = view.comparisons.iter().map(|c| (comparison_label(c), blocks(c)));
@@ -51,16 +51,16 @@ pub fn experiment_document(view: &ExperimentView) -> Document {
             vec![latency_breakdown_block(view)],
         ),
         new_section(ResultTab::Clients, "camps", "Latency groups", latency_group_blocks(view))
-            .with_method(method::GROUPS),
+            .with_method(statistical_methods::GROUPS),
         new_section(ResultTab::Statistics, "tests", "Tests", per_comparison(primary_test_blocks))
-            .with_method(method::RANDOMIZATION),
+            .with_method(statistical_methods::RANDOMIZATION),
         new_section(
             ResultTab::Statistics,
             "control",
             "Each variant against itself",
             per_comparison(aa_control_blocks),
         )
-        .with_method(method::CONTROL),
+        .with_method(statistical_methods::CONTROL),
         new_section(
             ResultTab::Statistics,
             "further",
@@ -73,7 +73,7 @@ pub fn experiment_document(view: &ExperimentView) -> Document {
             "Drift of the first variant",
             vec![drift_block(view)],
         )
-        .with_method(method::DRIFT),
+        .with_method(statistical_methods::DRIFT),
         new_section(
             ResultTab::Details,
             "excluded",
@@ -197,15 +197,15 @@ fn statistics_table(
     metrics: &[MetricComparison],
     corrected: bool,
 ) -> Block {
-    let with_method = |text: String, method: method::StatisticalMethod| TableCell {
+    let with_method = |text: String, method: statistical_methods::StatisticalMethod| TableCell {
         tooltip: Some(method.tooltip_text()),
         ..text.into()
     };
     let rows = metrics.iter().map(|m| {
         let p = match corrected {
             _ if !m.p_valid => "no longer valid".into(),
-            true => with_method(format_p_value(m.p_corrected), method::WESTFALL_YOUNG),
-            false => with_method(format_p_value(m.p), method::RANDOMIZATION),
+            true => with_method(format_p_value(m.p_corrected), statistical_methods::WESTFALL_YOUNG),
+            false => with_method(format_p_value(m.p), statistical_methods::RANDOMIZATION),
         };
         let equivalence = m.p_equivalence.filter(|_| m.p_valid).map_or("–".into(), format_p_value);
         table_row![
@@ -215,8 +215,11 @@ fn statistics_table(
             format_metric_change(m),
             format_metric_interval(m),
             p,
-            with_method(shown::format_e_value(m.e), method::E_VALUES),
-            with_method(format!("±{} ({equivalence})", format_percent(m.margin)), method::TOST),
+            with_method(shown::format_e_value(m.e), statistical_methods::E_VALUES),
+            with_method(
+                format!("±{} ({equivalence})", format_percent(m.margin)),
+                statistical_methods::TOST
+            ),
             verdict_cell(m),
         ]
     });
@@ -310,7 +313,7 @@ fn percentile_charts_block(view: &ExperimentView) -> Block {
 /// One bar for each variant, and one for each of its operations.
 fn latency_breakdown_block(view: &ExperimentView) -> Block {
     let runs = || view.variants.iter().filter_map(|v| Some((v.name.clone(), v.run.as_ref()?)));
-    let mut bars = parts::run_breakdown_bars(runs());
+    let mut bars = latency_breakdown::run_breakdown_bars(runs());
     for (name, run) in runs() {
         let rows = run.by_op.iter().filter_map(|row| Some((row.op.as_ref()?, row.parts?)));
         bars.extend(rows.map(|(op, p)| {
@@ -323,7 +326,7 @@ fn latency_breakdown_block(view: &ExperimentView) -> Block {
 fn latency_group_blocks(view: &ExperimentView) -> Vec<Block> {
     let mut blocks = Vec::new();
     for (name, run) in view.variants.iter().filter_map(|v| Some((&v.name, v.run.as_ref()?))) {
-        blocks.extend(groups::group_blocks_with_heading(name, run));
+        blocks.extend(latency_groups::group_blocks_with_heading(name, run));
         blocks.push(chart_block(420.0, charts::client_strip_chart(run)));
     }
     blocks
@@ -333,7 +336,7 @@ fn latency_group_blocks(view: &ExperimentView) -> Vec<Block> {
 fn excluded_period_blocks(view: &ExperimentView) -> Vec<Block> {
     let rows = view.periods.iter().filter_map(|p| {
         let variant = &view.variants.get(p.variant as usize)?.name;
-        let at = crate::happened::format_elapsed(p.started_s);
+        let at = crate::event_descriptions::format_elapsed(p.started_s);
         Some(table_row![
             (p.pair + 1).to_string(),
             p.attempt.to_string(),

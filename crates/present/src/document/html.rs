@@ -3,14 +3,14 @@
 //! All text is escaped here. The output has no `style` attributes, because the hosted page's
 //! Content Security Policy forbids them.
 
-use fwit_chart::sign;
+use fwit_chart::legend_symbol;
 
 use super::{
     Block, CheckStatus, ColumnHeader, DocumentTable, MetricTile, StatusNote, TableCell, TextStyle,
 };
-use crate::figure::format_percent;
-use crate::nodes::NodeStatusRow;
-use crate::parts::{self, LatencyBreakdownBar};
+use crate::latency_breakdown::{self, LatencyBreakdownBar};
+use crate::node_status::NodeStatusRow;
+use crate::number_format::format_percent;
 
 /// Cell text longer than this many bytes may wrap.
 const CELL_WRAP_THRESHOLD: usize = 32;
@@ -183,7 +183,7 @@ fn render_cell_content(cell: &TableCell) -> String {
     if let Some((mark, colour)) = cell.legend_symbol {
         out = format!(
             "<span class=\"run-sign\">{}</span> {out}",
-            sign::render_symbol_svg(mark, colour)
+            legend_symbol::render_symbol_svg(mark, colour)
         );
     }
     out.extend(cell.bar.map(render_inline_bar));
@@ -199,7 +199,7 @@ fn render_cell_content(cell: &TableCell) -> String {
 fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> String {
     let max_us = bars.iter().map(|bar| bar.response_us).fold(1.0, f64::max);
     let mut out = String::from("<ul class=\"parts-legend\">");
-    for (index, name, description) in parts::legend_entries(bars) {
+    for (index, name, description) in latency_breakdown::legend_entries(bars) {
         let key = format!("<span class=\"parts-key part-{index}\"></span>");
         out +=
             &format!("<li title=\"{}\">{key}{}</li>", escape_html(description), escape_html(name));
@@ -215,7 +215,7 @@ fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> String {
         let mut x = 0.0;
         for part in &bar.segments {
             let (width, ms) =
-                (100.0 * part.mean_us / max_us, parts::format_segment_ms(part.mean_us));
+                (100.0 * part.mean_us / max_us, latency_breakdown::format_segment_ms(part.mean_us));
             let title = format!(
                 "{}: {ms} ms, {}: {}",
                 part.name,
@@ -234,9 +234,13 @@ fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> String {
             );
             x += width;
         }
-        let sum = escape_html(&parts::format_segment_ms(bar.response_us));
+        let sum = escape_html(&latency_breakdown::format_segment_ms(bar.response_us));
         out += &format!("</svg><div class=\"parts-sum\">{sum} <small>ms</small></div>");
     }
     out + "</div>"
-        + &text_element("p", "hint", &parts::unsplit_requests_note(bars).unwrap_or_default())
+        + &text_element(
+            "p",
+            "hint",
+            &latency_breakdown::unsplit_requests_note(bars).unwrap_or_default(),
+        )
 }

@@ -7,10 +7,10 @@ use fwit_report::run::view::{CapacityResult, HealthVerdict, Measure, RunView};
 use super::{
     Block, ColorTone, MetricTile, PageControl, StatusNote, hint_block, note_block, text_block,
 };
-use crate::figure::{self, format_integer, format_percent};
-use crate::table::format_non_error_outcomes;
-use crate::table::{StatColumn, format_error_summary, latency_table_cell};
-use crate::{capacity, checks, nodes, sentence, subscribers};
+use crate::number_format::{self, format_integer, format_percent};
+use crate::table_cells::format_non_error_outcomes;
+use crate::table_cells::{StatColumn, format_error_summary, latency_table_cell};
+use crate::{capacity, checks, node_status, run_messages, subscribers};
 
 /// Limits the list because GitHub rejects comments of more than 65,536 characters.
 const MAX_LISTED_CHECKS: usize = 70;
@@ -84,7 +84,7 @@ fn health_note(run: &RunView) -> Block {
         HealthVerdict::Healthy if !run.is_simulated() => ColorTone::Good,
         _ => ColorTone::Plain,
     };
-    let (prefix, line) = sentence::health_label_and_reason(health, run.is_simulated());
+    let (prefix, line) = run_messages::health_label_and_reason(health, run.is_simulated());
     let rest = |reason: &String| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
     let warnings = health.limits.iter().chain(&health.timing_warnings);
     let mut reasons: Vec<Block> = warnings.map(rest).map(text_block).collect();
@@ -92,7 +92,7 @@ fn health_note(run: &RunView) -> Block {
         .hints
         .iter()
         .map(rest)
-        .chain(sentence::describe_marked_disturbances(&health.annotations));
+        .chain(run_messages::describe_marked_disturbances(&health.annotations));
     reasons.extend(hints.map(hint_block));
     reasons.push(Block::Control(PageControl::Remedies));
     Block::Note(StatusNote {
@@ -107,7 +107,7 @@ fn health_note(run: &RunView) -> Block {
 
 /// One line per node; nothing for a run with one node.
 pub(super) fn node_status_blocks(run: &RunView, is_starting: bool) -> Vec<Block> {
-    match nodes::node_status_rows(run, is_starting) {
+    match node_status::node_status_rows(run, is_starting) {
         (lines, _) if lines.len() < 2 => Vec::new(),
         (lines, 0) => vec![Block::Nodes(lines)],
         (lines, more) => vec![Block::Nodes(lines), hint_block(format!("and {more} more nodes"))],
@@ -123,7 +123,7 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
     let total = &run.total;
     let value =
         |column| super::TableCell::from(latency_table_cell(column, total, Measure::Cluster)).text;
-    let (mean, max) = figure::format_mean_and_max(&total.cluster);
+    let (mean, max) = number_format::format_mean_and_max(&total.cluster);
     let (tone, kinds) = match total.errors() {
         0 => (ColorTone::Plain, "none".into()),
         _ => (ColorTone::Bad, format_error_summary(total)),
@@ -134,7 +134,7 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
             "Throughput",
             value(StatColumn::Rate),
             "/s",
-            figure::format_count(total.successes(), "answer"),
+            number_format::format_count(total.successes(), "answer"),
         ),
         plain_tile(
             "p50 latency",
@@ -153,8 +153,18 @@ pub(super) fn capacity_metric_tiles(search: &CapacityResult) -> Option<Block> {
     let caption = format!("in the step with {} requests/s", format_three_digits(step.rate_per_s));
     Some(Block::Tiles(vec![
         plain_tile("Throughput", format_three_digits(step.answers_per_s), "/s", caption.clone()),
-        plain_tile("p50 latency", figure::format_ms(step.p50_us as f64), "ms", caption.clone()),
-        plain_tile("p99 latency", figure::format_ms(step.p99_us as f64), "ms", caption.clone()),
+        plain_tile(
+            "p50 latency",
+            number_format::format_ms(step.p50_us as f64),
+            "ms",
+            caption.clone(),
+        ),
+        plain_tile(
+            "p99 latency",
+            number_format::format_ms(step.p99_us as f64),
+            "ms",
+            caption.clone(),
+        ),
         plain_tile("Late or failed", format_percent(step.late), "", caption),
     ]))
 }

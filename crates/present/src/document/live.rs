@@ -7,9 +7,9 @@ use super::{
     new_section, note_block, requests, run, text_block,
 };
 use crate::charts::{self, TimelineMarks};
-use crate::figure::format_count;
+use crate::number_format::format_count;
 use crate::view_state::ResultTab;
-use crate::{capacity, errors, happened};
+use crate::{capacity, event_descriptions, request_errors};
 
 /// The most recent events are listed first.
 const MAX_LISTED_EVENTS: usize = 20;
@@ -69,8 +69,11 @@ pub fn live_document(
     };
     let mut charts = vec![hint_block("One point per second.")];
     if matches!(open_tab, ResultTab::Charts | ResultTab::All) {
-        let list =
-            [charts::throughput_chart, charts::concurrency_chart, errors::errors_by_kind_chart];
+        let list = [
+            charts::throughput_chart,
+            charts::concurrency_chart,
+            request_errors::errors_by_kind_chart,
+        ];
         charts.push(charts_block(
             220.0,
             ChartSync::Time,
@@ -117,10 +120,11 @@ fn live_metric_tiles(live: &LiveSnapshot, last: Option<&SecondView>) -> Block {
 }
 
 fn event_blocks(live: &LiveSnapshot) -> Vec<Block> {
-    let leaders = live.leadership.iter().flat_map(happened::describe_leadership).map(text_block);
+    let leaders =
+        live.leadership.iter().flat_map(event_descriptions::describe_leadership).map(text_block);
     let latest = live.timeline.iter().rev().take(MAX_LISTED_EVENTS);
-    let latest =
-        latest.map(|event| (happened::format_elapsed(event.at_s), event.description.clone()));
+    let latest = latest
+        .map(|event| (event_descriptions::format_elapsed(event.at_s), event.description.clone()));
     let received = format!("Subscribers received {}.", format_count(live.events_received, "event"));
     leaders.chain([Block::Facts(latest.collect()), hint_block(received)]).collect()
 }

@@ -9,8 +9,8 @@
 pub mod comparison;
 mod events;
 pub mod experiment;
-mod groups;
 pub mod html;
+mod latency_groups;
 pub mod lead;
 pub mod live;
 mod requests;
@@ -22,9 +22,9 @@ pub use fwit_report::checks::CheckStatus;
 
 pub use self::table::{ColumnHeader, DocumentTable, TableCell, number_column, text_column};
 use crate::charts::OptionalChart;
-use crate::method::StatisticalMethod;
-use crate::nodes::NodeStatusRow;
-use crate::parts::LatencyBreakdownBar;
+use crate::latency_breakdown::LatencyBreakdownBar;
+use crate::node_status::NodeStatusRow;
+use crate::statistical_methods::StatisticalMethod;
 use crate::view_state::ResultTab;
 
 #[derive(Debug)]
@@ -48,7 +48,7 @@ impl Document {
     }
 
     fn new(title: &str, facts: Vec<String>, started_at: &str, lead: Vec<Block>) -> Document {
-        let has_start = !started_at.is_empty() && crate::source::has_start_time(started_at);
+        let has_start = !started_at.is_empty() && crate::import_source::has_start_time(started_at);
         Document {
             title: if title.is_empty() { "Without a name" } else { title }.into(),
             facts,
@@ -313,7 +313,7 @@ fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {
 }
 
 /// A plan as JSON, without the secrets in its headers.
-fn plan_json_block(plan: &fwit_model::plan::wire::PlanFile) -> Block {
+fn plan_json_block(plan: &fwit_model::plan::serialization::PlanFile) -> Block {
     let json = fwit_model::json::to_pretty_string(plan);
     Block::Text(TextStyle::Code, fwit_model::secret::redact_secrets_in_json(&json).into_owned())
 }

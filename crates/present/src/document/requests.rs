@@ -13,10 +13,10 @@ use super::{
     Block, ChartSync, ColorTone, ColumnHeader, DocumentTable, PageControl, TableCell, charts_block,
     hint_block, number_column, text_block, text_column,
 };
-use crate::browser_share::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
-use crate::figure::{self, format_bytes, format_integer};
-use crate::table::{StatColumn, latency_table_cell, partition_requested_nodes};
-use crate::{errors, sentence, slowest};
+use crate::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
+use crate::number_format::{self, format_bytes, format_integer};
+use crate::table_cells::{StatColumn, latency_table_cell, partition_requested_nodes};
+use crate::{request_errors, run_messages, slowest_requests};
 
 const MAX_SLOWEST_ROWS: usize = 20;
 
@@ -42,7 +42,7 @@ pub(super) fn latency_table(
     rows: &[StatsRow],
     measure: Measure,
 ) -> DocumentTable {
-    let overhead = browser_share::run_browser_overhead(run);
+    let overhead = browser_overhead::run_browser_overhead(run);
     let value_cell = |column: StatColumn, row: &StatsRow| {
         let mut cell = TableCell {
             value: column.table_value(row, measure),
@@ -88,7 +88,7 @@ pub(super) fn latency_table(
 
 /// Explains the browser overhead mark of [`latency_table`], if any of these rows has it.
 fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> Option<Block> {
-    let overhead = browser_share::run_browser_overhead(run)?;
+    let overhead = browser_overhead::run_browser_overhead(run)?;
     let is_marked = |row: &StatsRow| {
         StatColumn::ALL.iter().any(|column| overhead.should_mark(*column, row, measure))
     };
@@ -105,14 +105,16 @@ pub(super) fn by_operation_blocks(whole: &RunView, filters: RunFilters) -> Vec<B
         table.headers.pop();
     }
     let mut blocks = Vec::from_iter(by_fwit.then_some(Block::Control(PageControl::Measure)));
-    blocks.extend((run.total.issued > 0).then(|| text_block(sentence::describe_run_totals(run))));
+    blocks
+        .extend((run.total.issued > 0).then(|| text_block(run_messages::describe_run_totals(run))));
     blocks.push(table.into_block());
     blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few answers."));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
     blocks.extend(
-        browser_share::describe_browser_overhead(whole).filter(|_| by_fwit).map(hint_block),
+        browser_overhead::describe_browser_overhead(whole).filter(|_| by_fwit).map(hint_block),
     );
-    blocks.extend(figure::censored_requests_note(run.total.latency(measure)).map(hint_block));
+    blocks
+        .extend(number_format::censored_requests_note(run.total.latency(measure)).map(hint_block));
     if filters.measure.is_none() && by_fwit {
         blocks.extend(available_measures(&[&run.total]).into_iter().skip(1).map(|measure| {
             let label = format!("{} time: {}", capitalize(measure.label()), measure.description());
@@ -138,18 +140,20 @@ pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
 
 pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
     let table = |op: Option<&str>| {
-        let heads = slowest::SLOWEST_REQUEST_COLUMNS.into_iter().zip([0, 0, 0, 0, 1, 2, 3]);
+        let heads =
+            slowest_requests::SLOWEST_REQUEST_COLUMNS.into_iter().zip([0, 0, 0, 0, 1, 2, 3]);
         let heads = heads.map(|((name, is_number), hide_priority)| ColumnHeader {
             is_number,
             hide_priority,
             ..text_column(name)
         });
-        let rows = slowest::slowest_requests(run, op, MAX_SLOWEST_ROWS).into_iter().map(|slow| {
-            let mut cells = slowest::slow_request_cells(slow).map(TableCell::from);
-            let [.., id] = &mut cells;
-            id.link = slowest::trace_viewer_url(filters.trace_viewer, &slow.id);
-            cells.into()
-        });
+        let rows =
+            slowest_requests::slowest_requests(run, op, MAX_SLOWEST_ROWS).into_iter().map(|slow| {
+                let mut cells = slowest_requests::slow_request_cells(slow).map(TableCell::from);
+                let [.., id] = &mut cells;
+                id.link = slowest_requests::trace_viewer_url(filters.trace_viewer, &slow.id);
+                cells.into()
+            });
         let name = op.unwrap_or("all operations");
         let table = DocumentTable::new(
             format!("Slowest requests of {name}"),
@@ -159,7 +163,8 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
         (name.to_owned(), vec![DocumentTable { max_brief_rows: Some(5), ..table }.into_block()])
     };
     let ops = [None].into_iter().chain(run.by_op.iter().map(|row| row.op.as_deref()));
-    let is_traced = run.slowest.iter().any(|slow| slowest::extract_trace_id(&slow.id).is_some());
+    let is_traced =
+        run.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some());
     let mut blocks: Vec<Block> = run.slow_request_patterns.iter().map(text_block).collect();
     blocks.extend(is_traced.then_some(Block::Control(PageControl::TraceViewer)));
     blocks.push(Block::Alternatives("Requests of", ops.map(table).collect()));
@@ -212,9 +217,9 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
         }];
     }
     let selection = filters.selection.map(|part| part.selection.clone()).unwrap_or_default();
-    let groups = errors::error_groups_in_selection(&run.errors, &selection);
+    let groups = request_errors::error_groups_in_selection(&run.errors, &selection);
     let is_timed = run.seconds.iter().any(|second| second.errors > 0);
-    let chart = is_timed.then(|| errors::run_errors_chart(run, &selection.ops));
+    let chart = is_timed.then(|| request_errors::run_errors_chart(run, &selection.ops));
     let mut blocks = vec![charts_block(200.0, ChartSync::Time, chart.into_iter().collect())];
     if groups.is_empty() {
         blocks.push(hint_block("Nothing failed in this part."));
@@ -223,7 +228,7 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
             "These errors occurred in the selected seconds. Counts are of the whole run.",
         ));
     }
-    blocks.extend(errors::advice_for_errors(&run.errors).into_iter().map(text_block));
+    blocks.extend(request_errors::advice_for_errors(&run.errors).into_iter().map(text_block));
     blocks.push(error_messages_table(&groups));
     blocks
 }
@@ -251,11 +256,11 @@ pub(super) fn error_messages_table(groups: &[&ErrorGroup]) -> Block {
                 ..TableCell::from(if message.is_empty() { "none" } else { message })
             },
             node,
-            errors::format_counts_by_name(
+            request_errors::format_counts_by_name(
                 groups.iter().map(|group| (group.op.as_str(), group.count))
             ),
-            errors::format_error_time(first, first.first_us),
-            errors::format_error_time(last, last.last_us),
+            request_errors::format_error_time(first, first.first_us),
+            request_errors::format_error_time(last, last.last_us),
         ])
     });
     let heads = vec![

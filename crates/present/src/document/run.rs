@@ -8,15 +8,16 @@ use fwit_report::run::view::{Measure, NodeRecord, RunView};
 use super::table::table_row;
 use super::{
     Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TextStyle, chart_block,
-    charts_block, combined_note_block, events, groups, hint_block, lead, new_section,
+    charts_block, combined_note_block, events, hint_block, latency_groups, lead, new_section,
     number_column, plan_json_block, requests, text_block, text_column,
 };
-use crate::answer::run_verdict;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
-use crate::table::role_and_timing_labels;
+use crate::table_cells::role_and_timing_labels;
+use crate::verdict::run_verdict;
 use crate::view_state::ResultTab;
 use crate::{
-    capacity, checks, contradiction, method, multiples, parts, sentence, simulated, source, vitals,
+    capacity, checks, contradiction, import_source, latency_breakdown, run_messages,
+    server_metrics, simulated, small_multiples, statistical_methods,
 };
 
 /// A connection limit of at least this value is shown as unlimited.
@@ -38,12 +39,13 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let part = filters.selection.map_or(run, |part| &part.run);
     let has_multiples = [CurveGrouping::Operation, CurveGrouping::Node]
         .into_iter()
-        .any(|by| multiples::has_small_multiples(run, by));
+        .any(|by| small_multiples::has_small_multiples(run, by));
     let multiples = has_multiples.then_some(Block::Control(PageControl::SmallMultiples));
     let facts = simulated::measurement_facts(run).into_iter().chain(run.environment.clone());
     let facts = Block::Facts([("id".into(), run.id.clone())].into_iter().chain(facts).collect());
-    let missing =
-        source::unavailable_views(run).into_iter().map(|(view, reason)| (view.into(), reason));
+    let missing = import_source::unavailable_views(run)
+        .into_iter()
+        .map(|(view, reason)| (view.into(), reason));
     let missing = Block::Facts(missing.collect());
     let sections = vec![
         new_section(
@@ -100,9 +102,14 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
             "Reported by the nodes",
             vec![server_metrics_block(run)],
         ),
-        new_section(ResultTab::Clients, "camps", "Latency groups", groups::run_group_blocks(run))
-            .with_method(method::GROUPS)
-            .ignoring_selection(),
+        new_section(
+            ResultTab::Clients,
+            "camps",
+            "Latency groups",
+            latency_groups::run_group_blocks(run),
+        )
+        .with_method(statistical_methods::GROUPS)
+        .ignoring_selection(),
         new_section(ResultTab::Clients, "entities", "Clients", client_blocks(run, filters))
             .ignoring_selection(),
         new_section(ResultTab::Errors, "errors", "Errors", requests::error_blocks(run, filters))
@@ -145,7 +152,7 @@ pub fn lead_only_document(
     measure: Measure,
 ) -> Document {
     let lead = lead_blocks(run, part, measure);
-    Document::new(&run.name, sentence::run_facts(run), &run.started_at, lead)
+    Document::new(&run.name, run_messages::run_facts(run), &run.started_at, lead)
 }
 
 /// The first sentence of the document.
@@ -223,9 +230,10 @@ pub(super) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block> {
         None => vec![hint_block("The file does not have the parts of these response times.")],
         Some(total) => vec![
             text_block(
-                parts::describe_largest_component(total, run.has_browser()).unwrap_or_default(),
+                latency_breakdown::describe_largest_component(total, run.has_browser())
+                    .unwrap_or_default(),
             ),
-            Block::LatencyBreakdown(parts::operation_breakdown_bars(
+            Block::LatencyBreakdown(latency_breakdown::operation_breakdown_bars(
                 &run.total,
                 &run.by_op,
                 run.has_browser(),
@@ -261,9 +269,13 @@ fn connections_table(run: &RunView) -> Block {
 }
 
 fn server_metrics_block(run: &RunView) -> Block {
-    let known = run.vitals.iter().flat_map(vitals::reported_server_metrics);
+    let known = run.vitals.iter().flat_map(server_metrics::reported_server_metrics);
     let charts = known.map(|vital| {
-        vitals::server_metric_chart(run.vitals.as_ref(), TimelineMarks::from_run(run), vital)
+        server_metrics::server_metric_chart(
+            run.vitals.as_ref(),
+            TimelineMarks::from_run(run),
+            vital,
+        )
     });
     charts_block(200.0, ChartSync::Time, charts.collect())
 }
@@ -318,15 +330,19 @@ fn time_series_block(run: &RunView, measure: Measure) -> Block {
 
 fn import_source_blocks(run: &RunView) -> Vec<Block> {
     let Some(file) = &run.source else { return Vec::new() };
-    let facts =
-        source::source_badges(file).into_iter().map(|(label, meaning, _)| (label, meaning.into()));
-    vec![text_block(source::describe_latency_definition(file)), Block::Facts(facts.collect())]
+    let facts = import_source::source_badges(file)
+        .into_iter()
+        .map(|(label, meaning, _)| (label, meaning.into()));
+    vec![
+        text_block(import_source::describe_latency_definition(file)),
+        Block::Facts(facts.collect()),
+    ]
 }
 
 fn plan_blocks(run: &RunView) -> Vec<Block> {
     if run.source.is_some() {
         return Vec::new();
     }
-    let sentence = validate_plan(&run.plan).map(|plan| sentence::describe_plan(&plan));
+    let sentence = validate_plan(&run.plan).map(|plan| run_messages::describe_plan(&plan));
     vec![text_block(sentence.unwrap_or_default()), plan_json_block(&run.plan)]
 }

@@ -5,7 +5,7 @@ use fwit_chart::figure::LegendSymbol;
 use fwit_report::run::view::PercentileVisibility;
 
 use super::{Block, ColorTone};
-use crate::figure;
+use crate::number_format;
 
 /// The first cell of each row is the row's heading.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -125,7 +125,7 @@ impl TableCell {
     /// A count that is highlighted unless it is zero.
     pub fn from_failure_count(n: u64) -> TableCell {
         TableCell::with_tone(
-            figure::format_integer(n),
+            number_format::format_integer(n),
             if n > 0 { ColorTone::Bad } else { ColorTone::Plain },
         )
     }
@@ -156,9 +156,9 @@ impl From<&String> for TableCell {
     }
 }
 
-impl From<figure::FormattedValue> for TableCell {
+impl From<number_format::FormattedValue> for TableCell {
     /// Prefixes an uncertain value with `≈`, so that colour is not the only cue.
-    fn from(figure: figure::FormattedValue) -> TableCell {
+    fn from(figure: number_format::FormattedValue) -> TableCell {
         let (text, tone) = match figure.visibility {
             PercentileVisibility::Full => (figure.text, ColorTone::Plain),
             PercentileVisibility::Greyed => (format!("≈{}", figure.text), ColorTone::Faint),

@@ -2,9 +2,9 @@
 
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::units::Micros;
-use fwit_run::counted::{format_count, format_with_commas};
+use fwit_run::count_format::{format_count, format_with_commas};
+use fwit_run::format::RunFile;
 use fwit_run::verification::{ReadVerification, UncheckedCount, VerificationResult, ViolationKind};
-use fwit_run::wire::RunFile;
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::requests::total_counts_for_kind;

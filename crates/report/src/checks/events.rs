@@ -1,6 +1,6 @@
 //! The check that subscribers received the published events.
 
-use fwit_run::counted::{format_count, format_with_commas};
+use fwit_run::count_format::{format_count, format_with_commas};
 use fwit_run::subscribers::SubscriberResults;
 
 use super::CheckEvaluation;

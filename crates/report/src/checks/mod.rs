@@ -12,10 +12,10 @@ mod requests;
 
 use fwit_run::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 pub use fwit_run::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
-use fwit_run::counted::format_count;
+use fwit_run::count_format::format_count;
 use fwit_run::faults::FaultResult;
-use fwit_run::verdict::ThresholdResult;
-use fwit_run::wire::{RunEndReason, RunFile};
+use fwit_run::format::{RunEndReason, RunFile};
+use fwit_run::health::ThresholdResult;
 
 pub use self::planned::{default_check, planned_checks};
 

@@ -3,7 +3,7 @@
 use fwit_model::plan::chaos::ChaosAction;
 use fwit_model::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
 use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationKind};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 use super::{Check, CheckKind};
 

@@ -4,12 +4,12 @@ use fwit_model::plan::threshold::{self, ThresholdMetric};
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::units::format_three_digits;
 use fwit_run::capacity::{CapacityFinding, CapacityResult};
-use fwit_run::counted::{format_count, format_with_commas};
-use fwit_run::wire::{OutcomeCounts, RunFile};
+use fwit_run::count_format::{format_count, format_with_commas};
+use fwit_run::format::{OutcomeCounts, RunFile};
 
 use super::CheckEvaluation;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use crate::run::headlines::MOSTLY_FAILED_SHARE;
+use crate::run::headline_warnings::MOSTLY_FAILED_SHARE;
 
 /// With fewer requests, an operation's failures may be due to chance.
 const MIN_REQUESTS_TO_FAIL: u64 = 20;

@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 
 use super::compare::{VariantComparisons, compare_variants};
-use super::lighter::with_half_load;
+use super::format::{ExperimentFile, PeriodFile, VariantFile};
+use super::half_load::with_half_load;
 use super::merge::merge_periods;
 use super::metrics::{
     LatencyDistribution, OPERATION_GROUP_NAMES, count_successes_and_errors, primary_metrics,
 };
 use super::model::{MIN_PAIRS, min_pairs_for_significance};
-use super::stand_out;
+use super::outlier_detection;
 use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
-use super::wire::{ExperimentFile, PeriodFile, VariantFile};
 use crate::run::summary;
 use fwit_quantities::units::format_three_digits;
 use fwit_run::RunFileError;
-use fwit_run::counted::format_with_commas;
-use fwit_run::wire::OutcomeCounts;
+use fwit_run::count_format::format_with_commas;
+use fwit_run::format::OutcomeCounts;
 use fwit_stats::drift::mann_kendall_test;
 use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
@@ -230,8 +230,8 @@ fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) 
              e-values, which hold at any time."
         ));
     }
-    notes.extend(stand_out::outlier_period_notes(file, compared));
-    notes.extend(stand_out::carryover_effect_note(file, compared));
+    notes.extend(outlier_detection::outlier_period_notes(file, compared));
+    notes.extend(outlier_detection::carryover_effect_note(file, compared));
     notes.extend(failures_note(file));
     notes.extend(event_delivery_note(file));
     let counted: Vec<_> =

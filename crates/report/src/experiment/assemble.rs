@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use fwit_run::RunFileError;
 use fwit_run::checks::Check;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_stats::sparse::SparseHistogram;
 
+use super::format::{ExperimentFile, PeriodFile};
 use super::view::ExperimentView;
-use super::wire::{ExperimentFile, PeriodFile};
 use super::{Experiment, ExperimentOutcome, analyze_experiment};
 
 /// Identifies a period.

@@ -3,14 +3,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::answer::{self, PairCounts};
 use super::checks::comparison_check;
 use super::compare::{build_metric_comparison, stats_error_to_run_error, verdict_basis};
-use super::stand_out::find_outliers;
+use super::format::ExperimentFile;
+use super::headline::{self, PairCounts};
+use super::outlier_detection::find_outliers;
 use super::view::{
     AbsoluteDifference, ExperimentView, MetricComparison, MetricUnit, PeriodView, VariantComparison,
 };
-use super::wire::ExperimentFile;
 use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, default_check};
 use fwit_run::RunFileError;
@@ -329,7 +329,7 @@ fn compare_benchmark_variants(
         excluded,
         min_pairs_for_claim: super::min_pairs_for_significance(2),
     };
-    let summary = answer::format_headline(&primaries, variants, &counts);
+    let summary = headline::format_headline(&primaries, variants, &counts);
     let finding = match (failure, &numbers) {
         (Some(failure), _) => format!("{} is worse: {failure}.", variants.b),
         (_, Some(numbers)) if numbers.is_failed_or_unchecked() => {

@@ -2,11 +2,11 @@
 
 use fwit_model::plan::threshold::parse_threshold;
 use fwit_run::browsers::BrowserResult;
-use fwit_run::wire::RunEndReason;
+use fwit_run::format::RunEndReason;
 
+use super::format::{ExperimentFile, PeriodFile, VariantFile};
 use super::merge::merge_periods;
 use super::view::{ExperimentView, MetricComparison, ReportedVerdict, VariantComparison};
-use super::wire::{ExperimentFile, PeriodFile, VariantFile};
 use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, CheckWaiver, default_check, evaluate_checks};
 use crate::run::{summary, threshold};

@@ -1,17 +1,17 @@
 //! Compares the variants pair by pair: estimates, intervals, tests, verdicts, the A-A control and
 //! the shift function.
 
-use super::answer::{self, PairCounts};
+use super::client_delay;
+use super::format::ExperimentFile;
+use super::headline::{self, PairCounts};
 use super::metrics::{
     MetricSelector, OPERATION_GROUP_NAMES, PeriodMetrics, exploratory_metrics,
     extract_period_metrics, primary_metrics,
 };
 use super::model::{min_pairs_for_order, min_pairs_for_significance};
-use super::own_delay;
 use super::view::{
     MetricComparison, MetricUnit, PercentileShift, ReportedVerdict, VariantComparison,
 };
-use super::wire::ExperimentFile;
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_run::RunFileError;
 use fwit_stats::design::{PairOrder, aa_control_pairs};
@@ -124,7 +124,7 @@ fn compare_with_basis(
             (basis, variants, both),
         )
         .map_err(|e| stats_error_to_run_error(&e))?;
-        let busy = own_delay::generator_overload_warning([variants.a, variants.b], both);
+        let busy = client_delay::generator_overload_warning([variants.a, variants.b], both);
         let mut more = Vec::new();
         let further =
             if primaries_only { Vec::new() } else { exploratory_metrics(&out.period_metrics) };
@@ -145,9 +145,11 @@ fn compare_with_basis(
             shift = out.shift_functions(file, variant).map_err(|e| stats_error_to_run_error(&e))?;
         }
         out.is_generator_overloaded |= busy.is_some();
-        let warnings: Vec<String> =
-            busy.into_iter().chain(answer::describe_excluded_periods(variants, &counts)).collect();
-        let finding = [answer::format_headline(&primaries, variants, &counts)];
+        let warnings: Vec<String> = busy
+            .into_iter()
+            .chain(headline::describe_excluded_periods(variants, &counts))
+            .collect();
+        let finding = [headline::format_headline(&primaries, variants, &counts)];
         let comparison = VariantComparison {
             a: variants.a.to_string(),
             b: variants.b.to_string(),
@@ -197,10 +199,10 @@ fn recheck_without_client_delay(
     }
     let without = build_family_comparisons(permutations, &without, basis, variants)?;
     for ((metric, without), paired) in primaries.iter_mut().zip(&without).zip(family) {
-        own_delay::withdraw_unconfirmed_verdict(
+        client_delay::withdraw_unconfirmed_verdict(
             metric,
             without,
-            own_delay::median_client_delays(&paired.selector, [a, b]),
+            client_delay::median_client_delays(&paired.selector, [a, b]),
         );
     }
     Ok(())

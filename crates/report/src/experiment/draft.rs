@@ -6,10 +6,10 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 use super::changes;
-use super::fields::generate_variant_names;
+use super::format::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
 use super::model::{Experiment, default_experiment_file, template_design};
-use super::wire::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
-use fwit_model::plan::wire::to_plan_file;
+use super::variant_fields::generate_variant_names;
+use fwit_model::plan::serialization::to_plan_file;
 use fwit_model::plan::{
     LoadModel, NODES_FIELD, Plan, PlanDraft, ValidationProblem, find_plan_field, validate_plan,
 };

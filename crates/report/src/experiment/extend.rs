@@ -1,9 +1,9 @@
 //! Adds pairs to a finished experiment, and combines several experiments with the same plan.
 
+use super::format::ExperimentFile;
 use super::model::MAX_PAIRS;
-use super::wire::ExperimentFile;
 use fwit_model::plan::ValidationProblem;
-use fwit_model::plan::wire::PlanFile;
+use fwit_model::plan::serialization::PlanFile;
 
 /// Returns the experiment with `extra_pairs` more pairs to run. Existing pairs are kept. From then
 /// on its verdicts are based on e-values, which are valid at any time.

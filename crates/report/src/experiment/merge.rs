@@ -4,13 +4,13 @@
 //! Each pair has its own seed, so a client may use another node in each pair. It is therefore
 //! treated as a different client in each pair.
 
-use super::wire::PeriodFile;
+use super::format::PeriodFile;
 use crate::run::merge::findings::MergedFindings;
 use fwit_run::faults::merge_fault_results;
+use fwit_run::format::{ClientRecord, RunFile};
 use fwit_run::measurements::Measurements;
 use fwit_run::verification::VerificationResult;
 use fwit_run::warning::WarningLevel;
-use fwit_run::wire::{ClientRecord, RunFile};
 
 /// The periods as one run; `None` if there are no periods.
 pub(super) fn merge_periods(periods: &[&PeriodFile], name: &str) -> Option<RunFile> {
@@ -81,7 +81,7 @@ fn accumulate_run(out: &mut RunFile, run: &RunFile) {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use fwit_run::sample::sample_run_with_slowdown;
+    use fwit_run::fixtures::sample_run_with_slowdown;
 
     pub(in crate::experiment) fn sample_period(
         pair: u32,

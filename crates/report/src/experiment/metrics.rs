@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use hdrhistogram::Histogram;
 
+use super::format::MarginsFile;
 use super::model::PRIMARY_METRIC_COUNT;
 use super::view::MetricUnit;
-use super::wire::MarginsFile;
 use crate::run::compare::percentile_name;
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use fwit_stats::histogram::new_histogram;
 use fwit_stats::survival;

@@ -9,32 +9,32 @@
 //! Whole experiments are tested on virtual time in crates/runner/tests/experiment/.
 
 mod analyze;
-mod answer;
-mod apply;
+mod apply_changes;
 mod assemble;
 pub mod benchmark;
 mod changes;
-mod check;
 mod checks;
+mod client_delay;
 mod compare;
 mod draft;
 mod extend;
-mod fields;
-mod lighter;
+pub mod format;
+mod half_load;
+mod headline;
 pub(crate) mod merge;
 mod metrics;
 mod model;
 mod name;
-mod own_delay;
-mod picks;
-mod planned;
+mod outlier_detection;
+mod pair_estimate;
 mod read;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod sequence;
-mod stand_out;
+mod validate;
+mod variant_fields;
+mod variant_table;
 pub mod view;
-pub mod wire;
 
 pub use analyze::analyze_experiment;
 pub use assemble::{ExperimentMetadata, PeriodId, finish_experiment, period_from_run};
@@ -42,12 +42,12 @@ pub use compare::{VariantComparisons, compare_variants};
 pub use draft::{ExperimentDraft, ExperimentTemplate, VariantDraft};
 pub use extend::{combine_experiments, extend_experiment};
 pub use fwit_stats::verdict::more_pairs_label;
-pub use lighter::with_half_load;
+pub use half_load::with_half_load;
 pub use metrics::PRIMARY_METRIC_NAMES;
 pub use model::{
     Experiment, ExperimentVariant, MAX_VARIANTS, STICKINESS_PATHS, default_experiment_file,
     min_pairs_for_order, min_pairs_for_significance, stickiness_experiment,
 };
-pub use planned::{PriorExperiment, RequiredPairs};
+pub use pair_estimate::{PriorExperiment, RequiredPairs};
 pub use read::{ExperimentError, open_experiment, read_experiment};
 pub use sequence::{ExperimentEvent, ExperimentOutcome, ExperimentStart, run_periods_in_order};

@@ -4,9 +4,9 @@
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-use super::wire::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
+use super::format::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
 use fwit_model::plan::Plan;
-use fwit_model::plan::wire::to_plan_file;
+use fwit_model::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_random_order;
 use fwit_stats::random::RandomStream;
@@ -133,7 +133,7 @@ pub fn default_experiment_file(
 ) -> ExperimentFile {
     let mut file = ExperimentFile {
         format: "fwit-experiment".into(),
-        version: super::wire::EXPERIMENT_FORMAT_VERSION,
+        version: super::format::EXPERIMENT_FORMAT_VERSION,
         id: String::new(),
         name: name.into(),
         labels: fwit_run::labels::UserLabels::default(),

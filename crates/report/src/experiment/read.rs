@@ -4,12 +4,12 @@
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::format::{EXPERIMENT_FORMAT_VERSION, ExperimentFile};
 use super::model::{Experiment, MAX_PAIRS, MAX_VARIANTS};
 use super::view::ExperimentView;
-use super::wire::{EXPERIMENT_FORMAT_VERSION, ExperimentFile};
 use fwit_model::plan::ValidationProblem;
-use fwit_run::plausible;
 use fwit_run::upgrade_run;
+use fwit_run::validation;
 use fwit_run::{MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode};
 
 /// Earlier versions repeated up to this many pairs with an excluded period.
@@ -111,8 +111,8 @@ fn parse_and_validate(
     // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
     // pairs were added.
     file.set_required_version();
-    fwit_run::moment::convert_to_utc(&mut file.started_at);
-    fwit_run::moment::convert_to_utc(&mut file.finished_at);
+    fwit_run::timestamp::convert_to_utc(&mut file.started_at);
+    fwit_run::timestamp::convert_to_utc(&mut file.finished_at);
     let experiment = build_experiment(&file).map_err(ExperimentError::Invalid)?;
     let broken = |location: String, reason: &str| ExperimentError::Broken {
         location,
@@ -135,14 +135,14 @@ fn parse_and_validate(
         }
         last = period.started_s;
         if period.run.format != "fwit-run"
-            || period.run.version > fwit_run::wire::RUN_FORMAT_VERSION
+            || period.run.version > fwit_run::format::RUN_FORMAT_VERSION
         {
             return Err(broken(location(), "its run has a version that this fwit does not know"));
         }
     }
     for (i, period) in file.periods.iter_mut().enumerate() {
         upgrade_run(&mut period.run);
-        plausible::validate_run(&period.run).map_err(|error| {
+        validation::validate_run(&period.run).map_err(|error| {
             broken(format!("periods[{i}].run.{}", error.location), &error.message)
         })?;
     }

@@ -5,12 +5,12 @@ use std::fmt::Display;
 
 use super::assemble::PeriodId;
 use super::compare;
+use super::format::{ExperimentFile, PeriodFile};
 use super::model::Experiment;
 use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
-use super::wire::{ExperimentFile, PeriodFile};
 use crate::run::view::LiveSnapshot;
 use fwit_quantities::units::Micros;
-use fwit_run::wire::RunEndReason;
+use fwit_run::format::RunEndReason;
 
 /// An event during an experiment.
 #[allow(missing_debug_implementations, reason = "holds a closure")]

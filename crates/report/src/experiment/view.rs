@@ -4,14 +4,14 @@
 //! These types are plain data that is sent between worker and page; the `analyze` module computes
 //! and tests them. Latencies are in microseconds, and ratios are B over A.
 
-use fwit_model::plan::wire::PlanFile;
+use fwit_model::plan::serialization::PlanFile;
 use serde::{Deserialize, Serialize};
 
 use crate::run::view::{RunEndReason, RunView};
 use fwit_run::checks::Check;
 use fwit_run::labels::UserLabels;
 
-pub use super::wire::{
+pub use super::format::{
     AbsoluteDifference, MetricComparison, MetricUnit, PercentileShift, ReportedVerdict,
     VariantComparison,
 };

@@ -2,31 +2,31 @@
 //!
 //! More tests are in crates/runner/tests/.
 
-pub mod chosen;
+pub mod client_selection;
 pub mod columns;
 pub mod compare;
-pub mod episodes;
-pub mod headlines;
+pub mod event_impact;
+pub mod headline_warnings;
 pub mod intervals;
 pub mod latency_groups;
 pub mod link;
 mod log_bins;
 pub mod merge;
-pub mod needs;
-pub(crate) mod over_time;
-pub mod pairs;
+pub mod operation_aliases;
 pub mod recovery;
+pub mod remote_progress;
+pub mod resource_estimate;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 pub mod select;
-pub mod settled;
-mod slow_because;
+mod slow_request_patterns;
 pub mod summary;
 pub mod threshold;
+pub(crate) mod time_series;
 pub mod view;
-pub mod watch;
+pub mod warmup_check;
 
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_run::{RunFileError, read_run_file};
 
 /// Reads a run file and computes its view.

@@ -8,8 +8,8 @@
 
 use super::view::RunEndReason;
 use fwit_model::json;
+use fwit_run::format::{OutcomeCounts, PerSecondRecord, RunFile};
 use fwit_run::warning::WarningKind;
-use fwit_run::wire::{OutcomeCounts, PerSecondRecord, RunFile};
 use fwit_run::{RunFileError, read_run_file};
 
 /// Number of seconds by which a part overlaps the previous one. Wire timings arrive after the

@@ -1,12 +1,12 @@
 //! An example run for tests, also for those of other crates (feature `sample`).
 #![allow(clippy::unwrap_used, reason = "for tests only")]
 
-use fwit_model::plan::{preset_plan, wire};
+use fwit_model::plan::{preset_plan, serialization};
 use fwit_quantities::sample::RequestOutcome;
 
 use super::summary;
 use super::view::{LatencySummary, OperationKind, RunView, StatsRow, TimeSourceCounts};
-use fwit_run::wire::{ConcurrencyStats, RunFile, WindowDurations};
+use fwit_run::format::{ConcurrencyStats, RunFile, WindowDurations};
 
 /// A run whose latencies are multiplied by `factor`.
 pub fn sample_run_view(id: &str, factor: f64) -> RunView {
@@ -35,7 +35,7 @@ pub fn sample_run_view(id: &str, factor: f64) -> RunView {
         response: summary,
         ..StatsRow::default()
     };
-    let plan = wire::to_plan_file(&preset_plan("quick").unwrap());
+    let plan = serialization::to_plan_file(&preset_plan("quick").unwrap());
     let run = RunFile {
         id: id.into(),
         name: format!("run {id}"),

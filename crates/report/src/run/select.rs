@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 use super::summary;
 use super::view::{LatencySummary, Measure, RunView, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::hist::round_to_three_decimals;
+use fwit_run::format::{LatencyBreakdownRecord, OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_run::histogram_codec::round_to_three_decimals;
+use fwit_run::latency_breakdown::LatencyBreakdownSums;
 use fwit_run::measurements::{ALL_NODES, Measurements, RunPhase};
-use fwit_run::parts::LatencyBreakdownSums;
-use fwit_run::wire::{LatencyBreakdownRecord, OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::sparse::{SparseHistogram, bucket_range};
 
 /// The selected part. The default is the whole measured window.

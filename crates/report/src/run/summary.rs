@@ -9,13 +9,13 @@ use super::view::{
     CensoredLatencies, ClientOpStats, ClientView, LatencyBreakdown, LatencySummary, LogHistogram,
     Measure, OpSeries, PERCENTILES, PercentileCurve, RunView, SecondView, StatsRow,
 };
-use super::{headlines, over_time};
+use super::{headline_warnings, time_series};
 use fwit_model::protocol::OperationKind;
-use fwit_run::hist;
-use fwit_run::hist::round_to_three_decimals;
+use fwit_run::format::{OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_run::histogram_codec;
+use fwit_run::histogram_codec::round_to_three_decimals;
+use fwit_run::import_source::ReportedSummary;
 use fwit_run::measurements::{Measurements, RunPhase};
-use fwit_run::source::ReportedSummary;
-use fwit_run::wire::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::histogram::new_histogram;
 use fwit_stats::sparse::SparseHistogram;
 use fwit_stats::survival::{self, CensoredEstimate};
@@ -53,7 +53,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
     };
     let nodes: Vec<&str> = file.nodes.iter().map(|n| n.name.as_str()).collect();
     let total = row(None, None);
-    let headlines = headlines::run_headline_warnings(file, &total);
+    let headlines = headline_warnings::run_headline_warnings(file, &total);
     let sums: Vec<OperationSecondStats> =
         file.series.seconds.iter().map(PerSecondRecord::total_of_operations).collect();
     let seconds =
@@ -80,17 +80,17 @@ pub fn build_run_view(file: &RunFile) -> RunView {
             .filter(|r| r.issued > 0)
             .collect(),
         op_seconds: series_by_operation(file, &used),
-        node_seconds: over_time::series_by_node(file),
+        node_seconds: time_series::series_by_node(file),
         seconds,
         cluster_curves: percentile_curves(file, &measured, Measure::Cluster, &used, &nodes),
         response_curves: percentile_curves(file, &measured, Measure::Response, &used, &nodes),
         histograms: log_histograms(&measured, &used),
-        heat: over_time::build_heat_map(file, &times),
+        heat: time_series::build_heat_map(file, &times),
         headlines,
         clients: build_client_views(file, &used),
         latency_groups: super::latency_groups::run_latency_groups(file),
-        slow_request_patterns: super::slow_because::describe_slow_request_patterns(file),
-        event_impacts: super::episodes::compute_event_impacts(file),
+        slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),
+        event_impacts: super::event_impact::compute_event_impacts(file),
         ops: used,
         warnings,
     }
@@ -151,7 +151,7 @@ fn apply_reported_figures(file: &RunFile, mut row: StatsRow) -> StatsRow {
     if let Some(reported) =
         find_reported_summary(file, op, node).filter(|_| row.cluster.sample_count() == 0)
     {
-        row.cluster = fwit_run::source::to_latency_summary(reported);
+        row.cluster = fwit_run::import_source::to_latency_summary(reported);
     }
     row
 }
@@ -273,8 +273,8 @@ fn build_op_second_view(t_s: u32, op: &OperationSecondStats) -> SecondView {
         answers: op.answers,
         errors: op.errors,
         kinds: op.kinds.iter().map(|(kind, n)| (*kind, *n)).collect(),
-        cluster_us: hist::p50_and_p99(&op.cluster),
-        response_us: hist::p50_and_p99(&op.response),
+        cluster_us: histogram_codec::p50_and_p99(&op.cluster),
+        response_us: histogram_codec::p50_and_p99(&op.response),
         ..SecondView::default()
     }
 }
@@ -348,7 +348,7 @@ fn log_histograms(measured: &Measurements, ops: &[(String, OperationKind)]) -> V
 }
 
 fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<ClientView> {
-    let client = |e: &fwit_run::wire::ClientRecord| ClientView {
+    let client = |e: &fwit_run::format::ClientRecord| ClientView {
         name: e.name.clone(),
         home: e.home.clone(),
         latched: e.sticky_node.clone(),

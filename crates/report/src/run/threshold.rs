@@ -7,8 +7,8 @@ use super::view::{
 use fwit_model::plan::Threshold;
 use fwit_model::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_run::counted::format_with_commas;
-use fwit_run::verdict::{HealthVerdict, ThresholdResult};
+use fwit_run::count_format::format_with_commas;
+use fwit_run::health::{HealthVerdict, ThresholdResult};
 
 /// Minimum measured time to evaluate a rate, s.
 const MIN_S_FOR_RATE: f64 = 2.0;

@@ -9,38 +9,38 @@ use std::ops::{Deref, DerefMut};
 use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-pub use super::episodes::{EventImpact, ThroughputRecovery, TimeRangeStats};
+pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
 use super::intervals::view::RunIntervalEstimates;
 pub use super::latency_groups::view::LatencyGroupsView;
-use fwit_model::plan::wire::PlanFile;
+use fwit_model::plan::serialization::PlanFile;
 pub use fwit_model::protocol::OperationKind;
 use fwit_model::protocol::SIMULATED_PROTOCOL;
 use fwit_quantities::sample::RequestOutcome;
 pub use fwit_quantities::sample::{BodyBytes, Measure, TimeSourceCounts};
 pub use fwit_run::browsers::BrowserResult;
 pub use fwit_run::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
-pub use fwit_run::labels::UserLabels;
-pub use fwit_run::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
-use fwit_run::parts::LatencyBreakdownSums;
-pub use fwit_run::percentiles::{
-    CensoredLatencies, LatencySummary, PERCENTILES, PercentileVisibility, ReportedStatistics, shown,
-};
-pub use fwit_run::slowest::{SlowRequest, SlowestOfSecond};
-pub use fwit_run::source::{ImportSource, LatencyDetail, OmissionCorrection};
-pub use fwit_run::subscribers::{SubscriberResults, SubscriberStats};
-pub use fwit_run::timeline::LiveRunPhase;
-pub use fwit_run::timeline::{TimelineEvent, TimelineEventKind};
-pub use fwit_run::verdict::{
+pub use fwit_run::format::{ErrorGroup, NodeRecord, RunEndReason, RunFile};
+pub use fwit_run::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     ThresholdResult,
 };
+pub use fwit_run::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
+pub use fwit_run::labels::UserLabels;
+use fwit_run::latency_breakdown::LatencyBreakdownSums;
+pub use fwit_run::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
+pub use fwit_run::percentiles::{
+    CensoredLatencies, LatencySummary, PERCENTILES, PercentileVisibility, ReportedStatistics, shown,
+};
+pub use fwit_run::server_metrics::{NodeMetricSeries, ServerMetrics};
+pub use fwit_run::slowest::{SlowRequest, SlowestOfSecond};
+pub use fwit_run::subscribers::{SubscriberResults, SubscriberStats};
+pub use fwit_run::timeline::LiveRunPhase;
+pub use fwit_run::timeline::{TimelineEvent, TimelineEventKind};
 pub use fwit_run::verification::{
     CounterVerification, ReadVerification, UncheckedCount, VerificationFinding, VerificationResult,
     ViolationKind,
 };
-pub use fwit_run::vitals::{NodeMetricSeries, ServerMetrics};
-pub use fwit_run::wire::{ErrorGroup, NodeRecord, RunEndReason, RunFile};
-pub use fwit_stats::errors::ErrorSample;
+pub use fwit_stats::error_groups::ErrorSample;
 
 /// One row of a table: an operation, a node, both, or all.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -188,8 +188,9 @@ pub struct LatencyBreakdown {
 impl LatencyBreakdown {
     /// Computes the means from sums; `None` if there are no successful requests.
     pub fn from_sums(sums: &LatencyBreakdownSums) -> Option<LatencyBreakdown> {
-        let mean =
-            |sum: u64| fwit_run::hist::round_to_three_decimals(sum as f64 / sums.answers as f64);
+        let mean = |sum: u64| {
+            fwit_run::histogram_codec::round_to_three_decimals(sum as f64 / sums.answers as f64)
+        };
         (sums.answers > 0).then(|| LatencyBreakdown {
             answers: sums.answers,
             not_split: sums.not_split,

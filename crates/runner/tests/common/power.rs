@@ -16,11 +16,11 @@ use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_model::plan::{
-    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimDelay, SimNode, wire,
+    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimDelay, SimNode, serialization,
 };
 use fwit_quantities::units::Micros;
+use fwit_report::experiment::format::{ExperimentFile, VariantFile};
 use fwit_report::experiment::view::ReportedVerdict;
-use fwit_report::experiment::wire::{ExperimentFile, VariantFile};
 use fwit_report::experiment::{Experiment, PeriodId, compare_variants, stickiness_experiment};
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 use fwit_runner::period::{self, PeriodEnvironment};
@@ -110,7 +110,7 @@ fn scaled_cluster(factor: f64, drifting: bool) -> SimCluster {
 }
 
 fn experiment_for_case(case: ExperimentCase, seed: u64) -> Experiment {
-    let plan = wire::parse_plan(
+    let plan = serialization::parse_plan(
         r#"{"cluster":{"dialect":"sim","nodes":[],"sim":{"preset":"no difference"}},"mix":{"get":2,"set":1},"disable_leader_stickiness":true,
             "load":{"model":"closed","entities":16,"think_ms":0,"think_jitter_ms":0,"duration_s":10,"timeout_ms":10000}}"#,
     )

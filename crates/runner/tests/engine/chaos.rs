@@ -10,7 +10,7 @@ use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan, chaos};
 use fwit_quantities::units::Micros;
 use fwit_report::run::summary;
 use fwit_report::run::view::{RunView, TimelineEventKind};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::cluster::FakeCluster;

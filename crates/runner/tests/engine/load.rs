@@ -12,7 +12,7 @@ use fwit_model::plan::{BaseUrl, stages};
 use fwit_model::protocol;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_report::run::view::HealthVerdict;
-use fwit_run::verdict::DisturbanceKind;
+use fwit_run::health::DisturbanceKind;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::*;

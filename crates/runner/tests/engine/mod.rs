@@ -10,18 +10,18 @@
 mod capacity;
 mod chaos;
 mod cluster_model;
-mod ends;
-mod hops;
-mod instrument;
-mod kept;
+mod correctness;
+mod health;
 mod load;
 mod mva;
 mod queueing;
 mod recovery;
+mod redirects;
 mod replicas;
 mod select;
 mod sim;
 mod slowest;
+mod termination;
 mod trust;
 
 use std::cell::{Cell, RefCell};
@@ -38,7 +38,7 @@ use fwit_quantities::units::Micros;
 use fwit_report::run::view::{Measure, RunEndReason, RunView};
 use fwit_report::run::{self};
 use fwit_run::RunFileError;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_runner::early_stop::EarlyStopState;
 use fwit_runner::report::{RunMetadata, RunReport};
 

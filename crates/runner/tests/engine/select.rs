@@ -5,7 +5,7 @@ use fwit_quantities::units::Micros;
 use fwit_report::run::select::{RunSelection, extract_selection, view_selection};
 use fwit_report::run::summary;
 use fwit_report::run::view::RunView;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 use super::cluster::FakeCluster;
 use super::{quick_plan, run_on_fake_cluster};

@@ -14,8 +14,8 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_report::run::intervals::regression::{self, RuleVerdict, RunWithView};
 use fwit_report::run::view::RunView;
+use fwit_run::format::{ClientRecord, RunFile};
 use fwit_run::verification::LinearizabilityResult;
-use fwit_run::wire::{ClientRecord, RunFile};
 use fwit_runner::report::{RunMetadata, RunReport};
 use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
 

@@ -8,18 +8,18 @@
 )]
 #![allow(dead_code, reason = "the pretend cluster is shared with the engine's tests")]
 
-mod ends;
-mod proof;
+mod error_rates;
+mod period_edges;
 
 use std::cell::{Cell, RefCell};
 
 use crate::cluster::FakeCluster;
-use fwit_engine::instrument::DisturbanceMonitor;
+use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::live_run::StopHandle;
 use fwit_model::plan::preset_plan;
 use fwit_quantities::units::Micros;
+use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::experiment::view::{ExperimentProgress, ReportedVerdict};
-use fwit_report::experiment::wire::ExperimentFile;
 use fwit_report::experiment::{
     Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome, analyze_experiment,
     extend_experiment, finish_experiment, open_experiment, stickiness_experiment,

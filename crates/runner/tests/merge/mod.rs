@@ -3,10 +3,10 @@
 
 mod parts;
 mod recorded;
-mod refused;
+mod rejected_parts;
 
 use fwit_report::run::merge::{ClockOffset, RunPart};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 /// A part from a browser without clock offset.
 pub fn browser_part(number: u32, run: RunFile) -> RunPart {

@@ -13,7 +13,7 @@ use fwit_report::run::merge::{ClockOffset, MergeError, RunMerger, RunPart};
 use fwit_report::run::recovery::{RunCheckpoint, recover_run};
 use fwit_report::run::summary::build_run_view;
 use fwit_report::run::view::{HealthVerdict, RunEndReason};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::browser_part;

@@ -12,11 +12,11 @@ use fwit_quantities::sample::{
 };
 use fwit_quantities::units::Micros;
 use fwit_report::run::merge::RunMerger;
+use fwit_run::format::RunEndReason;
+use fwit_run::format::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
 use fwit_run::latencies::EncodedHistogram;
-use fwit_run::wire::RunEndReason;
-use fwit_run::wire::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
 use fwit_runner::report::{RunMetadata, RunReport};
-use fwit_stats::errors::{ErrorKey, ErrorSample};
+use fwit_stats::error_groups::{ErrorKey, ErrorSample};
 use fwit_stats::random::RandomStream;
 
 use super::browser_part;

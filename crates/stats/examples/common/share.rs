@@ -1,6 +1,6 @@
 //! Formats a proportion with its confidence interval, for the tables of docs/dev/evidence.md.
 
-use fwit_stats::special::clopper_pearson_interval;
+use fwit_stats::distributions::clopper_pearson_interval;
 
 /// `4.2 % (3.4 to 5.2)`: the proportion with Clopper and Pearson's 95 % interval.
 pub fn format_proportion_with_interval(hits: u64, trials: u64) -> String {

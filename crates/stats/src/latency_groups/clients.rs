@@ -6,10 +6,10 @@
 //! good fit, or the dip test. In addition, the smallest group must have at least 3 clients and 5 %
 //! of them, and the means of neighbouring groups must differ by a factor of 1.25.
 
+use super::super::distributions::chi2_upper_tail;
 use super::super::error::{StatsError, require_finite};
-use super::super::special::chi2_upper_tail;
-use super::clusters::{KMeansClustering, optimal_kmeans_1d};
 use super::dip::dip_test;
+use super::kmeans::{KMeansClustering, optimal_kmeans_1d};
 
 /// What an operation does to the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]

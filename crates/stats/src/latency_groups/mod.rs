@@ -15,7 +15,7 @@ mod dip_table;
 pub mod valley;
 
 pub mod clients;
-pub mod clusters;
+pub mod kmeans;
 pub mod profile;
 
 #[cfg(test)]

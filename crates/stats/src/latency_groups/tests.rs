@@ -10,7 +10,7 @@ use super::profile::{average_ranks, pearson_correlation, profile_latency_groups}
 use super::valley::find_clearest_valley;
 use crate::buckets::BucketedSample;
 use crate::random::RandomStream;
-use crate::vectors::{as_f64, as_f64_list, load_reference_values};
+use crate::reference_values::{as_f64, as_f64_list, load_reference_values};
 use proptest::prelude::*;
 
 #[test]

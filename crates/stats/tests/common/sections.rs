@@ -2,10 +2,10 @@
 //! `fwit_stats::sections` include them. Used by tests/sections.rs and
 //! examples/single_run_coverage.rs.
 
+use fwit_stats::distributions::normal_quantile;
 use fwit_stats::random::RandomStream;
 use fwit_stats::sections::RunEstimates;
 use fwit_stats::sparse::SparseHistogram;
-use fwit_stats::special::normal_quantile;
 
 const PERCENTILES: [f64; 2] = [0.5, 0.99];
 /// Median number of responses per second.

@@ -12,7 +12,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Headers, Performance};
 
 use fwit_engine::environment::{EventStream, StreamItem, TransportError};
-use fwit_model::protocol::split::{SplitterOutput, StreamSplitter};
+use fwit_model::protocol::stream_splitter::{SplitterOutput, StreamSplitter};
 use fwit_model::protocol::{EventStreamKind, EventSubscription};
 use fwit_model::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;

@@ -5,7 +5,7 @@ use std::future::Future;
 use gloo_timers::future::TimeoutFuture;
 use web_sys::Performance;
 
-use super::alarms::SharedTimer;
+use super::shared_timer::SharedTimer;
 use fwit_engine::environment::Clock;
 use fwit_quantities::units::Micros;
 

@@ -4,14 +4,14 @@
 //!
 //! Tested in a real browser, in tests/e2e.
 
-mod alarms;
 pub mod blob;
 mod body_events;
 pub mod clock;
 pub mod event_stream;
-mod exchange;
+mod fetch_bridge;
 pub mod pressure;
 mod resource_timing;
+mod shared_timer;
 pub mod transport;
 
 fn js_error_message(error: &wasm_bindgen::JsValue) -> String {

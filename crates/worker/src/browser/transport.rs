@@ -9,7 +9,7 @@ use web_sys::{Headers, Performance};
 
 use super::body_events::HttpBodyEventStream;
 use super::event_stream::{BrowserEventStream, WebSocketEventStream};
-use super::exchange::{FetchBridge, FetchRequest};
+use super::fetch_bridge::{FetchBridge, FetchRequest};
 use super::resource_timing::ResourceTimingCollector;
 use fwit_engine::environment::{
     TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,

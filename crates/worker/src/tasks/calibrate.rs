@@ -19,7 +19,7 @@ use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
 use fwit_model::plan::Plan;
 use fwit_model::protocol::ProtocolRequest;
-use fwit_present::browser_share;
+use fwit_present::browser_overhead;
 use fwit_quantities::units::Micros;
 use fwit_report::run::view::BrowserCalibration;
 use fwit_stats::histogram::new_histogram;
@@ -51,7 +51,7 @@ pub(super) async fn calibrate_browser(
     port: &PagePort,
     plan: &Plan,
 ) -> Result<BrowserCalibration, String> {
-    browser_share::check_calibration_allowed(&port.scope.location().host())?;
+    browser_overhead::check_calibration_allowed(&port.scope.location().host())?;
     let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
     let clock = BrowserClock::new(performance.clone());
     // Without the API key, which is not for the page's own server.

@@ -4,8 +4,8 @@
 use std::cell::Cell;
 
 use super::calibrate::calibrate_browser;
+use super::disturbance_watcher::DisturbanceWatcher;
 use super::environment::{WorkerClock, WorkerTransport, run_simulation_in_slices};
-use super::watch::DisturbanceWatcher;
 use super::{PagePort, RunHandle};
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::now_rfc3339;
@@ -17,7 +17,7 @@ use fwit_engine::sim::variants::transports_for_variants;
 use fwit_messages::{FromWorker, OpenedExperiment, RunFailure, StartRequest};
 use fwit_model::plan::ClusterConfig;
 use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_report::experiment::wire::PeriodFile;
+use fwit_report::experiment::format::PeriodFile;
 use fwit_report::experiment::{
     self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
 };

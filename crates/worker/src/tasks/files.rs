@@ -5,11 +5,11 @@ use std::cell::RefCell;
 use fwit_export::{ExportFormat, ExportOutput, ExportSelection, export_run};
 use fwit_messages::run_cache::RunCache;
 use fwit_messages::{ExportedFile, LINK_FORMAT, OpenedRun, RunKey};
-use fwit_report::run::pairs::{OperationAliases, rename_operations};
+use fwit_report::run::operation_aliases::{OperationAliases, rename_operations};
 use fwit_report::run::select::{RunSelection, SelectionView, extract_selection, view_selection};
 use fwit_report::run::{link, summary};
+use fwit_run::format::RunFile;
 use fwit_run::read_run_file;
-use fwit_run::wire::RunFile;
 
 /// The files that were used most recently. If a file is missing here, the page sends it with the
 /// request.

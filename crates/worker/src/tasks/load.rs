@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use futures_channel::mpsc::Receiver;
 
+use super::disturbance_watcher::DisturbanceWatcher;
 use super::environment::{WorkerClock, WorkerTransport, run_simulation_in_slices};
-use super::watch::DisturbanceWatcher;
 use super::{PagePort, RunHandle};
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::{now_rfc3339, rfc3339_ago};
@@ -47,7 +47,7 @@ async fn execute_plan(
     running: &RunHandle,
     controls: Receiver<RunControl>,
 ) -> Result<(), RunFailure> {
-    let plan = plan::wire::parse_plan(&start.plan_json)
+    let plan = plan::serialization::parse_plan(&start.plan_json)
         .map_err(|problems| problems.iter().map(ToString::to_string).collect::<Vec<_>>())?;
     let (plan, search) = match &start.capacity {
         Some(options) => options.prepare_search(plan).map(|(plan, search)| (plan, Some(search)))?,

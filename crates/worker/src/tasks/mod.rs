@@ -8,14 +8,14 @@
 
 mod calibrate;
 mod check;
+mod disturbance_watcher;
 mod environment;
 mod experiment;
 mod files;
 mod import;
 mod load;
-mod separate_runs;
+mod run_comparisons;
 mod trial;
-mod watch;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -38,7 +38,7 @@ use fwit_report::experiment::ExperimentError;
 use fwit_report::run::view::DisturbanceKind;
 use fwit_report::run::{self};
 use fwit_run::RunFileError;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 const CONTROL_CHANNEL_CAPACITY: usize = 64;
 
@@ -98,7 +98,7 @@ pub fn start_message_loop() {
     let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
     let port = PagePort { scope: scope.clone() };
     let running: RefCell<Option<RunHandle>> = RefCell::new(None);
-    let comparisons = separate_runs::RunComparisonQueue::default();
+    let comparisons = run_comparisons::RunComparisonQueue::default();
     let files = files::RunFileCache::default();
     let listener_port = port.clone();
     let listener = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
@@ -142,7 +142,7 @@ type DisturbanceQueue = Rc<RefCell<Vec<(DisturbanceKind, bool, f64)>>>;
 fn handle_page_message(
     port: &PagePort,
     running: &RefCell<Option<RunHandle>>,
-    comparisons: &separate_runs::RunComparisonQueue,
+    comparisons: &run_comparisons::RunComparisonQueue,
     files: &files::RunFileCache,
     message: ToWorker,
 ) {
@@ -222,7 +222,7 @@ fn register_run(
 
 fn handle_query(
     port: &PagePort,
-    comparisons: &separate_runs::RunComparisonQueue,
+    comparisons: &run_comparisons::RunComparisonQueue,
     files: &files::RunFileCache,
     number: u32,
     query: Question,
@@ -298,7 +298,7 @@ fn parse_plan(json: &str) -> Result<Plan, String> {
     let join_problems = |problems: Vec<ValidationProblem>| {
         problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
     };
-    fwit_model::plan::wire::parse_plan(json).map_err(join_problems)
+    fwit_model::plan::serialization::parse_plan(json).map_err(join_problems)
 }
 
 fn to_opened_run(file: &RunFile) -> OpenedRun {
@@ -307,7 +307,7 @@ fn to_opened_run(file: &RunFile) -> OpenedRun {
 
 /// Reads a run's or an experiment's file.
 fn open_saved_file(
-    comparisons: &separate_runs::RunComparisonQueue,
+    comparisons: &run_comparisons::RunComparisonQueue,
     bytes: &[u8],
 ) -> Result<OpenedItem, String> {
     match run::open_run(bytes) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use leptos::prelude::*;
 
 use super::RunLibrary;
-use crate::browser::store::RemovedRun;
+use crate::browser::run_store::RemovedRun;
 use crate::page::state::LibraryItem;
 use fwit_present::library::LibraryCard;
 

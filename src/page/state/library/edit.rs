@@ -8,7 +8,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::RunLibrary;
-use crate::browser::store::{RunStore, RunStoreError, StoredRun};
+use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
 use crate::page::state::LibraryItem;
 use fwit_messages::OpenedRun;
 use fwit_present::library::LibraryCard;

@@ -9,8 +9,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_e2e::bare::{self, LoopConfig};
 use fwit_e2e::bench::median;
+use fwit_e2e::reference_loop::{self, LoopConfig};
 use fwit_e2e::{Browser, K6Runner, PageServer, TestCluster};
 use fwit_report::run::summary;
 use fwit_report::run::view::{LatencyBreakdown, RunView};
@@ -128,7 +128,7 @@ fn result_from_view(view: &RunView) -> Result<ToolResult> {
 }
 
 fn measure_reference_loop(browser: &Browser, base: &str, seconds: u64) -> Result<ToolResult> {
-    let found = bare::run_loop(
+    let found = reference_loop::run_loop(
         browser,
         &LoopConfig {
             base_urls: vec![base.to_string()],

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use serde_json::json;
 
-use crate::bare::run_in_worker;
+use crate::reference_loop::run_in_worker;
 use crate::server::{LatencyProfile, MockServer, MockServerOptions};
 use crate::{Browser, PageServer};
 

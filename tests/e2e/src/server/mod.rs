@@ -8,9 +8,9 @@
 //! It uses HTTP/1.1, or HTTP/2 over TLS with a self-signed certificate. One thread serves requests,
 //! another one runs the timer.
 
-mod alarm;
-mod pace;
+mod latency;
 mod record;
+mod timer;
 mod tls;
 
 use std::convert::Infallible;
@@ -39,10 +39,10 @@ use tokio::runtime;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use alarm::PreciseTimer;
-pub use pace::LatencyProfile;
-use pace::LatencySampler;
+pub use latency::LatencyProfile;
+use latency::LatencySampler;
 pub use record::{RequestRecord, RequestRecords};
+use timer::PreciseTimer;
 
 const WILDCARD: HeaderValue = HeaderValue::from_static("*");
 const RESPONSE_BODY: &str = r#"{"data":"ABCDEFGHIJKLMNOPQR"}"#;

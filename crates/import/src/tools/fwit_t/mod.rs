@@ -23,8 +23,8 @@ use self::run::{FwitTRun, MAX_SUBSCRIBERS, MAX_SUM, OutputStage, RowTotals, exte
 use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::finish::file_stem;
 use crate::input::ImportInput;
+use crate::run_file::file_stem;
 
 pub const LOG_IMPORTER: Importer = Importer {
     tool: "fwit-t",

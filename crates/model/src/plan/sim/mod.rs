@@ -4,17 +4,17 @@
 //! in its name, and is used unchanged after validation. Times are milliseconds, unless a name says
 //! seconds.
 
-mod check;
 mod presets;
+mod validation;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use super::{BaseUrl, NodeConfig};
-pub(super) use check::validate_sim_cluster;
 pub(super) use presets::LOSES_VALUES_PRESET;
 pub use presets::{SIM_PRESETS, SimPreset, preset_sim_cluster};
+pub(super) use validation::validate_sim_cluster;
 
 /// A simulated cluster: nodes, network delays, service times, faults. See docs/simulation.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

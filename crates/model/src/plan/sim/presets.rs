@@ -138,13 +138,13 @@ pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::{preset_plan, validate_plan, wire};
+    use super::super::super::{preset_plan, serialization, validate_plan};
     use super::*;
 
     #[test]
     fn every_preset_is_valid_when_spelled_out() {
         for p in SIM_PRESETS {
-            let mut file = wire::to_plan_file(&preset_plan("quick").unwrap());
+            let mut file = serialization::to_plan_file(&preset_plan("quick").unwrap());
             file.cluster.protocol = "sim".into();
             file.cluster.nodes.clear();
             let sim = preset_sim_cluster(p.name).unwrap();

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use super::address::{
+use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
+use super::shell::{self, ShellCommand};
+use super::urls::{
     expand_url_globs, is_container_name, is_key_name, looks_like_url, mark_postman_variables,
     split_before_path, split_origin_and_path, strip_credentials,
 };
-use super::form::{self, MULTIPART_BOUNDARY, MultipartField};
-use super::shell::{self, ShellCommand};
 use super::{
     RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS,
-    escape_placeholders, service,
+    escape_placeholders, service_filter,
 };
-use crate::protocol::words::HttpMethod;
+use crate::protocol::types::HttpMethod;
 use crate::secret::is_secret_name;
 
 /// Variables that are set in the text, and their values.
@@ -58,7 +58,8 @@ fn collect_requests(text: &str) -> Result<Option<RequestsAndNotes>, String> {
             }
         }
     }
-    Ok(has_command.then(|| (service::keep_main_service_requests(requests, &mut notes), notes)))
+    Ok(has_command
+        .then(|| (service_filter::keep_main_service_requests(requests, &mut notes), notes)))
 }
 
 /// Whether a token names curl, possibly with a directory, or as a container image with a version.
@@ -365,8 +366,8 @@ impl CurlOptions {
             self.raw.body = Some(self.json.concat());
             self.set_default_content_type("application/json");
         } else if !self.form.is_empty() {
-            self.raw.body = Some(form::build_multipart_body(&self.form, MULTIPART_BOUNDARY));
-            self.set_default_content_type(&form::multipart_content_type());
+            self.raw.body = Some(multipart::build_multipart_body(&self.form, MULTIPART_BOUNDARY));
+            self.set_default_content_type(&multipart::multipart_content_type());
         } else if self.as_query {
             self.query.append(&mut self.data);
             self.raw.method = self.raw.method.or(Some(HttpMethod::Get));

@@ -1,7 +1,7 @@
 //! Tests with commands as users paste them, and the requests that curl would send.
 
 use super::super::{ImportedProtocol, import_protocol};
-use crate::protocol::words::OperationKind;
+use crate::protocol::types::OperationKind;
 use serde_json::{Value, json};
 
 /// Method, path and body of each operation.

@@ -4,13 +4,14 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::address::split_origin_and_path;
-use super::form::{self, MULTIPART_BOUNDARY, MultipartField};
+use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
+use super::urls::split_origin_and_path;
 use super::{
-    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders, service,
+    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders,
+    service_filter,
 };
 use crate::protocol::template::encode_query;
-use crate::protocol::words::HttpMethod;
+use crate::protocol::types::HttpMethod;
 
 /// Resource types that are not API calls, as browsers name them. Some of their responses never end.
 const NON_API_RESOURCE_TYPES: [&str; 5] =
@@ -106,7 +107,7 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             ..RawRequest::default()
         });
     }
-    Ok((service::keep_page_service_requests(requests, &pages, &mut notes), notes))
+    Ok((service_filter::keep_page_service_requests(requests, &pages, &mut notes), notes))
 }
 
 /// The value of a request's header. `name` is in lower case.
@@ -174,9 +175,12 @@ fn body_and_content_type(entry: &Value, content_type: String) -> (Option<String>
         .split_once("boundary=")
         .map(|(_, boundary)| boundary.trim_matches('"').to_string());
     let boundary = recorded.as_deref().unwrap_or(MULTIPART_BOUNDARY);
-    let body = escape_placeholders(&form::build_multipart_body(&parts, boundary))
+    let body = escape_placeholders(&multipart::build_multipart_body(&parts, boundary))
         .replace(VALUE_MARKER, VALUE_PLACEHOLDER);
-    (Some(body), if recorded.is_some() { content_type } else { form::multipart_content_type() })
+    (
+        Some(body),
+        if recorded.is_some() { content_type } else { multipart::multipart_content_type() },
+    )
 }
 
 /// Encodes a field of a form. Some recorders write it encoded already.

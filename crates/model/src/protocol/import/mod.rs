@@ -3,15 +3,15 @@
 //! The result is a draft for the user to edit: operations, each with its request. Placeholders for
 //! keys and values are inserted where they clearly belong. Otherwise the request is unchanged.
 
-mod address;
 mod auth;
 mod curl;
-mod form;
 mod har;
+mod multipart;
 mod openapi;
 mod request;
-mod service;
+mod service_filter;
 mod shell;
+mod urls;
 mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +22,7 @@ use super::file::{
     AuthSpec, KeySelectionSpec, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile,
     protocol_format_name,
 };
-use super::words::{HttpMethod, KeyPool, OperationKind};
+use super::types::{HttpMethod, KeyPool, OperationKind};
 
 /// A protocol can't have more operations, so no more are imported.
 const MAX_OPERATIONS: usize = 64;
@@ -199,7 +199,7 @@ fn build_protocol(
             notes.push(format!("Only the first {MAX_OPERATIONS} operations were taken."));
             break;
         }
-        let raw = RawRequest { path: address::sanitize_path(&raw.path, &mut notes), ..raw };
+        let raw = RawRequest { path: urls::sanitize_path(&raw.path, &mut notes), ..raw };
         let request = request::to_request_spec(method, &raw, &mut keys, &mut notes);
         let reads = !method.has_body() || method == HttpMethod::Post && is_search;
         let uses = |placeholder: &str| {

@@ -9,7 +9,7 @@ use super::RawRequest;
 use super::auth::{AuthHeaderCounts, auth_spec_from_header};
 use crate::protocol::file::RequestSpec;
 use crate::protocol::headers::is_forbidden_header;
-use crate::protocol::words::HttpMethod;
+use crate::protocol::types::HttpMethod;
 use crate::secret::is_secret_name;
 
 /// Headers that a browser sends itself. Conditional headers are included, because their responses

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::run::view::RunView;
-use fwit_model::plan::wire::PlanFile;
+use fwit_model::plan::serialization::PlanFile;
 
 /// One setting in which the plans differ.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

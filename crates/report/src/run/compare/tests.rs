@@ -3,7 +3,7 @@
 use super::*;
 use crate::run::sample::sample_run_view;
 use crate::run::view::TimeSourceCounts;
-use fwit_model::plan::{preset_plan, wire};
+use fwit_model::plan::{preset_plan, serialization};
 use fwit_quantities::sample::RequestOutcome;
 
 fn find_metric<'a>(c: &'a RunComparison, op: Option<&str>, name: &str) -> &'a ComparedMetric {
@@ -68,7 +68,7 @@ fn lists_each_plan_difference_once() {
     plan.name = "another".into();
     plan.disable_leader_stickiness = true;
     plan.cluster.nodes.truncate(2);
-    b.plan = wire::to_plan_file(&plan);
+    b.plan = serialization::to_plan_file(&plan);
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     let fields: Vec<_> = c.plan_differences.iter().map(|d| d.field.as_str()).collect();
     assert_eq!(
@@ -178,7 +178,7 @@ fn runs_with_different_clocks_are_compared_by_response_time() {
 
 #[test]
 fn notes_explain_limits_of_comparing_imported_runs() {
-    use fwit_run::source::{
+    use fwit_run::import_source::{
         ImportSource, LatencyDetail, OmissionCorrection, ReportedSummary, to_latency_summary,
     };
     let source = |tool: &str, corrected, unit: &str| ImportSource {

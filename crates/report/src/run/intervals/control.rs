@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use fwit_model::plan::wire::PlanFile;
-use fwit_run::source::IMPORTED_PROTOCOL;
+use fwit_model::plan::serialization::PlanFile;
+use fwit_run::import_source::IMPORTED_PROTOCOL;
 
 /// The plan with its defaults filled in, and without its name, seed and format version. `None` for
 /// another tool's run, whose plan is not known.
@@ -36,7 +36,7 @@ pub fn settings_hash(plan: &PlanFile) -> u64 {
 #[cfg(test)]
 mod tests {
     use fwit_model::plan::preset_plan;
-    use fwit_model::plan::wire::to_plan_file;
+    use fwit_model::plan::serialization::to_plan_file;
 
     use super::*;
 

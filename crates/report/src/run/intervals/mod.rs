@@ -6,20 +6,20 @@
 //! work is done in steps, so that a worker can report its progress and be stopped.
 
 mod control;
+mod findings;
 pub mod regression;
 pub mod view;
-mod words;
 
 use std::rc::Rc;
 
 pub use self::control::{have_same_settings, settings_hash};
+pub use self::findings::add_intervals_to_comparison;
 pub use self::view::{
     CONFIDENCE_LEVEL, INTERVAL_QUANTILES, IntervalEstimate, OperationIntervals,
     RatioIntervalEstimates, RunIntervalEstimates, RunIntervals, interval_quantile_index,
 };
-pub use self::words::add_intervals_to_comparison;
 use super::view::Measure;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
 use fwit_stats::sections::{RunEstimates, SECTION_COUNT, SectionEstimate};
 use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_range};

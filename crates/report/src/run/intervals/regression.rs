@@ -18,7 +18,7 @@ use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width}
 use crate::run::columns::StatColumn;
 use crate::run::compare::ERROR_SHARE_TOLERANCE;
 use crate::run::view::{PERCENTILES, RunView, StatsRow};
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 /// The metric that a rule applies to.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -4,8 +4,8 @@
 //! Known labels are considered first, then the requests' histograms, then the clients' means. If
 //! there is only one group, the text says so and why.
 
+mod descriptions;
 pub mod view;
-mod words;
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ pub use self::view::{
 use super::view::Measure;
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::units::parse_decimal;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 use fwit_stats::buckets::BucketedSample;
 use fwit_stats::histogram::new_histogram;
 use fwit_stats::latency_groups::clients::{
@@ -79,7 +79,7 @@ pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
             }
         })
     };
-    let client = |e: &fwit_run::wire::ClientRecord| ClientMeans {
+    let client = |e: &fwit_run::format::ClientRecord| ClientMeans {
         name: e.name.clone(),
         node: Some(e.sticky_node.as_ref().unwrap_or(&e.home).clone()).filter(|n| !n.is_empty()),
         ops: file
@@ -123,7 +123,7 @@ fn labelled_operation_latencies(
         let mut sum = new_histogram();
         for ((o, node, redirected), h) in histograms {
             if o == op && wanted(node, *redirected) {
-                fwit_run::hist::add_histogram(&mut sum, h);
+                fwit_run::histogram_codec::add_histogram(&mut sum, h);
             }
         }
         BucketedSample::from_histogram(&sum)
@@ -186,7 +186,7 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
         let Ok(found) = cluster_clients(&means) else { continue };
         let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
         let latency_groups = found.latency_groups.len();
-        evidence.push(words::build_evidence(operations, clients, &found));
+        evidence.push(descriptions::build_evidence(operations, clients, &found));
         if latency_groups > 1 && split.is_none() {
             split = Some((operations, kind, found.latency_groups));
         }
@@ -215,8 +215,8 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
         out.ops = p.ops.iter().map(|o| o.0.clone()).collect();
         out.groups = groups_from_profile(&p, &input.roles);
     }
-    words::assign_group_names(&mut out.groups);
-    words::fill_headline_and_details(&mut out, input, split.map(|p| p.1));
+    descriptions::assign_group_names(&mut out.groups);
+    descriptions::fill_headline_and_details(&mut out, input, split.map(|p| p.1));
     out
 }
 
@@ -266,7 +266,7 @@ fn groups_from_profile(
                 .map(|m| {
                     m.map(|m| GroupMean {
                         count: m.count,
-                        mean_us: fwit_run::hist::round_to_three_decimals(m.mean_us),
+                        mean_us: fwit_run::histogram_codec::round_to_three_decimals(m.mean_us),
                     })
                 })
                 .collect(),
@@ -323,7 +323,7 @@ fn analyze_operation_latencies(
         labels,
         words: String::new(),
     };
-    out.words = words::describe_operation_grouping(&out, MIN_REQUESTS_FOR_MODES);
+    out.words = descriptions::describe_operation_grouping(&out, MIN_REQUESTS_FOR_MODES);
     out
 }
 

@@ -7,23 +7,23 @@
 //! Links are untrusted input, like files. Decoding one gives a run file that lists its missing
 //! data. More tests are in tests/link.rs.
 
-mod cells;
-mod columns;
-mod cuts;
+mod columnar_json;
+mod compact_histograms;
+mod omissions;
 
 use flate2::Crc;
 use fwit_model::json;
-use fwit_model::packed::{DecompressError, compress_for_url, decompress_from_url};
+use fwit_model::link_compression::{DecompressError, compress_for_url, decompress_from_url};
 use fwit_model::secret::redact_secret_headers;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use self::cells::{CellBoundaries, CompactHistograms};
-use self::cuts::OMISSION_ORDER;
+use self::compact_histograms::{CellBoundaries, CompactHistograms};
+use self::omissions::OMISSION_ORDER;
 use super::summary;
 use super::view::{Measure, RunView};
+use fwit_run::format::RunFile;
 use fwit_run::latencies::EncodedHistogram;
-use fwit_run::wire::RunFile;
 use fwit_run::{RunFileError, into_validated_run, parse_run};
 
 /// Maximum length of an encoded run, in characters. Browsers support 64,000 and more, but messages
@@ -90,7 +90,7 @@ struct LinkPayload {
 pub fn encode_run_link(file: &RunFile) -> Result<String, LinkError> {
     let view = summary::build_run_view(file);
     let mut run = file.clone();
-    cuts::strip_undisplayed_data(&mut run);
+    omissions::strip_undisplayed_data(&mut run);
     run.left_out = vec![OMITTED_RESOLUTION_LABEL.into()];
     for reduction in [None].into_iter().chain(OMISSION_ORDER.iter().map(Some)) {
         if let Some(reduction) = reduction {
@@ -147,7 +147,7 @@ fn encode_with_resolution(
         .map_err(|_| LinkError::NoRun)?;
     redact_secret_headers(&mut run);
     let data = compress_for_url(&json::to_compact_string(&LinkPayload {
-        run: columns::to_columnar(run),
+        run: columnar_json::to_columnar(run),
         cells,
     }));
     Ok(format!("{LINK_FORMAT_VERSION}.{data}.{}", checksum_hex(&data)))
@@ -162,7 +162,7 @@ fn checksum_hex(data: &str) -> String {
 
 /// Decodes the run in a link. The file lists its missing data.
 pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
-    let link = fwit_model::packed::strip_paste_artifacts(link);
+    let link = fwit_model::link_compression::strip_paste_artifacts(link);
     let mut parts = link.splitn(3, '.');
     let version = parts.next().unwrap_or_default();
     if version.is_empty() || !version.bytes().all(|b| b.is_ascii_digit()) {
@@ -183,7 +183,7 @@ pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
     })?;
     let LinkPayload { run, cells } =
         json::parse_json(text.as_bytes()).map_err(|_| LinkError::NoRun)?;
-    let run = json::to_compact_string(&columns::from_columnar(run));
+    let run = json::to_compact_string(&columnar_json::from_columnar(run));
     let mut run = parse_run(run.as_bytes()).map_err(LinkError::InvalidRun)?;
     let histograms =
         cells.to_histograms().filter(|h| h.len() == run.latency.len() + run.censored.len());

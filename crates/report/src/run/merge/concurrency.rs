@@ -1,9 +1,9 @@
 //! The actual concurrency of all browsers together.
 
-use super::exact::{time_weighted_mean, to_thousandths};
+use super::fixed_point::{time_weighted_mean, to_thousandths};
 use fwit_model::plan::{LoadModel, Plan};
-use fwit_run::hist::round_to_three_decimals;
-use fwit_run::wire::ConcurrencyStats;
+use fwit_run::format::ConcurrencyStats;
+use fwit_run::histogram_codec::round_to_three_decimals;
 
 /// Sums over the measured windows.
 #[derive(Clone, Copy, Debug, Default)]

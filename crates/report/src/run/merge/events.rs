@@ -7,12 +7,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::exact::seconds_since;
+use super::fixed_point::seconds_since;
+use fwit_run::format::RunFile;
+use fwit_run::health::{DisturbanceKind, DisturbanceSpan};
 use fwit_run::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
+use fwit_run::server_metrics::ServerMetrics;
 use fwit_run::timeline::TimelineEvent;
-use fwit_run::verdict::{DisturbanceKind, DisturbanceSpan};
-use fwit_run::vitals::ServerMetrics;
-use fwit_run::wire::RunFile;
 
 /// Shorter pauses in the writes of all browsers are ignored, as they are in a single browser, µs.
 const MIN_WRITE_GAP_US: i64 = 500_000;
@@ -121,7 +121,7 @@ impl MergedEvents {
         reported
             .t_s
             .iter_mut()
-            .for_each(|t| *t = fwit_run::hist::round_to_three_decimals(*t + later));
+            .for_each(|t| *t = fwit_run::histogram_codec::round_to_three_decimals(*t + later));
         Some(reported)
     }
 

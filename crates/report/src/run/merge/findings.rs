@@ -5,18 +5,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::exact::{micros_since, to_thousandths};
+use super::fixed_point::{micros_since, to_thousandths};
 use crate::run::view::{ErrorGroup, ErrorSample};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run::format::RunEndReason;
+use fwit_run::format::RunFile;
 use fwit_run::slowest::SlowRequest;
 use fwit_run::verification::{
     AcknowledgedWrite, CounterVerification, HistoryOperation, NonLinearizableHistory,
     ReadVerification, UncheckedCount, VerificationFinding, VerificationResult,
 };
 use fwit_run::verification::{MAX_FINDINGS_PER_KIND, ViolationKind};
-use fwit_run::wire::RunEndReason;
-use fwit_run::wire::RunFile;
-use fwit_stats::errors::{MAX_ERROR_GROUPS, MAX_SAMPLES_PER_GROUP, OVERFLOW_GROUP_MESSAGE};
+use fwit_stats::error_groups::{MAX_ERROR_GROUPS, MAX_SAMPLES_PER_GROUP, OVERFLOW_GROUP_MESSAGE};
 use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 
 /// Outcome, operation, node, text.
@@ -229,7 +229,7 @@ impl MergedFindings {
                     ReadVerification {
                         op,
                         node,
-                        stale_mean_us: fwit_run::hist::round_to_three_decimals(mean),
+                        stale_mean_us: fwit_run::histogram_codec::round_to_three_decimals(mean),
                         ..sum
                     }
                 }));

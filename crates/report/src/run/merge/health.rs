@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checks;
 use crate::run::view::RunEndReason;
-use crate::run::{settled, summary, threshold};
+use crate::run::{summary, threshold, warmup_check};
 use fwit_model::plan::Plan;
 use fwit_run::browsers::BrowserResult;
-use fwit_run::verdict::{GeneratorHealth, HealthVerdict};
+use fwit_run::format::{NodeRecord, RunFile};
+use fwit_run::health::{GeneratorHealth, HealthVerdict};
 use fwit_run::warning::{WarningKind, WarningLevel};
-use fwit_run::wire::{NodeRecord, RunFile};
 
 /// If the browsers with a warning sent at most this share of the requests, they do not affect
 /// percentiles up to the p99. The warning becomes a hint then.
@@ -103,7 +103,8 @@ pub(super) fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
     if plan.load.stages.is_empty() {
         let end_s = file.window.warmup_s + file.window.measured_s;
         let whole = view.seconds.iter().filter(|s| f64::from(s.t_s) + 1.0 <= end_s + 1e-6).cloned();
-        if let Some(hint) = settled::short_warmup_hint(&Vec::from_iter(whole), file.window.warmup_s)
+        if let Some(hint) =
+            warmup_check::short_warmup_hint(&Vec::from_iter(whole), file.window.warmup_s)
         {
             file.health.add_hint(WarningKind::NotSettled, hint);
         }

@@ -12,16 +12,16 @@
 //!
 //! The tests are in crates/runner/tests/merge/.
 
-mod check;
 mod concurrency;
 mod events;
-mod exact;
 pub(crate) mod findings;
+mod fixed_point;
 mod health;
+mod merger;
 mod nodes;
 mod part;
 mod seconds;
-mod sum;
+mod validate;
 
+pub use merger::RunMerger;
 pub use part::{ClockOffset, MergeError, RunPart};
-pub use sum::RunMerger;

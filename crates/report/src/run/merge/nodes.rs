@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::exact::{time_weighted_mean, to_thousandths};
-use fwit_model::plan::wire::PlanFile;
+use super::fixed_point::{time_weighted_mean, to_thousandths};
+use fwit_model::plan::serialization::PlanFile;
 use fwit_quantities::sample::HttpVersion;
-use fwit_run::hist::round_to_three_decimals;
-use fwit_run::wire::{NodeRecord, RunFile};
+use fwit_run::format::{NodeRecord, RunFile};
+use fwit_run::histogram_codec::round_to_three_decimals;
 
 /// Decides whose report on the leader is used: that of the browser that polled most often, with
 /// ties going to the first part.

@@ -2,7 +2,7 @@
 
 use fwit_model::plan::split::PlanSplitError;
 use fwit_run::RunFileError;
-use fwit_run::wire::RunFile;
+use fwit_run::format::RunFile;
 
 /// One browser's run of its part of the plan.
 #[derive(Clone, Debug)]

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use super::exact::to_thousandths;
+use super::fixed_point::to_thousandths;
 use fwit_model::plan::LoadConfig;
 use fwit_quantities::units::Micros;
-use fwit_run::parts::LatencyBreakdownSums;
+use fwit_run::format::{NodeSecondStats, OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_run::latency_breakdown::LatencyBreakdownSums;
 use fwit_run::slowest::SlowestOfSecond;
-use fwit_run::wire::{NodeSecondStats, OperationSecondStats, PerSecondRecord, RunFile};
 
 /// Parts that began within the same tenth of a second are aligned together, µs. The final position
 /// of a second is known only when all parts have been added.
@@ -118,9 +118,10 @@ impl SecondSums {
             in_flight: (self.in_flight as f64 / 1e3) as f32,
             waiting: (self.waiting as f64 / 1e3) as f32,
             littles_law_ratio: (counted > 0)
-                .then(|| fwit_run::hist::round_to_three_decimals(ratio) as f32),
+                .then(|| fwit_run::histogram_codec::round_to_three_decimals(ratio) as f32),
             target: (!load.stages.is_empty()).then(|| {
-                fwit_run::hist::round_to_three_decimals(load.target_level_at(middle)) as f32
+                fwit_run::histogram_codec::round_to_three_decimals(load.target_level_at(middle))
+                    as f32
             }),
             ops: self.ops,
             nodes: self.nodes.into_iter().map(|(name, node)| (name, node.to_array())).collect(),

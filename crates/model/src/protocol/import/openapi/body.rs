@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::super::VALUE_MARKER;
-use super::super::form::{self, MULTIPART_BOUNDARY, MultipartField};
+use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::parameter::{has_location, json_to_text, parameter_name};
 use super::refs::resolve_ref;
 use super::schema::{self, is_file_schema};
@@ -115,7 +115,10 @@ fn render_body(
             };
             let parts: Vec<MultipartField> =
                 value.as_object().into_iter().flatten().flat_map(part).collect();
-            (form::build_multipart_body(&parts, MULTIPART_BOUNDARY), form::multipart_content_type())
+            (
+                multipart::build_multipart_body(&parts, MULTIPART_BOUNDARY),
+                multipart::multipart_content_type(),
+            )
         }
         _ => {
             if value.is_object() || value.is_array() {

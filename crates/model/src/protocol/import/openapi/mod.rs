@@ -12,9 +12,10 @@ mod server;
 use serde_json::Value;
 
 use super::{
-    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders, service,
+    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders,
+    service_filter,
 };
-use crate::protocol::words::HttpMethod;
+use crate::protocol::types::HttpMethod;
 use parameter::{has_location, is_required, parameter_name};
 use refs::resolve_ref;
 
@@ -76,7 +77,7 @@ pub(super) fn collect_openapi_requests(json: &Value) -> Result<RequestsAndNotes,
             });
         }
     }
-    Ok((service::keep_main_service_requests(requests, &mut notes), notes))
+    Ok((service_filter::keep_main_service_requests(requests, &mut notes), notes))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::super::VALUE_MARKER;
-use super::super::address::is_container_name;
+use super::super::urls::is_container_name;
 use super::refs::resolve_ref;
 use super::schema;
 use crate::protocol::encode_query;

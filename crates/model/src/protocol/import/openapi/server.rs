@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::super::address::split_origin_and_path;
+use super::super::urls::split_origin_and_path;
 
 const NO_SERVER_NOTE: &str = "The description does not name the cluster's address: type it.";
 

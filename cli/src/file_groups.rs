@@ -1,0 +1,97 @@
+//! Files that are opened together: those in a folder, and those that one run of a tool wrote.
+
+use std::fs;
+use std::io::Cursor;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use fwit_import::MAX_ARCHIVE_FILES;
+use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
+
+use crate::files::{self, OpenedItem};
+use crate::flags::ImportFlags;
+
+/// Files that are imported together.
+#[derive(Debug)]
+pub struct FileGroup(Vec<PathBuf>);
+
+impl FileGroup {
+    /// Groups files. A folder is replaced by the files in it, without hidden ones.
+    ///
+    /// # Errors
+    /// When a folder can't be read, is empty, or has too many files.
+    pub fn from_paths(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
+        let mut file_paths = Vec::new();
+        for path in paths {
+            if path.is_dir() {
+                let before = file_paths.len();
+                collect_files_recursively(path, &mut file_paths)?;
+                ensure!(file_paths.len() > before, "{} is a folder without files", path.display());
+            } else {
+                file_paths.push(path.clone());
+            }
+        }
+        let names: Vec<String> =
+            file_paths.iter().map(|path| path.to_string_lossy().into()).collect();
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        let group = |group: Vec<usize>| {
+            FileGroup(group.into_iter().filter_map(|i| file_paths.get(i).cloned()).collect())
+        };
+        Ok(group_files_by_run(&names).into_iter().map(group).collect())
+    }
+
+    /// The first file, for messages.
+    pub fn first_path(&self) -> &Path {
+        self.0.first().map_or(Path::new(""), PathBuf::as_path)
+    }
+
+    /// Opens the files.
+    ///
+    /// # Errors
+    /// When a file can't be read, or nothing in them can be opened.
+    pub fn open(&self, flags: &ImportFlags) -> Result<Vec<OpenedItem>> {
+        let [first, _, ..] = self.0.as_slice() else {
+            let path = self.0.first().context("no file")?;
+            return files::open_items_with_flags(path, flags);
+        };
+        let mut archive = Vec::new();
+        for path in &self.0 {
+            let bytes =
+                fs::read(path).with_context(|| format!("cannot open {}", path.display()))?;
+            let (head, zeros) = tar_header_and_padding(&path.to_string_lossy(), bytes.len() as u64);
+            archive.extend(head);
+            archive.extend(bytes);
+            archive.resize(archive.len() + zeros, 0);
+        }
+        files::import_items(
+            &first.to_string_lossy(),
+            Cursor::new(archive),
+            &files::import_options(flags),
+        )
+    }
+}
+
+/// Adds the files in a folder, sorted by name.
+fn collect_files_recursively(folder: &Path, file_paths: &mut Vec<PathBuf>) -> Result<()> {
+    let entries =
+        fs::read_dir(folder).with_context(|| format!("cannot open {}", folder.display()))?;
+    let mut entries: Vec<_> = entries.collect::<std::io::Result<_>>()?;
+    entries.sort_by_key(fs::DirEntry::file_name);
+    for entry in entries {
+        if entry.file_name().to_string_lossy().starts_with('.') {
+            continue;
+        }
+        // Do not follow symbolic links to folders, which may form a cycle.
+        if entry.file_type()?.is_dir() {
+            collect_files_recursively(&entry.path(), file_paths)?;
+        } else if entry.path().is_file() {
+            file_paths.push(entry.path());
+        }
+        ensure!(
+            file_paths.len() <= MAX_ARCHIVE_FILES,
+            "{} has more than {MAX_ARCHIVE_FILES} files",
+            folder.display()
+        );
+    }
+    Ok(())
+}

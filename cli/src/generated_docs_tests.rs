@@ -1,0 +1,91 @@
+//! Checks the generated tables of the manual. `UPDATE_GOLDEN=1` writes them.
+
+use clap::{Arg, Command, CommandFactory as _};
+
+use crate::flags::Cli;
+
+fn assert_generated_table(page: &str, table: &str) {
+    const GENERATED_MARKER: &str = "<!-- generated -->\n";
+    let path = format!("{}/../docs/{page}", env!("CARGO_MANIFEST_DIR"));
+    let text = std::fs::read_to_string(&path).unwrap();
+    let (before, old) = text.split_once(GENERATED_MARKER).unwrap();
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        std::fs::write(path, [before, GENERATED_MARKER, table].concat()).unwrap();
+    } else {
+        assert_eq!(old, table, "UPDATE_GOLDEN=1 cargo test --workspace the_manual_has");
+    }
+}
+
+fn flag_table_row(flag: &Arg) -> String {
+    let takes_value = flag.get_action().takes_values();
+    let default = flag.get_default_values().first().filter(|_| takes_value);
+    let default =
+        default.map(|value| format!(" [default: {}]", value.display())).unwrap_or_default();
+    let values: Vec<_> =
+        flag.get_possible_values().iter().map(|v| v.get_name().to_owned()).collect();
+    let values =
+        if values.is_empty() { String::new() } else { format!(" [{}]", values.join(", ")) };
+    let short = flag.get_short().map(|letter| format!("-{letter}, ")).unwrap_or_default();
+    let help = flag
+        .get_help()
+        .map(ToString::to_string)
+        .unwrap_or_default()
+        .replace('<', "\\<")
+        .replace('*', "\\*");
+    let cells = [format!("`{short}{flag}`"), help + &values + &default];
+    format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "))
+}
+
+/// A flag that an earlier subcommand already described identically is only listed by name.
+fn render_subcommand_sections(
+    command: &Command,
+    path: &str,
+    described: &mut Vec<String>,
+) -> String {
+    let mut text = String::new();
+    for command in command.get_subcommands().filter(|c| !c.is_hide_set() && c.get_name() != "help")
+    {
+        let path = format!("{path} {}", command.get_name());
+        text += &format!("\n## {path}\n\n{}.\n", command.get_about().unwrap());
+        let flags = command.get_arguments().filter(|flag| {
+            !flag.is_hide_set() && !["help", "version"].contains(&flag.get_id().as_str())
+        });
+        let (repeated, new): (Vec<_>, Vec<_>) =
+            flags.partition(|flag| described.contains(&flag_table_row(flag)));
+        if !new.is_empty() {
+            text += "\n| | |\n| --- | --- |\n";
+            text.extend(new.iter().copied().map(flag_table_row));
+            described.extend(new.into_iter().map(flag_table_row));
+        }
+        if !repeated.is_empty() {
+            let name = |flag: &Arg| {
+                flag.get_long().map_or_else(|| format!("`{flag}`"), |long| format!("`--{long}`"))
+            };
+            text += &format!(
+                "\nAs above: {}.\n",
+                repeated.into_iter().map(name).collect::<Vec<_>>().join(", ")
+            );
+        }
+        text += &render_subcommand_sections(command, &path, described);
+    }
+    text
+}
+
+#[test]
+fn the_manual_has_every_flag() {
+    let mut cli = Cli::command();
+    cli.build();
+    assert_generated_table("flags.md", &render_subcommand_sections(&cli, "fwit", &mut Vec::new()));
+}
+
+#[test]
+fn the_manual_has_every_metric() {
+    let row = |[name, kind, labels, help]: [&str; 4]| {
+        format!("| `{name}` | {kind} | {labels} | {help} |\n")
+    };
+    let rows = fwit_export::openmetrics::METRIC_FAMILIES.map(row).concat();
+    assert_generated_table(
+        "metrics.md",
+        &format!("\n| name | type | labels | meaning |\n| --- | --- | --- | --- |\n{rows}"),
+    );
+}

@@ -1,0 +1,99 @@
+//! The status of a run in progress, as one line.
+
+use fwit_present::{capacity, number_format, run_messages};
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_report::run::view::{LiveRunPhase, LiveSnapshot};
+
+/// The current state of a run.
+#[derive(Clone, Debug, Default)]
+pub struct StatusLine {
+    pub phase: LiveRunPhase,
+    /// Whether the run is known to check correctness.
+    pub verify: bool,
+    /// Time since the load began.
+    pub elapsed: Micros,
+    /// Length of the warm-up and the measured time.
+    pub total: Micros,
+    /// Successful requests per second.
+    pub rate_per_s: f64,
+    /// Median and 99th percentile of the latency, ms; dashes if they are not known.
+    pub p50_p99_ms: [String; 2],
+    pub errors: u64,
+    /// The state of a capacity search.
+    pub search: Option<String>,
+}
+
+impl StatusLine {
+    /// The completed fraction of the run, 0 to 1.
+    pub fn progress_fraction(&self) -> f64 {
+        self.elapsed.0 as f64 / self.total.0.max(1) as f64
+    }
+
+    /// `0:12 of 0:30 · 1234/s · p50 4.20 ms · p99 31.0 ms · 2 errors`
+    pub fn to_text(&self) -> String {
+        let elapsed = number_format::format_clock_time(self.elapsed.min(self.total).0);
+        let total = number_format::format_clock_time(self.total.0);
+        if let Some(search) = &self.search {
+            return format!("{elapsed} of {total} · {search}");
+        }
+        let errors = match self.errors {
+            0 => "no errors".to_string(),
+            1 => "1 error".to_string(),
+            n => format!("{} errors", number_format::format_integer(n)),
+        };
+        let [p50, p99] = &self.p50_p99_ms;
+        let phase = match self.phase {
+            LiveRunPhase::Measuring => String::new(),
+            other => format!("{} ", run_messages::phase_label(other, self.verify)),
+        };
+        format!(
+            "{phase}{elapsed} of {total} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",
+            format_three_digits(self.rate_per_s),
+        )
+    }
+}
+
+impl From<&LiveSnapshot> for StatusLine {
+    fn from(live: &LiveSnapshot) -> StatusLine {
+        let percentile = |i| number_format::percentile_cell(&live.total.cluster, i).text;
+        StatusLine {
+            phase: live.phase,
+            verify: live.plan.verify,
+            elapsed: Micros(live.elapsed_us),
+            total: Micros(live.total_us),
+            rate_per_s: live.total.rate_per_s,
+            p50_p99_ms: [percentile(0), percentile(3)],
+            errors: live.total.errors(),
+            search: live
+                .capacity
+                .as_ref()
+                .map(|found| capacity::search_progress_message(found, live.target_load)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_running_status_as_one_line() {
+        let status = StatusLine {
+            phase: LiveRunPhase::Measuring,
+            verify: true,
+            elapsed: Micros::from_secs(12.0),
+            total: Micros::from_secs(30.0),
+            rate_per_s: 1_234.0,
+            p50_p99_ms: ["4.20".into(), "–".into()],
+            errors: 1,
+            search: None,
+        };
+        let text = "0:12 of 0:30 · 1234/s · p50 4.20 ms · p99 – ms · 1 error";
+        assert_eq!((status.to_text().as_str(), status.progress_fraction()), (text, 0.4));
+        assert!(
+            StatusLine { phase: LiveRunPhase::Draining, ..status }
+                .to_text()
+                .starts_with("reading every key back")
+        );
+    }
+}

@@ -1,0 +1,307 @@
+//! The state that the clients of a run share.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use super::disturbance_monitor::DisturbanceMonitor;
+use super::environment::{Clock, Transport};
+use super::event_ledger::EventLedger;
+use super::failover::UnreachableNodes;
+use super::faults::{ActiveFault, initial_fault_results};
+use super::history::OperationHistory;
+use super::leader_cache::LeaderCache;
+use super::leadership::LeadershipTracker;
+use super::parking::ClientParking;
+use super::permits::PermitPool;
+use super::server_metrics::ServerMetricsLog;
+use super::timeline::RunTimeline;
+use super::topology::ClusterTopology;
+use super::trust::OriginTrust;
+use crate::recorder::Recorder;
+use fwit_model::plan::{BaseUrl, LoadModel, Plan};
+use fwit_model::protocol::Protocol;
+use fwit_quantities::sample::HttpVersion;
+use fwit_quantities::units::Micros;
+use fwit_run::faults::FaultResult;
+use fwit_stats::error_groups::ErrorKey;
+
+/// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
+/// until the server sends another one.
+pub const MAX_MULTIPLEXED_STREAMS: u32 = 100;
+
+/// The state that the clients of a run share. Borrows are never held across an `await`.
+#[derive(Debug)]
+pub struct SharedRunState<T, C> {
+    pub plan: Plan,
+    pub protocol: Arc<Protocol>,
+    pub transport: T,
+    pub clock: C,
+    pub run_id: String,
+    /// The topic that this run publishes to.
+    pub topic: String,
+    /// Nodes and addresses.
+    pub topology: RefCell<ClusterTopology>,
+    /// Where requests may go, and the leaders that were named elsewhere.
+    pub trust: RefCell<OriginTrust>,
+    /// The limits on requests in flight.
+    pub permits: PermitPool,
+    /// The recorded measurements.
+    pub recorder: RefCell<Recorder>,
+    /// Events published and received.
+    pub ledger: RefCell<EventLedger>,
+    /// Writes and reads, for the checks.
+    pub history: RefCell<OperationHistory>,
+    /// Nodes that clients have abandoned, if the protocol has no leader.
+    pub unreachable_nodes: UnreachableNodes,
+    /// The search for the leader, and its last result.
+    pub leader_cache: LeaderCache,
+    /// Leader changes, and gaps between acknowledged writes.
+    pub leadership: RefCell<LeadershipTracker>,
+    pub any_node_responded: Cell<bool>,
+    /// The longest response time of a status request so far: roughly the highest round-trip time to
+    /// a node.
+    pub max_rtt: Cell<Micros>,
+    /// Nodes of status requests whose network timing is expected, by ticket.
+    pub status_tickets: RefCell<HashMap<u64, u16>>,
+    /// Whether each node reported that it is the leader, in its last status.
+    pub leader_claims: RefCell<Vec<Option<bool>>>,
+    /// Heartbeats and disturbances of this browser and machine.
+    pub disturbances: RefCell<DisturbanceMonitor>,
+    /// Pauses the clients that the load does not need at the moment.
+    pub parking: ClientParking,
+    /// Faults, notes and changes of the load.
+    pub timeline: RefCell<RunTimeline>,
+    /// Faults that must be undone.
+    pub active_faults: RefCell<Vec<ActiveFault>>,
+    /// Whether each fault was injected and undone.
+    pub fault_results: RefCell<Vec<FaultResult>>,
+    pub next_fault_id: Cell<u64>,
+    /// The manual actions that the user is prompted for. `None` once an action is done.
+    pub manual_actions: RefCell<Vec<Option<String>>>,
+    /// The number of clients, or the rate, that the user has set.
+    pub load_override: Cell<Option<f64>>,
+    /// How many clients faults have removed.
+    pub removed_clients: Cell<u32>,
+    /// The nodes' own metrics.
+    pub server_metrics: RefCell<ServerMetricsLog>,
+    /// Requests of the measured window that failed because this machine ran out of a resource, by
+    /// error message.
+    pub resource_errors: RefCell<BTreeMap<String, u64>>,
+    /// Start of the warm-up, start and end of the measured window.
+    pub windows: Cell<(Micros, Micros, Micros)>,
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// The state for a run of this plan. With an API key, requests only go to origins that the plan
+    /// names or trusts.
+    pub fn new(
+        plan: Plan,
+        transport: T,
+        clock: C,
+        run_id: String,
+        has_key: bool,
+    ) -> SharedRunState<T, C> {
+        let topology = ClusterTopology::new(&plan.cluster);
+        let protocol = plan.cluster.protocol.clone();
+        let limits = transport.concurrency_limits();
+        let (restricts_origins, resends) =
+            (has_key || transport.restricts_origins(), transport.may_resend_writes());
+        let slots = PermitPool::new(&topology.connection_limits(limits.per_address), limits.total);
+        let nodes = topology.nodes.len();
+        let shared = SharedRunState {
+            protocol,
+            transport,
+            clock,
+            topic: format!("fwit-{run_id}"),
+            run_id,
+            recorder: RefCell::new(Recorder::new(
+                Vec::new(),
+                Vec::new(),
+                0,
+                Micros::ZERO,
+                (Micros::ZERO, Micros::ZERO),
+            )),
+            topology: RefCell::new(topology),
+            trust: RefCell::new(OriginTrust::new(&plan.cluster, restricts_origins)),
+            permits: slots,
+            ledger: RefCell::new(EventLedger::new(0, plan.subscribers, plan.load.timeout)),
+            history: RefCell::new(OperationHistory::new(
+                plan.verify,
+                resends,
+                plan.keys.value_bytes,
+            )),
+            unreachable_nodes: UnreachableNodes::default(),
+            leader_cache: LeaderCache::default(),
+            leadership: RefCell::default(),
+            any_node_responded: Cell::default(),
+            max_rtt: Cell::default(),
+            status_tickets: RefCell::default(),
+            leader_claims: RefCell::new(vec![None; nodes]),
+            disturbances: RefCell::default(),
+            parking: ClientParking::default(),
+            timeline: RefCell::default(),
+            active_faults: RefCell::default(),
+            fault_results: RefCell::new(initial_fault_results(&plan)),
+            next_fault_id: Cell::default(),
+            manual_actions: RefCell::default(),
+            load_override: Cell::default(),
+            removed_clients: Cell::default(),
+            server_metrics: RefCell::default(),
+            resource_errors: RefCell::default(),
+            windows: Cell::default(),
+            plan,
+        };
+        let Plan { subscribers, load, .. } = &shared.plan;
+        shared.ledger.replace(EventLedger::new(shared.max_clients(), *subscribers, load.timeout));
+        shared.start_load();
+        shared
+    }
+
+    /// Starts the load now. Earlier records are removed.
+    pub fn start_load(&self) {
+        let start = self.clock.now();
+        let from = start + self.plan.load.warmup;
+        let to = from + self.plan.load.duration;
+        self.windows.set((start, from, to));
+        self.leadership.borrow_mut().start_load(start);
+        self.timeline.borrow_mut().clear();
+        self.server_metrics.borrow_mut().clear();
+        self.disturbances.borrow_mut().start_load(start, (from, to));
+        self.resource_errors.borrow_mut().clear();
+        self.update_active_clients();
+        let nodes = self.topology.borrow().nodes.iter().map(|node| node.name.clone()).collect();
+        let ops = self.protocol.operations().iter().map(|op| op.name.clone()).collect();
+        let clients = self.max_clients() as usize;
+        let mut recorder = Recorder::new(ops, nodes, clients, start, (from, to));
+        recorder.copy_connection_info(&self.recorder.borrow());
+        self.recorder.replace(recorder);
+    }
+
+    /// Activates as many clients as the current target load requires.
+    pub fn update_active_clients(&self) {
+        if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
+            let target = self.target_load().round() as u32;
+            self.parking.set_active_count(target.saturating_sub(self.removed_clients.get()));
+        }
+    }
+
+    /// The leader that the status of the node `from` names by its base URL. If the plan does not
+    /// have it, it is added, provided that requests may go there.
+    pub fn resolve_leader_url(&self, url: &str, from: u16) -> Option<u16> {
+        self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, from)
+    }
+
+    /// The node at the URL to which the node `from` redirected a request. If the plan does not have
+    /// it, it is added, provided that requests may go there.
+    pub fn resolve_redirect_target(
+        &self,
+        url: &str,
+        path: &str,
+        served_by: Option<&str>,
+        from: u16,
+    ) -> Option<u16> {
+        let base = self.topology.borrow().base_url_from_response_url(url, path).ok()?;
+        self.find_or_add_leader_node(&base, served_by, from)
+    }
+
+    pub fn node_name(&self, node: u16) -> String {
+        let topology = self.topology.borrow();
+        topology.nodes.get(usize::from(node)).map_or_else(String::new, |n| n.name.clone())
+    }
+
+    fn find_or_add_leader_node(
+        &self,
+        base: &BaseUrl,
+        served_by: Option<&str>,
+        from: u16,
+    ) -> Option<u16> {
+        // Requests to a known node use the node's own address, and not the one that was found.
+        if let Some(known) = self.topology.borrow().find_node(base, served_by) {
+            return self.topology.borrow().can_be_leader(known).then_some(known);
+        }
+        if !self.trust.borrow().is_allowed(base) {
+            self.trust.borrow_mut().record_untrusted_leader(base, &self.node_name(from));
+            return None;
+        }
+        let (node, new) = self.topology.borrow_mut().find_or_add_node(base, served_by)?;
+        if new {
+            self.permits.add_address(self.transport.concurrency_limits().per_address);
+            self.recorder.borrow_mut().add_node(self.node_name(node));
+            self.leader_claims.borrow_mut().push(None);
+        }
+        Some(node)
+    }
+
+    /// Periodic tasks, a few times per second: records network timings, and adapts the connection
+    /// limits to the HTTP version.
+    pub fn run_periodic_tasks(&self) {
+        self.update_active_clients();
+        let now = self.clock.now();
+        self.history
+            .borrow_mut()
+            .linearizability
+            .confirm_leader_reads(now, self.leadership.borrow().leader_and_start_time());
+        self.record_resource_timings();
+        let mut recorder = self.recorder.borrow_mut();
+        // If a network timing has not arrived two seconds after the response, the browser has
+        // dropped it.
+        recorder.expire_pending_timings(now - Micros(2_000_000));
+        recorder.advance_gauges(now);
+        let topology = self.topology.borrow();
+        for (node, entry) in recorder.node_tallies().iter().zip(&topology.nodes) {
+            if matches!(node.http_version, HttpVersion::Http2 | HttpVersion::Http3) {
+                for address in &entry.addresses {
+                    if self.permits.address_limit(*address) < MAX_MULTIPLEXED_STREAMS {
+                        self.permits.set_address_limit(*address, MAX_MULTIPLEXED_STREAMS);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Records the network timings that have arrived.
+    pub fn record_resource_timings(&self) {
+        let mut recorder = self.recorder.borrow_mut();
+        for (ticket, timing) in self.transport.drain_resource_timings() {
+            match (self.status_tickets.borrow_mut().remove(&ticket), &timing) {
+                (Some(node), Some(timing)) => recorder.record_connection_info(node, timing),
+                _ => recorder.record_network_timing(ticket, timing.as_ref()),
+            }
+        }
+    }
+
+    /// If the last search only found a leader that is not trusted, counts a request that fails for
+    /// this reason, and returns the reason.
+    pub fn record_untrusted_leader_failure(&self, issued: Micros) -> Option<String> {
+        let mut trust = self.trust.borrow_mut();
+        // Only the CLI has this flag.
+        let remedy = if self.transport.restricts_origins() { " (--trust)" } else { "" };
+        let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
+        trust.failed_requests += u64::from(issued >= self.windows.get().1);
+        Some(message)
+    }
+
+    /// Counts a request that failed because this machine ran out of a resource.
+    pub(crate) fn record_resource_error(&self, message: String, issued: Micros) {
+        if issued >= self.windows.get().1 {
+            *self.resource_errors.borrow_mut().entry(message).or_default() += 1;
+        }
+    }
+
+    /// Counts a failed request among the errors.
+    pub fn record_error(&self, key: ErrorKey, client: u32, status: u16, issued: Micros) {
+        let now = self.clock.now();
+        let (start, measured_from, _) = self.windows.get();
+        if issued < measured_from {
+            return;
+        }
+        let sample = fwit_stats::error_groups::ErrorSample {
+            at_us: now.since(start).0,
+            client,
+            status,
+            took_us: now.since(issued).0,
+        };
+        self.recorder.borrow_mut().errors.record(key, sample);
+    }
+}

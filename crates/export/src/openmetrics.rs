@@ -1,0 +1,398 @@
+//! Exports a run as OpenMetrics text (version 1.0): counters of requests and histograms of
+//! latencies, in seconds and bytes. The timestamp is the end of the run.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_report::experiment::benchmark::BenchmarkResults;
+use fwit_report::experiment::view::MetricUnit;
+use fwit_report::run::view::HealthVerdict;
+use fwit_run::format::{OutcomeCounts, RunFile};
+use hdrhistogram::Histogram;
+
+use crate::histograms::{self, MergedLatencies};
+use crate::timestamps;
+
+/// Name, type, labels and help of each metric. A name ends with its unit.
+pub const METRIC_FAMILIES: [[&str; 4]; 16] = [
+    ["fwit_run", "info", "id, name, started_at, dialect, fwit, tool", "The run."],
+    ["fwit_measured_seconds", "gauge", "", "Length of the measured window."],
+    ["fwit_warmup_seconds", "gauge", "", "Length of the warm-up."],
+    ["fwit_requests", "counter", "op, node, outcome", "Requests in the measured window."],
+    ["fwit_requests_redirected", "counter", "op, node", "Requests that were redirected."],
+    ["fwit_latency_seconds", "histogram", "op, node, measure", "Latencies of answers."],
+    ["fwit_latency_max_seconds", "gauge", "op, node, measure", "The longest latency."],
+    [
+        "fwit_latency_given_up",
+        "counter",
+        "op, node, measure",
+        "Timeouts, which are in no histogram.",
+    ],
+    [
+        "fwit_response_part_seconds",
+        "counter",
+        "op, node, part",
+        "Sum of each part of the response times.",
+    ],
+    ["fwit_requests_in_flight", "gauge", "", "Mean number of requests in flight."],
+    ["fwit_requests_waiting", "gauge", "", "Mean number of requests that wait for a connection."],
+    ["fwit_health", "stateset", "fwit_health", "Whether fwit trusts its numbers."],
+    ["fwit_threshold_passed", "gauge", "threshold", "1 if the threshold holds."],
+    ["fwit_events", "counter", "node, event", "Received, lost, duplicate and reordered events."],
+    ["fwit_node_memory_max_bytes", "gauge", "node", "Most resident memory that a node reported."],
+    ["fwit_benchmark", "gauge", "number", "Latest numbers of `ab --load`; times in seconds."],
+];
+
+/// Upper bounds of the buckets, µs: 1, 2 and 5 in each decade. Prometheus interpolates between
+/// them.
+const BUCKET_BOUNDS_US: [u64; 19] = [
+    100,
+    200,
+    500,
+    1_000,
+    2_000,
+    5_000,
+    10_000,
+    20_000,
+    50_000,
+    100_000,
+    200_000,
+    500_000,
+    1_000_000,
+    2_000_000,
+    5_000_000,
+    10_000_000,
+    20_000_000,
+    50_000_000,
+    100_000_000,
+];
+
+/// The labels of a sample: names and values.
+type SampleLabels<'a> = Vec<(&'a str, &'a str)>;
+
+pub(crate) fn export_openmetrics(file: &RunFile) -> String {
+    let mut w =
+        OpenMetricsWriter { timestamp_s: end_timestamp_s(file), ..OpenMetricsWriter::default() };
+    write_run_metrics(&mut w, file);
+    w.into_text()
+}
+
+/// Formats runs for a Prometheus scrape, without timestamps. A non-empty name becomes the label
+/// `variant`.
+pub fn format_runs_for_scrape(runs: &[(String, RunFile)]) -> String {
+    let mut w = OpenMetricsWriter::default();
+    for (variant, file) in runs {
+        w.variant.clone_from(variant);
+        write_run_metrics(&mut w, file);
+    }
+    w.into_text()
+}
+
+/// Formats the latest values of each variant of a benchmark for a Prometheus scrape.
+pub fn format_benchmark_for_scrape(variants: &[String], benchmark: &BenchmarkResults) -> String {
+    let mut w = OpenMetricsWriter::default();
+    w.select_family("fwit_benchmark");
+    for (i, variant) in (0..).zip(variants) {
+        w.variant.clone_from(variant);
+        let latest = benchmark.periods.iter().rfind(|period| period.variant == i);
+        for (number, value) in
+            benchmark.numbers.iter().zip(latest.iter().flat_map(|period| &period.values))
+        {
+            let scale = if number.unit == MetricUnit::Micros { 1e6 } else { 1.0 };
+            if let Some(value) = value {
+                w.write_sample("fwit_benchmark", &vec![("number", &number.name)], value / scale);
+            }
+        }
+    }
+    w.into_text()
+}
+
+fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
+    let text = |label: &str| file.environment.get(label).map_or_else(String::new, Clone::clone);
+    let fwit = text("fwit");
+    w.select_family("fwit_run");
+    w.write_sample(
+        "fwit_run_info",
+        &vec![
+            ("id", &file.id),
+            ("name", &file.name),
+            ("started_at", &file.started_at),
+            ("dialect", &file.plan.cluster.protocol),
+            ("fwit", &fwit),
+            ("tool", file.source.as_ref().map_or("fwit", |s| &s.tool)),
+        ],
+        1.0,
+    );
+    w.write_gauge("fwit_measured_seconds", file.window.measured_s);
+    w.write_gauge("fwit_warmup_seconds", file.window.warmup_s);
+    write_request_counters(w, file);
+    write_latency_metrics(w, file);
+    write_latency_breakdown(w, file);
+    w.write_gauge("fwit_requests_in_flight", file.concurrency.effective);
+    w.write_gauge("fwit_requests_waiting", file.concurrency.waiting);
+    if file.source.is_none() {
+        write_health_state(w, file);
+    }
+    if !file.thresholds.is_empty() {
+        w.select_family("fwit_threshold_passed");
+        // A plan may have the same threshold twice, but each sample must be unique.
+        let results: BTreeMap<&str, bool> =
+            file.thresholds.iter().filter_map(|t| Some((t.text.as_str(), t.pass?))).collect();
+        for (name, pass) in results {
+            w.write_sample(
+                "fwit_threshold_passed",
+                &vec![("threshold", name)],
+                f64::from(u8::from(pass)),
+            );
+        }
+    }
+    write_event_counters(w, file);
+    write_peak_memory(w, file);
+}
+
+/// The end of the run, seconds since 1970. `None` if the file does not have it.
+fn end_timestamp_s(file: &RunFile) -> Option<f64> {
+    timestamps::parse_epoch_seconds(&file.finished_at)
+}
+
+fn write_request_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
+    w.select_family("fwit_requests");
+    let mut counts: BTreeMap<(&str, &str), [u64; RequestOutcome::COUNT]> = BTreeMap::new();
+    let mut redirected: BTreeMap<(&str, &str), u64> = BTreeMap::new();
+    let add = |sum: &mut [u64; RequestOutcome::COUNT], counts: &OutcomeCounts| {
+        let both = sum.iter_mut().zip(counts.outcomes());
+        both.for_each(|(a, b)| *a = a.saturating_add(b));
+    };
+    for entry in &file.counts {
+        let key = (entry.op.as_str(), entry.node.as_str());
+        add(counts.entry(key).or_default(), &entry.counts);
+        let sum = redirected.entry(key).or_default();
+        *sum = sum.saturating_add(entry.redirected);
+    }
+    for ((op, node), sums) in &counts {
+        for (outcome, n) in RequestOutcome::ALL.into_iter().zip(sums).filter(|(_, n)| **n > 0) {
+            let labels = vec![("op", *op), ("node", *node), ("outcome", outcome.name())];
+            w.write_sample("fwit_requests_total", &labels, *n as f64);
+        }
+    }
+    w.select_family("fwit_requests_redirected");
+    for ((op, node), n) in &redirected {
+        w.write_sample(
+            "fwit_requests_redirected_total",
+            &vec![("op", *op), ("node", *node)],
+            *n as f64,
+        );
+    }
+}
+
+fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
+    w.select_family("fwit_latency_seconds");
+    let mut longest = Vec::new();
+    for measure in Measure::ALL {
+        let all = histograms::merge_latencies_by_key(file, measure, |op, node| {
+            Some((op.to_string(), node.to_string()))
+        });
+        for ((op, node), merged) in all.into_iter().filter(|(_, a)| !a.histogram.is_empty()) {
+            let labels: SampleLabels =
+                vec![("op", &op), ("node", &node), ("measure", measure.name())];
+            write_latency_histogram(w, &labels, &merged);
+            longest.push((op, node, measure, merged.max_us));
+        }
+    }
+    w.select_family("fwit_latency_max_seconds");
+    for (op, node, measure, max_us) in &longest {
+        let labels: SampleLabels = vec![("op", op), ("node", node), ("measure", measure.name())];
+        w.write_sample("fwit_latency_max_seconds", &labels, *max_us as f64 / 1e6);
+    }
+    let mut given_up: BTreeMap<(&str, &str, &str), u64> = BTreeMap::new();
+    for entry in &file.censored {
+        let key = (entry.op.as_str(), entry.node.as_str(), entry.measure.name());
+        let sum = given_up.entry(key).or_default();
+        *sum = sum.saturating_add(entry.count);
+    }
+    if !given_up.is_empty() {
+        w.select_family("fwit_latency_given_up");
+        for ((op, node, measure), n) in given_up {
+            let labels = vec![("op", op), ("node", node), ("measure", measure)];
+            w.write_sample("fwit_latency_given_up_total", &labels, n as f64);
+        }
+    }
+}
+
+fn write_latency_histogram(
+    w: &mut OpenMetricsWriter,
+    labels: &SampleLabels,
+    merged: &MergedLatencies,
+) {
+    let h: &Histogram<u64> = &merged.histogram;
+    let mut below = 0;
+    for bound in BUCKET_BOUNDS_US {
+        // Values in the same bucket as the bound are counted as below it, which is wrong by at most
+        // 0.1 %.
+        below = h.count_between(0, bound).max(below);
+        let le = bound as f64 / 1e6;
+        // Includes bounds above the longest latency, so that all series have the same ones and can
+        // be summed.
+        w.write_bucket(labels, &format_float(le), below);
+    }
+    w.write_bucket(labels, "+Inf", h.len());
+    w.write_sample("fwit_latency_seconds_count", labels, h.len() as f64);
+    w.write_sample("fwit_latency_seconds_sum", labels, merged.sum_us / 1e6);
+}
+
+fn write_latency_breakdown(w: &mut OpenMetricsWriter, file: &RunFile) {
+    let mut sums: BTreeMap<(&str, &str), [u64; 5]> = BTreeMap::new();
+    for entry in &file.parts {
+        let s = &entry.sums;
+        let parts = [s.wait_us, s.redirect_us, s.browser_us, s.service_us, s.page_us];
+        let sum = sums.entry((entry.op.as_str(), entry.node.as_str())).or_default();
+        sum.iter_mut().zip(parts).for_each(|(a, b)| *a = a.saturating_add(b));
+    }
+    if sums.is_empty() {
+        return;
+    }
+    let name = "fwit_response_part_seconds";
+    w.select_family(name);
+    for ((op, node), parts) in &sums {
+        for (part, us) in ["wait", "redirect", "browser", "service", "page"].into_iter().zip(parts)
+        {
+            let labels = vec![("op", *op), ("node", *node), ("part", part)];
+            w.write_sample("fwit_response_part_seconds_total", &labels, *us as f64 / 1e6);
+        }
+    }
+}
+
+fn write_health_state(w: &mut OpenMetricsWriter, file: &RunFile) {
+    w.select_family("fwit_health");
+    for verdict in [
+        HealthVerdict::Healthy,
+        HealthVerdict::Doubtful,
+        HealthVerdict::ClientLimited,
+        HealthVerdict::NotJudged,
+    ] {
+        let is = f64::from(u8::from(verdict == file.health.verdict));
+        w.write_sample("fwit_health", &vec![("fwit_health", verdict.name())], is);
+    }
+}
+
+fn write_event_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
+    let list = &file.subscribers.list;
+    if list.is_empty() {
+        return;
+    }
+    w.select_family("fwit_events");
+    let mut sums: BTreeMap<&str, [u64; 4]> = BTreeMap::new();
+    for s in list {
+        let sum = sums.entry(s.node.as_str()).or_default();
+        let counts = [s.received, s.lost, s.duplicates, s.reordered];
+        sum.iter_mut().zip(counts).for_each(|(a, b)| *a = a.saturating_add(b));
+    }
+    for (node, counts) in sums {
+        for (event, n) in ["received", "lost", "duplicate", "reordered"].into_iter().zip(counts) {
+            w.write_sample("fwit_events_total", &vec![("node", node), ("event", event)], n as f64);
+        }
+    }
+}
+
+fn write_peak_memory(w: &mut OpenMetricsWriter, file: &RunFile) {
+    let mut largest: BTreeMap<&str, f64> = BTreeMap::new();
+    for node in file.vitals.iter().flat_map(|vitals| &vitals.nodes) {
+        let peak = node.memory_bytes.iter().flatten().copied().reduce(f64::max);
+        largest.extend(peak.map(|peak| (node.node.as_str(), peak)));
+    }
+    if largest.is_empty() {
+        return;
+    }
+    let name = "fwit_node_memory_max_bytes";
+    w.select_family(name);
+    for (node, peak) in largest {
+        w.write_sample(name, &vec![("node", node)], peak);
+    }
+}
+
+/// Collects samples by family, because the samples of a family must be adjacent.
+#[derive(Default)]
+struct OpenMetricsWriter {
+    /// The name and the text of each family.
+    families: Vec<(String, String)>,
+    /// The index of the family that samples are added to.
+    current: usize,
+    variant: String,
+    /// The time of all samples, s since 1970.
+    timestamp_s: Option<f64>,
+}
+
+impl OpenMetricsWriter {
+    /// Directs further samples to the family `name`, which must be one of [`METRIC_FAMILIES`].
+    fn select_family(&mut self, name: &str) {
+        self.current = self.families.iter().take_while(|(known, _)| known != name).count();
+        if self.current == self.families.len()
+            && let Some([_, kind, _, help]) =
+                METRIC_FAMILIES.iter().find(|family| family[0] == name)
+        {
+            let unit = ["seconds", "bytes"].into_iter().find(|unit| name.ends_with(unit));
+            let unit = unit.map(|unit| format!("# UNIT {name} {unit}\n")).unwrap_or_default();
+            self.families
+                .push((name.into(), format!("# TYPE {name} {kind}\n{unit}# HELP {name} {help}\n")));
+        }
+    }
+
+    fn into_text(self) -> String {
+        self.families.into_iter().map(|(_, text)| text).collect::<String>() + "# EOF\n"
+    }
+
+    fn write_gauge(&mut self, name: &str, value: f64) {
+        self.select_family(name);
+        self.write_sample(name, &Vec::new(), value);
+    }
+
+    fn write_bucket(&mut self, labels: &SampleLabels, le: &str, n: u64) {
+        let mut all = labels.clone();
+        all.push(("le", le));
+        self.write_sample("fwit_latency_seconds_bucket", &all, n as f64);
+    }
+
+    fn write_sample(&mut self, name: &str, labels: &SampleLabels, value: f64) {
+        let variant = (!self.variant.is_empty()).then_some(("variant", self.variant.as_str()));
+        let labels = labels
+            .iter()
+            .chain(&variant)
+            .map(|(label, text)| format!("{label}=\"{}\"", escape_label_value(text)));
+        let labels = labels.collect::<Vec<_>>().join(",");
+        let labels = if labels.is_empty() { labels } else { format!("{{{labels}}}") };
+        let at = self.timestamp_s.map(|at| format!(" {at:.3}")).unwrap_or_default();
+        if let Some((_, out)) = self.families.get_mut(self.current) {
+            let _ = writeln!(out, "{name}{labels} {}{at}", format_float(value));
+        }
+    }
+}
+
+/// Escapes backslash, quote and line feed in a label's value.
+fn escape_label_value(text: &str) -> String {
+    text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', " ")
+}
+
+fn format_float(value: f64) -> String {
+    if value.is_nan() {
+        "NaN".into()
+    } else if value.is_infinite() {
+        if value > 0.0 { "+Inf".into() } else { "-Inf".into() }
+    } else {
+        value.to_string()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn escapes_label_values_and_formats_floats() {
+        assert_eq!(escape_label_value("a\"b\\c\nd"), "a\\\"b\\\\c\\nd");
+        assert_eq!(
+            [1e15, 0.0001, f64::NAN, f64::INFINITY].map(format_float)[1..],
+            ["0.0001", "NaN", "+Inf"]
+        );
+    }
+}

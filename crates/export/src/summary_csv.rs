@@ -1,0 +1,133 @@
+//! Exports a run's tables as CSV: one row per operation, node and measure, with counts, errors by
+//! kind and percentiles.
+
+use fwit_present::import_source::has_start_time;
+use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_report::run::compare::percentile_name;
+use fwit_report::run::view::{
+    LatencySummary, PERCENTILES, PercentileVisibility, RunView, StatsRow, shown,
+};
+
+use crate::csv_writer;
+use crate::error::ExportError;
+
+/// Outcomes from this index on were added later. Their columns come last, so that the others keep
+/// their positions.
+const FIRST_APPENDED_OUTCOME: usize = 10;
+
+pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
+    let mut header: Vec<String> =
+        ["run_id", "started_at", "scope", "operation", "node", "measure"].map(String::from).into();
+    header.extend(["issued", "completed", "rate_per_s", "redirected"].map(String::from));
+    let (first, later) = RequestOutcome::ALL.split_at(FIRST_APPENDED_OUTCOME);
+    header.extend(first.iter().map(|o| o.name().to_string()));
+    header.extend(["errors", "samples", "given_up", "mean_us"].map(String::from));
+    header.extend(PERCENTILES.map(|p| format!("{}_us", percentile_column_name(p))));
+    header.extend(["max_us", "lower_bounds", "uncertain"].map(String::from));
+    header.extend(later.iter().map(|o| o.name().to_string()));
+    header.extend(["events_delivered", "events_lost"].map(String::from));
+    let header: Vec<&str> = header.iter().map(String::as_str).collect();
+    let all = std::iter::once(("run", &run.total));
+    let rows = all
+        .chain(run.by_op.iter().map(|row| ("operation", row)))
+        .chain(run.by_node.iter().map(|row| ("node", row)))
+        .chain(run.by_op_node.iter().map(|row| ("operation and node", row)));
+    // Other tools have only one latency, which is in `cluster`.
+    let mut measures = Measure::ALL.to_vec();
+    measures.retain(|measure| match measure {
+        Measure::Cluster => true,
+        // Older files do not have it.
+        Measure::FirstByte => run.total.first_byte.count > 0,
+        _ => run.source.is_none(),
+    });
+    let rows = rows.flat_map(|(scope, row)| {
+        measures
+            .iter()
+            .map(move |measure| summary_record(run, scope, row, *measure))
+            .collect::<Vec<_>>()
+    });
+    csv_writer::write_csv(&header, rows)
+}
+
+/// The column name for a percentile: `p50`, `p99_9`.
+fn percentile_column_name(p: f64) -> String {
+    percentile_name(p).replace('.', "_")
+}
+
+fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) -> Vec<String> {
+    let summary = row.latency(measure);
+    let started = if has_start_time(&run.started_at) { run.started_at.as_str() } else { "" };
+    let mut out = vec![
+        csv_writer::escape_formula(&run.id),
+        csv_writer::escape_formula(started),
+        scope.to_string(),
+    ];
+    out.push(csv_writer::escape_formula(row.op.as_deref().unwrap_or_default()));
+    out.push(csv_writer::escape_formula(row.node.as_deref().unwrap_or_default()));
+    out.push(measure.name().into());
+    out.extend([row.issued, row.completed].map(|n| n.to_string()));
+    out.push(format_csv_number(row.rate_per_s));
+    out.push(row.redirected.to_string());
+    let (first, later) = RequestOutcome::ALL.split_at(FIRST_APPENDED_OUTCOME);
+    out.extend(first.iter().map(|o| row.outcome_count(*o).to_string()));
+    out.push(row.errors().to_string());
+    out.extend([summary.count, summary.censored.map_or(0, |c| c.count)].map(|n| n.to_string()));
+    let mean = summary.count > 0 && summary.has_mean();
+    out.push(if mean { format_csv_number(summary.mean_us) } else { String::new() });
+    out.extend((0..PERCENTILES.len()).map(|i| percentile_cell(summary, i)));
+    let max = summary.sample_count() > 0 && summary.has_max();
+    out.push(if max { summary.max_us.to_string() } else { String::new() });
+    let names = |is_wanted: &dyn Fn(usize, f64) -> bool| {
+        let all = PERCENTILES.into_iter().enumerate();
+        let some =
+            all.filter(|(i, p)| is_percentile_available(summary, *i, *p) && is_wanted(*i, *p));
+        some.map(|(_, p)| percentile_column_name(p)).collect::<Vec<_>>()
+    };
+    let mut bounds = names(&|i, _| summary.is_percentile_lower_bound(i));
+    bounds.extend((max && summary.is_max_lower_bound()).then(|| "max".to_string()));
+    out.push(bounds.join(" "));
+    out.push(
+        names(&|_, p| shown(p, summary.sample_count()) == PercentileVisibility::Greyed).join(" "),
+    );
+    out.extend(later.iter().map(|o| row.outcome_count(*o).to_string()));
+    let events = &run.subscribers;
+    let has_events = row.op.is_none() && row.node.is_none() && !events.list.is_empty();
+    let cell = |count: u64| if has_events { count.to_string() } else { String::new() };
+    out.extend([events.total_delivered(), events.total_lost()].map(cell));
+    out
+}
+
+/// Whether a percentile is known, and has enough samples.
+fn is_percentile_available(summary: &LatencySummary, i: usize, p: f64) -> bool {
+    summary.has_percentile(i) && shown(p, summary.sample_count()) != PercentileVisibility::Hidden
+}
+
+fn percentile_cell(summary: &LatencySummary, i: usize) -> String {
+    let known = PERCENTILES.get(i).is_some_and(|p| is_percentile_available(summary, i, *p));
+    let value = summary.at_us.get(i).filter(|_| known);
+    value.map_or_else(String::new, u64::to_string)
+}
+
+/// A machine-readable number, rounded to six decimals. Empty if the value is not finite.
+pub(crate) fn format_csv_number(value: f64) -> String {
+    if !value.is_finite() {
+        return String::new();
+    }
+    let text = format!("{value:.6}");
+    let text = text.trim_end_matches('0').trim_end_matches('.');
+    if text == "-0" { "0".into() } else { text.into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_numbers_without_exponent_or_trailing_zeros() {
+        assert_eq!(
+            [1.0, 0.5, 1e-9, -0.0, 1_234_567.25, f64::NAN].map(format_csv_number),
+            ["1", "0.5", "0", "0", "1234567.25", ""]
+        );
+        assert_eq!(PERCENTILES.map(percentile_column_name), ["p50", "p90", "p95", "p99", "p99_9"]);
+    }
+}

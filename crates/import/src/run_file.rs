@@ -1,0 +1,316 @@
+//! Converts a draft into a run file.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use fwit_model::plan::serialization::{
+    ClusterSection, LoadSection, NodeEntry as PlanNode, PlanFile,
+};
+use fwit_quantities::sample::Measure;
+use fwit_quantities::units::Micros;
+use fwit_report::run::view::{GeneratorHealth, HealthVerdict};
+use fwit_run::format::{
+    ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord, OperationRecord,
+    PerSecondRecord, RunFile, TimeSeriesRecord, WindowDurations,
+};
+use fwit_run::histogram_codec;
+use fwit_run::import_source::{IMPORTED_PROTOCOL, ImportSource};
+
+use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
+use crate::error::ImportError;
+use crate::units::format_rfc3339;
+
+/// Longest accepted run, s: a year.
+const MAX_DURATION_S: f64 = 366.0 * 86_400.0;
+
+impl RunDraft {
+    /// Builds the run file. `file` is the name of the imported file.
+    pub fn into_run_file(mut self, file: &str) -> Result<RunFile, ImportError> {
+        self.fix_start_time();
+        if self.is_empty() {
+            let format = format!("{} {}", self.source_info.tool, self.source_info.format);
+            return Err(ImportError::no_requests(&format, "it counts none"));
+        }
+        if let Some((from, count, length)) = self.find_long_pauses() {
+            let pauses = if count == 1 { "a pause" } else { &format!("{count} pauses") };
+            self.warn(format!(
+                "It has {pauses} of {length} without requests: the file may have several runs, of which \
+                 the first is {from} long. Rates include the time without requests."
+            ));
+        }
+        let (start_us, shift) = self.start_us_and_shift();
+        let measured_s = self.measured_duration_s();
+        let name = if self.name.trim().is_empty() {
+            format!("{}: {}", self.source_info.tool, file_stem(file))
+        } else {
+            crate::error::truncate_to_line(&self.name)
+        };
+        let node_files = self.build_node_files();
+        let nodes: Vec<String> = node_files.iter().map(|node| node.name.clone()).collect();
+        let series = self.build_series_file(shift);
+        let effective = self.mean_in_flight(measured_s);
+        let mut errors = Vec::with_capacity(self.errors.len());
+        for (mut group, span) in std::mem::take(&mut self.errors) {
+            let since = |us: i64| us.saturating_sub(start_us).max(0).unsigned_abs();
+            (group.first_us, group.last_us) = (since(span[0]), since(span[1]).max(since(span[0])));
+            for sample in &mut group.samples {
+                let at = i64::try_from(sample.at_us).unwrap_or(i64::MAX);
+                sample.at_us = since(at);
+            }
+            errors.push(group);
+        }
+        errors.sort_by_key(|group| std::cmp::Reverse(group.count));
+        let started_us = self.started_us.unwrap_or(start_us).max(0);
+        let finished_us = started_us.saturating_add((measured_s * 1e6) as i64);
+        let planned = self.script_results.take();
+        let mut run = RunFile {
+            started_at: format_rfc3339(started_us),
+            finished_at: format_rfc3339(finished_us),
+            window: WindowDurations { warmup_s: 0.0, measured_s },
+            environment: self.environment.iter().cloned().collect(),
+            operations: self
+                .ops
+                .iter()
+                .map(|(name, kind)| OperationRecord { name: name.clone(), kind: *kind })
+                .collect(),
+            nodes: node_files,
+            given: std::mem::take(&mut self.reported_summaries),
+            series,
+            clients: self.build_client_files(&nodes),
+            subscribers: std::mem::take(&mut self.subscribers),
+            errors,
+            slowest: self.build_slow_requests(start_us, &nodes),
+            concurrency: ConcurrencyStats {
+                clients: self.clients_planned.unwrap_or(self.clients.len() as u32),
+                effective,
+                offered_per_s: self.offered_per_s,
+                ..ConcurrencyStats::default()
+            },
+            health: GeneratorHealth {
+                verdict: HealthVerdict::NotJudged,
+                ..GeneratorHealth::default()
+            },
+            thresholds: std::mem::take(&mut self.thresholds),
+            source: Some(self.build_source(file)),
+            ..RunFile::new(self.build_plan_file(name, measured_s))
+        };
+        self.measurements.nodes = nodes;
+        self.measurements.write_to_run(&mut run);
+        // Ids depend on this order.
+        run.latency.sort_by_cached_key(|entry| {
+            let is_other = entry.measure != Measure::Cluster;
+            is_other.then(|| (entry.op.clone(), entry.node.clone(), entry.measure))
+        });
+        run.warmup_totals.retain(|_, counts| counts.issued > 0);
+        if let Some(planned) = planned {
+            planned.apply_to_run(&mut run);
+        }
+        run.id = stable_run_id(&run, started_us);
+        Ok(run)
+    }
+
+    /// If long pauses make up more than a quarter of the run, returns the time before the first
+    /// pause, the number of pauses and their total length.
+    fn find_long_pauses(&self) -> Option<(Micros, usize, Micros)> {
+        const MIN_PAUSE_S: i64 = 30;
+        let (first, last) = (self.seconds.first_key_value()?.0, self.seconds.last_key_value()?.0);
+        let pairs = self.seconds.keys().zip(self.seconds.keys().skip(1));
+        let gaps: Vec<(i64, i64)> = pairs.map(|(a, b)| (*a, b - a)).collect();
+        let mut sorted: Vec<i64> = gaps.iter().map(|(_, length)| *length).collect();
+        sorted.sort_unstable();
+        // A sparse run has long gaps between all of its requests.
+        let is_sparse = self.request_count() < 3 * self.seconds.len() as u64;
+        let typical_gap = sorted
+            .get(sorted.len() / 4)
+            .filter(|_| is_sparse && sorted.len() > 3)
+            .copied()
+            .unwrap_or(1);
+        let is_pause = |(_, length): &&(i64, i64)| *length >= MIN_PAUSE_S.max(10 * typical_gap);
+        let pauses: Vec<&(i64, i64)> = gaps.iter().filter(is_pause).collect();
+        let total: i64 = pauses.iter().map(|(_, length)| length).sum();
+        let micros = |s: i64| Micros::from_secs(s as f64);
+        let (from, _) = pauses.first()?;
+        (total * 4 > last - first).then(|| (micros(from - first + 1), pauses.len(), micros(total)))
+    }
+
+    fn build_source(&self, file: &str) -> ImportSource {
+        ImportSource {
+            tool: self.source_info.tool.to_string(),
+            version: self.version.as_deref().map(crate::error::truncate_to_line),
+            form: self.source_info.format.to_string(),
+            file: crate::error::truncate_to_line(file),
+            unit: self.source_info.unit.to_string(),
+            carries: self.source_info.carries,
+            corrected: self.source_info.corrected,
+            latency: self.source_info.latency.to_string(),
+            warnings: self.warnings(),
+            readings: self.alternatives.iter().map(|reading| reading.name().to_string()).collect(),
+        }
+    }
+
+    /// The start time (µs, on the same clock as the samples), and the shift in seconds that makes
+    /// the first second 0.
+    fn start_us_and_shift(&self) -> (i64, i64) {
+        let base = self.base_us.or(self.started_us).unwrap_or_default();
+        let first = self.first_us.saturating_sub(base).div_euclid(1_000_000);
+        let shift = first.min(self.seconds.keys().next().copied().unwrap_or(first));
+        let shift = if self.base_us.is_none() { 0 } else { shift };
+        (base.saturating_add(shift.saturating_mul(1_000_000)), shift)
+    }
+
+    fn measured_duration_s(&self) -> f64 {
+        let spanned = self.last_us.saturating_sub(self.first_us).max(0) as f64 / 1e6;
+        // A duration below a microsecond is ignored: rates would be infinite.
+        let reported_s = self.duration_s.filter(|s| s.is_finite() && *s >= 1e-6);
+        reported_s.unwrap_or(spanned).min(MAX_DURATION_S)
+    }
+
+    /// Mean number of requests in flight, by Little's law: the sum of latencies over the time.
+    fn mean_in_flight(&self, measured_s: f64) -> f64 {
+        let recorded_sum = self.measurements.exact_cluster_latency_sum_us();
+        let reported_sum = |g: &fwit_run::import_source::ReportedSummary| {
+            g.mean_us.map_or(0.0, |mean| mean * g.count as f64)
+        };
+        let overall = self.reported_summaries.iter().find(|g| g.op.is_none() && g.node.is_none());
+        let sum = if recorded_sum > 0.0 { recorded_sum } else { overall.map_or(0.0, reported_sum) };
+        if measured_s > 0.0 { sum / 1e6 / measured_s } else { 0.0 }
+    }
+
+    fn build_plan_file(&self, name: String, measured_s: f64) -> PlanFile {
+        let nodes =
+            self.measurements.nodes.iter().enumerate().filter(|(_, url)| url.contains("://"));
+        let nodes = nodes.map(|(i, url)| PlanNode {
+            name: self.node_name(i),
+            url: url.clone(),
+            extra_addresses: Vec::new(),
+        });
+        let mut load =
+            LoadSection { warmup_s: 0.0, duration_s: measured_s, ..LoadSection::default() };
+        if let Some(clients) = self.clients_planned {
+            load.clients = clients;
+        }
+        let cluster = ClusterSection {
+            protocol: IMPORTED_PROTOCOL.into(),
+            nodes: nodes.collect(),
+            ..Default::default()
+        };
+        PlanFile { name, cluster, load, ..PlanFile::default() }
+    }
+
+    fn build_node_files(&self) -> Vec<NodeRecord> {
+        let node_file = |(i, url): (usize, &String)| NodeRecord {
+            name: self.node_name(i),
+            url: url.clone(),
+            http_version: "unknown".into(),
+            ..NodeRecord::default()
+        };
+        self.measurements.nodes.iter().enumerate().map(node_file).collect()
+    }
+
+    fn build_series_file(&self, shift: i64) -> TimeSeriesRecord {
+        let mut seconds = Vec::new();
+        for (at, second) in &self.seconds {
+            let at = at.saturating_sub(shift);
+            if !(0..=MAX_SERIES_SECONDS).contains(&at) {
+                continue;
+            }
+            let ops = second.ops.iter().map(|(op, sums)| {
+                (self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(), sums.clone())
+            });
+            seconds.push(PerSecondRecord {
+                t_s: u32::try_from(at).unwrap_or_default(),
+                in_flight: second.in_flight.unwrap_or_default(),
+                given_us: second.reported_us,
+                ops: ops.collect(),
+                ..PerSecondRecord::default()
+            });
+        }
+        TimeSeriesRecord { interval_s: 1, seconds }
+    }
+
+    fn build_client_files(&self, nodes: &[String]) -> Vec<ClientRecord> {
+        let client_file = |(name, client): &(String, crate::draft::ClientStats)| {
+            let ops = client.ops.iter().map(|(op, m)| {
+                let sd = if m.count > 1 { (m.m2 / (m.count - 1) as f64).sqrt() } else { 0.0 };
+                let file = ClientOperationStats {
+                    count: m.count,
+                    mean_us: histogram_codec::round_to_three_decimals(m.mean_us),
+                    sd_us: histogram_codec::round_to_three_decimals(sd),
+                };
+                (self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(), file)
+            });
+            let named = |node: &&String| *node != "unknown";
+            let only = || if nodes.len() == 1 { nodes.first() } else { None };
+            let home = client.home.and_then(|node| nodes.get(node)).or_else(only).filter(named);
+            ClientRecord {
+                name: name.clone(),
+                home: home.cloned().unwrap_or_default(),
+                sticky_node: None,
+                errors: client.errors,
+                ops: ops.collect(),
+            }
+        };
+        self.clients.iter().map(client_file).collect()
+    }
+}
+
+/// Extensions of importable files. Any other dot is part of the name, as in `shop-v1.2`.
+const KNOWN_EXTENSIONS: [&str; 20] = [
+    "jtl", "csv", "tsv", "json", "jsonl", "ndjson", "xml", "log", "txt", "out", "md", "html",
+    "hlog", "hgrm", "hdr", "gz", "zst", "zip", "tar", "tgz",
+];
+
+/// A file's name without its extensions.
+pub(crate) fn file_stem(file: &str) -> &str {
+    let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
+    let mut stem = name;
+    while let Some((before, end)) = stem.rsplit_once('.')
+        && !before.is_empty()
+        && KNOWN_EXTENSIONS.iter().any(|known| end.eq_ignore_ascii_case(known))
+    {
+        stem = before;
+    }
+    stem
+}
+
+/// An ID that is the same whenever the same file is opened.
+fn stable_run_id(run: &RunFile, started_us: i64) -> String {
+    let mut hash = DefaultHasher::new();
+    for entry in &run.latency {
+        (&entry.op, &entry.node, entry.count, entry.hist.as_encoded()).hash(&mut hash);
+    }
+    for (op, c) in &run.totals {
+        (op, c.outcomes()).hash(&mut hash);
+    }
+    for g in &run.given {
+        (&g.op, g.count, g.max_us).hash(&mut hash);
+        g.percentiles.iter().for_each(|(p, us)| (p.to_bits(), us).hash(&mut hash));
+    }
+    for e in &run.clients {
+        e.name.hash(&mut hash);
+        e.ops.values().for_each(|o| (o.count, o.mean_us.to_bits()).hash(&mut hash));
+    }
+    (run.window.measured_s.to_bits(), started_us).hash(&mut hash);
+    let tool = run.source.as_ref().map_or("run", |s| s.tool.as_str()).to_ascii_lowercase();
+    let tool: String = tool.chars().filter(char::is_ascii_alphanumeric).collect();
+    format!("{tool}-{:012x}", hash.finish() & 0xffff_ffff_ffff)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::file_stem;
+
+    #[test]
+    fn file_stem_strips_only_known_extensions() {
+        for (file, expected) in [
+            ("shop-v1.2.jtl", "shop-v1.2"),
+            ("runs/shop-v1.3.csv.gz", "shop-v1.3"),
+            ("shop-v1.2", "shop-v1.2"),
+            ("C:\\runs\\api.example.com.JSON", "api.example.com"),
+            ("2026-11-27 10.30 (1).jtl", "2026-11-27 10.30 (1)"),
+            ("run.2026.11.27.tar.gz", "run.2026.11.27"),
+            (".json", ".json"),
+        ] {
+            assert_eq!(file_stem(file), expected, "{file}");
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Data that only the results of a k6 script exported by fwit contain: the plan, and the hops per
+//! node.
+//!
+//! Invariant: the number of nodes is limited, so memory is bounded.
+//!
+//! Covered by the importers' tests.
+
+use std::collections::BTreeMap;
+
+use fwit_model::plan::serialization::PlanFile;
+use fwit_model::plan::{Plan, validate_plan};
+use fwit_model::protocol::OperationKind;
+use fwit_report::run::{summary, threshold};
+use fwit_run::format::RunFile;
+
+use crate::request_classification::url_origin;
+
+/// Maximum number of nodes that are counted here. It is higher than a draft's limit.
+const MAX_TRACKED_NODES: usize = 100;
+
+/// The plan and hop counts from the results of a script exported by fwit.
+#[derive(Clone, Debug, Default)]
+pub struct ExportedScriptResults {
+    plan: Option<(PlanFile, Box<Plan>)>,
+    /// Per node key: hops in the measured window, and status requests.
+    hops: BTreeMap<String, [u64; 2]>,
+}
+
+impl ExportedScriptResults {
+    /// Starts with the plan in the file. An invalid plan is ignored.
+    pub fn new(plan: Option<PlanFile>) -> ExportedScriptResults {
+        let plan = plan.and_then(|file| {
+            let plan = validate_plan(&file).ok()?;
+            Some((file, Box::new(plan)))
+        });
+        ExportedScriptResults { plan, ..ExportedScriptResults::default() }
+    }
+
+    pub fn plan(&self) -> Option<&Plan> {
+        Some(&self.plan.as_ref()?.1)
+    }
+
+    /// Whether an operation reads or writes, if the plan's protocol has it.
+    pub fn operation_kind(&self, op: &str) -> Option<OperationKind> {
+        let operations = self.plan()?.cluster.protocol.operations();
+        operations.iter().find(|o| o.name == op).map(|o| o.kind)
+    }
+
+    /// The name of a node in a draft. Nodes of the plan are named by their position, since their
+    /// names may contain anything; other nodes by their host and port.
+    pub fn node_key(&self, node: &str) -> String {
+        let nodes = self.plan().map(|plan| plan.cluster.nodes.as_slice()).unwrap_or_default();
+        let index = nodes.iter().position(|n| n.name == node);
+        let host = || url_origin(node).rsplit("://").next().unwrap_or_default().to_string();
+        index.map_or_else(host, |index| format!("node {index}"))
+    }
+
+    /// Counts a hop that reached a node in the measured window.
+    pub fn count_hop(&mut self, node: &str) {
+        if let Some(hops) = bounded_entry(&mut self.hops, node) {
+            hops[0] += 1;
+        }
+    }
+
+    pub fn count_status_request(&mut self, node: &str) {
+        if let Some(hops) = bounded_entry(&mut self.hops, node) {
+            hops[1] += 1;
+        }
+    }
+
+    /// Adds the plan, hop counts and threshold results to the run that was built from the draft.
+    pub(crate) fn apply_to_run(self, run: &mut RunFile) {
+        let hops_of = |key: &str| self.hops.get(key).copied().unwrap_or_default();
+        for node in &mut run.nodes {
+            [node.hops, node.status_requests] = hops_of(&node.name);
+        }
+        let Some((file, plan)) = self.plan else { return };
+        run.plan = file;
+        restore_node_names(run, &plan);
+        // A k6 summary already has threshold results.
+        if run.thresholds.is_empty() {
+            let view = summary::build_run_view(run);
+            let evaluate = |t| threshold::evaluate_threshold(t, (&view).into());
+            run.thresholds = plan.thresholds.iter().map(evaluate).collect();
+        }
+    }
+}
+
+/// Gives nodes the names and addresses that they have in the plan.
+fn restore_node_names(run: &mut RunFile, plan: &Plan) {
+    let nodes = plan.cluster.nodes.iter().enumerate();
+    let names: BTreeMap<String, (String, String)> = nodes
+        .map(|(index, n)| (format!("node {index}"), (n.name.clone(), n.url.to_string())))
+        .collect();
+    let name = |node: &mut String| {
+        if let Some((name, _)) = names.get(node) {
+            node.clone_from(name);
+        }
+    };
+    for node in &mut run.nodes {
+        if let Some((name, url)) = names.get(&node.name) {
+            (node.name, node.url) = (name.clone(), url.clone());
+        }
+    }
+    run.counts.iter_mut().for_each(|c| name(&mut c.node));
+    run.latency.iter_mut().for_each(|l| name(&mut l.node));
+    run.errors.iter_mut().for_each(|e| name(&mut e.node));
+    run.clients.iter_mut().for_each(|e| name(&mut e.home));
+}
+
+fn bounded_entry<'a, T: Default>(
+    map: &'a mut BTreeMap<String, T>,
+    name: &str,
+) -> Option<&'a mut T> {
+    if !map.contains_key(name) && map.len() >= MAX_TRACKED_NODES {
+        return None;
+    }
+    Some(map.entry(name.to_string()).or_default())
+}

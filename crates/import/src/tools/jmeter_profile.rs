@@ -1,0 +1,176 @@
+//! Properties of a JMeter file that must be known before its first row is imported. They are
+//! inferred from the start of the file.
+
+use super::jmeter::{JtlSample, default_columns, parse_header_row};
+use super::jmeter_sub_samples::{HeadSample, SubSampleDetector};
+use super::jmeter_transactions::{TransactionDetector, transaction_sample_count};
+use super::timestamps::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
+use crate::csv_normalization::strip_thousands_separators;
+use crate::csv_rows::CsvRowReader;
+use crate::units::{MILLISECONDS, TimeUnit, to_micros};
+
+/// What all rows of a JTL file have in common.
+pub(super) struct JtlFileProfile {
+    /// Which part of a date comes first, if that is known.
+    pub(super) order: Option<DateOrder>,
+    /// Whether the order was detected from the file rather than chosen by the user.
+    pub(super) is_order_detected: bool,
+    pub(super) sub_samples: SubSampleDetector,
+    pub(super) transactions: TransactionDetector,
+    /// The resolution of the timestamps.
+    pub(super) resolution_us: i64,
+    /// Whether latencies have fractions, which JMeter does not write.
+    pub(super) has_fractional_latencies: bool,
+    /// The unit of latencies.
+    pub(super) unit: TimeUnit,
+    /// Set if timestamps are ignored because they can't be parsed or put in order.
+    pub(super) unusable_timestamps_warning: Option<String>,
+}
+
+impl Default for JtlFileProfile {
+    fn default() -> JtlFileProfile {
+        JtlFileProfile {
+            order: None,
+            is_order_detected: false,
+            sub_samples: SubSampleDetector::default(),
+            transactions: TransactionDetector::default(),
+            resolution_us: 1_000,
+            has_fractional_latencies: false,
+            unit: MILLISECONDS,
+            unusable_timestamps_warning: None,
+        }
+    }
+}
+
+impl JtlFileProfile {
+    /// Inspects the start of a file. `order` and `unit` are the user's choices.
+    pub(super) fn from_head(
+        head: &[u8],
+        order: Option<DateOrder>,
+        unit: Option<TimeUnit>,
+    ) -> JtlFileProfile {
+        let mut rows = CsvRowReader::new(head, b',');
+        let mut names = None;
+        let (mut head_rows, mut bytes) = (Vec::new(), Vec::new());
+        // The last row may be cut off.
+        while rows.next_row().unwrap_or(false) {
+            if let Some(header) = parse_header_row(&rows) {
+                names = Some(header);
+            } else {
+                let mut row = JtlSample::default();
+                let names = names.get_or_insert_with(|| default_columns(rows.column_count()));
+                row.fill_from_csv_row(names, &rows);
+                head_rows.push(row);
+                let at = names.iter().position(|name| name == "bytes");
+                bytes.push(rows.cell_text(at).parse().unwrap_or_default());
+            }
+        }
+        let detected_order = head_rows
+            .iter()
+            .find_map(|row| timestamps::detect_date_order(&row.started))
+            .or_else(|| date_order_with_shorter_range(&head_rows));
+        let fractional = |row: &JtlSample| {
+            strip_thousands_separators(&row.elapsed).is_none()
+                && row.elapsed.parse::<f64>().is_ok_and(|ms| ms.fract() != 0.0)
+        };
+        let mut profile = JtlFileProfile {
+            order: detected_order.or(order),
+            is_order_detected: detected_order.is_some(),
+            has_fractional_latencies: head_rows.iter().any(fractional),
+            unit: unit.unwrap_or(MILLISECONDS),
+            transactions: TransactionDetector::from_byte_counts(&head_rows, &bytes),
+            ..JtlFileProfile::default()
+        };
+        let times: Vec<_> = head_rows
+            .iter()
+            .map(|row| timestamps::parse_timestamp(&row.started, profile.order))
+            .collect();
+        if let (Some(row), true) = (head_rows.first(), times.iter().all(Option::is_none)) {
+            profile.unusable_timestamps_warning = Some(format!(
+                "Its times, such as “{}”, can't be read: the run has no charts over time.",
+                crate::error::truncate_to_line(&row.started)
+            ));
+        } else if are_wrapping_timestamps_unordered(&times) {
+            profile.unusable_timestamps_warning = Some(
+                "Its times repeat, and the rows are not in their order: the run has no charts over \
+                 time."
+                    .into(),
+            );
+        }
+        let early =
+            |(row, time): (JtlSample, Option<(Option<i64>, TimestampQuality)>)| HeadSample {
+                at_us: time.and_then(|(at, _)| at),
+                took_us: profile.parse_latency_us(&row.elapsed).unwrap_or(0).cast_signed(),
+                idle_us: profile.parse_latency_us(&row.idle).unwrap_or(0).cast_signed(),
+                is_transaction: profile.transactions.is_transaction(&row),
+                samples: transaction_sample_count(&row).unwrap_or(0),
+                thread: row.thread,
+                label: row.label,
+            };
+        let mut early: Vec<HeadSample> = head_rows.into_iter().zip(times).map(early).collect();
+        if early.iter().all(|sample| sample.at_us.is_none_or(|us| us % 1_000_000 == 0)) {
+            profile.resolution_us = 1_000_000;
+        }
+        profile.transactions.detect_samples_in_file(&early, profile.resolution_us);
+        early.retain(|sample| !sample.is_transaction);
+        profile.sub_samples = SubSampleDetector::from_head_samples(&early, profile.resolution_us);
+        profile
+    }
+
+    /// Parses a row's timestamp. A date that is valid only in the other day/month order yields no
+    /// time.
+    pub(super) fn parse_timestamp(&self, text: &str) -> Option<(Option<i64>, TimestampQuality)> {
+        if self.unusable_timestamps_warning.is_some() {
+            return Some((None, TimestampQuality::Exact));
+        }
+        let other = || match self.order {
+            Some(DateOrder::DayFirst) => DateOrder::MonthFirst,
+            _ => DateOrder::DayFirst,
+        };
+        timestamps::parse_timestamp(text, self.order).or_else(|| {
+            timestamps::parse_timestamp(text, Some(other()))
+                .map(|_| (None, TimestampQuality::WrongDateOrder))
+        })
+    }
+
+    /// JMeter writes integers, so `1.200` means 1200 unless other rows have fractions.
+    pub(super) fn parse_latency_us(&self, text: &str) -> Option<u64> {
+        let text = text.strip_suffix("ms").unwrap_or(text).trim_end();
+        let whole =
+            if self.has_fractional_latencies { None } else { strip_thousands_separators(text) };
+        let value: f64 = whole.as_deref().unwrap_or(text).parse().ok()?;
+        to_micros(value, self.unit.1)
+    }
+}
+
+/// The date order under which the rows cover a much shorter time. `03/04` and `04/04` are
+/// consecutive days, not a month apart.
+fn date_order_with_shorter_range(rows: &[JtlSample]) -> Option<DateOrder> {
+    let length = |order| {
+        let times = rows
+            .iter()
+            .map(|row| timestamps::parse_timestamp(&row.started, Some(order)).and_then(|t| t.0));
+        let times = times.collect::<Option<Vec<i64>>>()?;
+        Some(times.iter().max()? - times.iter().min()?)
+    };
+    let (day, month) = (length(DateOrder::DayFirst)?, length(DateOrder::MonthFirst)?);
+    match () {
+        () if day < month / 2 => Some(DateOrder::DayFirst),
+        () if month < day / 2 => Some(DateOrder::MonthFirst),
+        () => None,
+    }
+}
+
+/// Whether the timestamps wrap around, and jump so often that the rows must have been sorted by
+/// something else.
+fn are_wrapping_timestamps_unordered(times: &[Option<(Option<i64>, TimestampQuality)>]) -> bool {
+    let mut cycle = TimestampUnwrapper::default();
+    let (mut before, mut jumps, mut rows) = (None, 0, 0);
+    for (at, kind) in times.iter().flatten() {
+        let (Some(at), 1..) = (at, kind.wraparound_us()) else { continue };
+        let round = cycle.make_continuous(*at, kind.wraparound_us()) - at;
+        jumps += usize::from(before.replace(round).is_some_and(|before| before != round));
+        rows += 1;
+    }
+    jumps > 2 && jumps * 10 > rows
+}

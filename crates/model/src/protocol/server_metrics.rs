@@ -1,0 +1,44 @@
+//! The endpoint at which nodes report their metrics, and the metrics' names.
+
+use super::RequestTemplate;
+use super::compile::ProtocolCompiler;
+use super::file::{RequestSpec, ServerMetricsSpec};
+use super::types::HttpMethod;
+
+/// The metrics that are read from a node, in this order: CPU seconds so far, resident bytes, tasks,
+/// open files. The names are those of Prometheus's process collector, and Go's for goroutines.
+pub const DEFAULT_SERVER_METRIC_NAMES: [&str; 4] = [
+    "process_cpu_seconds_total",
+    "process_resident_memory_bytes",
+    "go_goroutines",
+    "process_open_fds",
+];
+
+impl ProtocolCompiler {
+    /// Compiles the request for a node's metrics.
+    pub(super) fn compile_metrics_request(
+        &mut self,
+        file: &ServerMetricsSpec,
+    ) -> Option<RequestTemplate> {
+        let request = RequestSpec {
+            method: HttpMethod::Get,
+            path: file.path.clone(),
+            body: None,
+            content_type: None,
+            headers: std::collections::BTreeMap::new(),
+        };
+        let compiled = self.compile_request("vitals", &request)?;
+        if compiled.path.has_placeholders() {
+            self.add_problem("vitals.path", "has no key and no value: write it out");
+        }
+        Some(compiled)
+    }
+}
+
+impl ServerMetricsSpec {
+    /// The names of the metrics, in the order of [`DEFAULT_SERVER_METRIC_NAMES`].
+    pub fn metric_names(&self) -> [&str; DEFAULT_SERVER_METRIC_NAMES.len()] {
+        let names = [&self.cpu_seconds, &self.memory_bytes, &self.tasks, &self.open_files];
+        std::array::from_fn(|i| names[i].as_deref().unwrap_or(DEFAULT_SERVER_METRIC_NAMES[i]))
+    }
+}

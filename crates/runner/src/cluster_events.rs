@@ -1,0 +1,120 @@
+//! Converts what the engine observed at the cluster into the form of files and views: leadership,
+//! faults and notes, and server metrics.
+
+use fwit_engine::environment::{Clock, Transport};
+use fwit_engine::live_run::LiveRun;
+use fwit_engine::server_metrics::ServerMetricsSample;
+use fwit_engine::timeline::RunTimelineEntry;
+use fwit_quantities::units::Micros;
+use fwit_run::histogram_codec::round_to_three_decimals;
+use fwit_run::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
+use fwit_run::server_metrics::{NodeMetricSeries, ServerMetrics};
+use fwit_run::timeline::TimelineEvent;
+
+/// The leadership of a run, up to `to` at the latest. `None` if nothing is known.
+pub(crate) fn collect_leadership<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+    to: Micros,
+) -> Option<LeadershipHistory> {
+    let shared = &run.shared;
+    let (start, _, _) = shared.windows.get();
+    let roles = shared.leadership.borrow();
+    let end = shared.clock.now().min(to);
+    let seconds = |at: Micros| round_to_three_decimals(at.min(end).since(start).as_secs());
+    let until = roles.leader_spans().iter().skip(1).map(|span| span.from).chain([end]);
+    let spans: Vec<LeaderSpan> = roles
+        .leader_spans()
+        .iter()
+        .zip(until)
+        .filter(|(span, until)| *until > span.from && span.from < end)
+        .map(|(span, until)| LeaderSpan {
+            from_s: seconds(span.from),
+            until_s: seconds(until),
+            node: span.leader.map(|node| shared.node_name(node)),
+            term: span.term,
+        })
+        .collect();
+    // If the load itself changes, a pause in writes does not mean an outage.
+    let load_varies = !shared.plan.load.stages.is_empty() || shared.load_override.get().is_some();
+    let gaps =
+        if load_varies { Vec::new() } else { roles.significant_write_gaps(end.since(start)) };
+    let gaps: Vec<WriteGap> = gaps
+        .into_iter()
+        .map(|(from, to)| WriteGap { from_s: seconds(from), until_s: seconds(to) })
+        .collect();
+    let finds_leader = shared.protocol.supports_leader_discovery();
+    (finds_leader || !gaps.is_empty()).then(|| LeadershipHistory {
+        polls: if finds_leader { roles.polls } else { 0 },
+        spans,
+        gaps,
+        writes: roles.writes.known,
+        to_leader: roles.writes.to_leader,
+        unknown: roles.writes.unknown,
+    })
+}
+
+/// The events so far, up to `to`.
+pub(crate) fn collect_timeline<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+    to: Micros,
+) -> Vec<TimelineEvent> {
+    let shared = &run.shared;
+    let (start, _, _) = shared.windows.get();
+    let end = shared.clock.now().min(to);
+    let seconds = |at: Micros| round_to_three_decimals(at.since(start).as_secs());
+    let timeline = shared.timeline.borrow();
+    let event = |happening: &RunTimelineEntry| TimelineEvent {
+        at_s: seconds(happening.at),
+        until_s: seconds(happening.until.unwrap_or(end).max(happening.at)),
+        kind: happening.kind,
+        description: happening.message.clone(),
+    };
+    timeline.entries().iter().map(event).collect()
+}
+
+/// The actions that the user is prompted to perform, each with its index in the list.
+pub(crate) fn pending_user_prompts<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+) -> Vec<(u32, String)> {
+    let prompts = run.shared.manual_actions.borrow();
+    (0..)
+        .zip(prompts.iter())
+        .filter_map(|(index, message)| Some((index, message.clone()?)))
+        .collect()
+}
+
+/// The server metrics of a run, up to `to` at the latest; `None` if no node reported any.
+pub(crate) fn collect_server_metrics<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
+    to: Micros,
+) -> Option<ServerMetrics> {
+    let shared = &run.shared;
+    let (start, _, _) = shared.windows.get();
+    let vitals = shared.server_metrics.borrow();
+    let rounds = vitals.round_start_times();
+    let count = rounds.iter().take_while(|at| **at <= to).count();
+    let rounds = rounds.get(..count)?;
+    let value = |v: f64| Some(round_to_three_decimals(v)).filter(|v| v.is_finite());
+    let node_vitals = |(node, readings): (u16, &[Option<ServerMetricsSample>])| {
+        let at = |i: usize| readings.get(i).copied().flatten();
+        let all = |metric: usize| {
+            (0..count).map(|i| at(i).and_then(|r| value(r.values[metric]))).collect()
+        };
+        let cpu = (0..count).map(|i| {
+            let (before, now) = (at(i.checked_sub(1)?)?, at(i)?);
+            let elapsed_s = now.at.since(before.at).as_secs();
+            // The CPU time of a restarted node begins again at 0.
+            value((now.values[0] - before.values[0]) / elapsed_s).filter(|cores| *cores >= 0.0)
+        });
+        NodeMetricSeries {
+            node: shared.node_name(node),
+            cpu: cpu.collect(),
+            memory_bytes: all(1),
+            tasks: all(2),
+            open_files: all(3),
+        }
+    };
+    let nodes: Vec<NodeMetricSeries> = vitals.samples_by_node().map(node_vitals).collect();
+    let t_s = rounds.iter().map(|at| round_to_three_decimals(at.since(start).as_secs())).collect();
+    (!nodes.is_empty()).then_some(ServerMetrics { t_s, nodes })
+}

@@ -1,0 +1,202 @@
+//! The metrics of a run so far: health, thresholds and per-second data. Both live snapshots and the
+//! run file use them.
+
+use crate::health::{self, HealthInput};
+use crate::littles_law;
+use crate::report::RunReport;
+use fwit_engine::environment::{Clock, Transport};
+use fwit_engine::failover::PauseTotals;
+use fwit_engine::recorder::{Recorder, SecondTally};
+use fwit_model::plan::LoadModel;
+use fwit_quantities::units::Micros;
+use fwit_report::run::headline_warnings::{self, SecondActivity};
+use fwit_report::run::threshold::{self, ThresholdInput};
+use fwit_report::run::view::{
+    ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, SubscriberResults, ThresholdResult,
+};
+use fwit_run::format::PerSecondRecord;
+use fwit_run::histogram_codec::round_to_three_decimals;
+
+impl<T: Transport, C: Clock> RunReport<'_, T, C> {
+    /// The load generator's health so far.
+    pub(crate) fn current_health(
+        &self,
+        recorder: &Recorder,
+        now: Micros,
+        total: &StatsRow,
+    ) -> GeneratorHealth {
+        health::evaluate_health(&HealthInput {
+            plan: &self.run.shared.plan,
+            recorder,
+            instrument: &self.run.shared.disturbances.borrow(),
+            now,
+            due: self.run.due_measured.get(),
+            dropped: self.run.dropped_measured.get(),
+            service_p50_us: if total.service.count > 0 { total.service.at_us[0] } else { 0 },
+            service_p99_us: if total.service.count > 0 { total.service.at_us[3] } else { 0 },
+            calibration: self.run.calibration.borrow().as_ref(),
+            trust: &self.run.shared.trust.borrow(),
+            is_finished: self.is_finished(),
+            concurrency_limits: self.run.shared.transport.concurrency_limits(),
+            in_browser: self.run.shared.transport.may_resend_writes(),
+            connections_needed: self.run.shared.permits.peak_connections(),
+            resource_shortages: &self.run.shared.resource_errors.borrow(),
+            paused: self.mean_client_pauses(recorder, now),
+        })
+    }
+
+    /// How long the clients have paused in the measured window, on average.
+    fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> PauseTotals {
+        let (_, from, to) = recorder.window_bounds();
+        let window = (from, now.min(to));
+        let all = self.run.clients.iter().map(|client| client.pauses.totals_in_window(window));
+        let sum = all.fold((0, 0), |(failures, asked), paused| {
+            (failures + paused.after_failures.0, asked + paused.retry_after.0)
+        });
+        let clients = u64::from(self.run.shared.plan.load.clients.max(1));
+        PauseTotals {
+            after_failures: Micros(sum.0 / clients),
+            retry_after: Micros(sum.1 / clients),
+        }
+    }
+
+    /// Warnings to show before all numbers, for the measured window so far.
+    pub(crate) fn headline_warnings(
+        &self,
+        recorder: &Recorder,
+        now: Micros,
+        total: &StatsRow,
+        errors: &[ErrorGroup],
+    ) -> Vec<String> {
+        let (start, from, to) = recorder.window_bounds();
+        if now <= from {
+            return Vec::new();
+        }
+        let second = |at: Micros| (at.since(start).0 / 1_000_000) as usize;
+        let cells = recorder.second_tallies();
+        let facts = (second(from)..second(now.min(to))).map(|s| SecondActivity {
+            t_s: s as u32,
+            successes: cells.get(s).map_or(0, |cell| cell.ops.iter().map(|op| op.answers).sum()),
+            pending_requests: (recorder.in_flight_and_waiting_gauges().0.mean_in_second(s)
+                + recorder.in_flight_and_waiting_gauges().1.mean_in_second(s))
+                as f32,
+        });
+        // Right after the warm-up, there may be no finished requests yet.
+        let early = total.issued == 0 || total.successes() + total.errors() == 0;
+        let facts: Vec<_> = facts.collect();
+        if early {
+            Vec::new()
+        } else {
+            headline_warnings::build_headline_warnings(total, errors, &facts)
+        }
+    }
+
+    /// Whether every request has ended and is recorded.
+    pub(crate) fn is_finished(&self) -> bool {
+        let recorder = self.run.shared.recorder.borrow();
+        self.run.phase.get() == LiveRunPhase::Draining
+            && recorder.requests_in_system() == 0
+            && recorder.pending_timing_count() == 0
+    }
+
+    /// The ratio of Little's law over the measured window; `None` while requests are in flight.
+    pub(crate) fn littles_law_ratio(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
+        recorder.littles_law_ratio(now).filter(|_| self.is_finished())
+    }
+
+    /// Arrivals per second that were due in the measured window so far; `None` in the closed model.
+    pub(crate) fn offered_per_s(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
+        let (_, from, to) = recorder.window_bounds();
+        let seconds = now.min(to).since(from).as_secs();
+        let open = matches!(self.run.shared.plan.load.model, LoadModel::Open { .. });
+        (open && seconds > 0.0).then(|| self.run.due_measured.get() as f64 / seconds)
+    }
+
+    /// The results of the thresholds so far; without values before the measured window.
+    pub(crate) fn evaluate_thresholds(
+        &self,
+        total: &StatsRow,
+        by_op: &[StatsRow],
+        health: &GeneratorHealth,
+        events: &SubscriberResults,
+        now: Micros,
+    ) -> Vec<ThresholdResult> {
+        let (_, from, to) = self.run.shared.recorder.borrow().window_bounds();
+        let measured_s = now.min(to).since(from).as_secs();
+        let (empty, none) = (StatsRow::default(), Vec::new());
+        // The warm-up is not part of the measurement.
+        let (total, by_op) = if measured_s > 0.0 { (total, by_op) } else { (&empty, &none[..]) };
+        let input = ThresholdInput { total, by_op, events, health: health.verdict, measured_s };
+        let stopped = self.run.stopped_by.borrow();
+        let list = self.run.shared.plan.thresholds.iter().map(|t| {
+            let mut result = threshold::evaluate_threshold(t, input);
+            if measured_s <= 0.0 {
+                (result.value, result.pass) = (None, None);
+            }
+            if let Some((_, reason)) = stopped.as_ref().filter(|(text, _)| *text == t.text) {
+                // The threshold stays violated, whatever was measured after the run was ended.
+                (result.stopped, result.pass) = (true, Some(false));
+                if !reason.is_empty() {
+                    result.value_text =
+                        format!("{}; ended when it was certain: {reason}", result.value_text);
+                }
+            }
+            result
+        });
+        list.collect()
+    }
+
+    /// The Little's law ratio at `second`, and the planned load in the middle of that second if the
+    /// load has stages.
+    pub(crate) fn littles_law_ratio_and_target_load(
+        &self,
+        recorder: &Recorder,
+        second: usize,
+    ) -> (Option<f32>, Option<f32>) {
+        let load = &self.run.shared.plan.load;
+        let middle = Micros(second as u64 * 1_000_000 + 500_000);
+        let target = (!load.stages.is_empty())
+            .then(|| round_to_three_decimals(load.target_level_at(middle)) as f32);
+        let ratio = if self.is_finished() {
+            littles_law::ratio_ending_at_second(recorder, second)
+        } else {
+            None
+        };
+        (ratio.map(|c| round_to_three_decimals(c) as f32), target)
+    }
+
+    /// The run file's entry for one second.
+    pub(crate) fn second_record(&self, recorder: &Recorder, second: usize) -> PerSecondRecord {
+        let (empty, measured) = (SecondTally::default(), recorder.measurements());
+        let cell = recorder.second_tallies().get(second).unwrap_or(&empty);
+        let (littles_law_ratio, target) = self.littles_law_ratio_and_target_load(recorder, second);
+        let ops = measured.operations.iter().cloned().zip(cell.ops.iter().cloned());
+        let nodes = measured.nodes.iter().zip(&cell.nodes);
+        let slowest = || {
+            let (took, op, node) = cell.slowest;
+            let op = measured.operations.get(usize::from(op))?.clone();
+            let node = measured.nodes.get(usize::from(node))?.clone();
+            let took = u32::try_from(took.0).unwrap_or(u32::MAX);
+            (took > 0).then_some((op, node, took))
+        };
+        PerSecondRecord {
+            t_s: second as u32,
+            in_flight: round_to_three_decimals(
+                recorder.in_flight_and_waiting_gauges().0.mean_in_second(second),
+            ) as f32,
+            waiting: round_to_three_decimals(
+                recorder.in_flight_and_waiting_gauges().1.mean_in_second(second),
+            ) as f32,
+            littles_law_ratio,
+            target,
+            given_us: None,
+            ops: ops.filter(|(_, op)| !op.is_empty()).collect(),
+            nodes: nodes
+                .filter(|(_, node)| node.successes + node.errors > 0)
+                .map(|(name, node)| (name.clone(), node.to_array()))
+                .collect(),
+            slowest: slowest(),
+            parts: cell.parts.to_array(),
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! Watches the page and the machine during a run, and reports disturbances to the run's monitor.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use super::DisturbanceQueue;
+use crate::browser::pressure::CpuPressureObserver;
+use fwit_engine::disturbance_monitor::DisturbanceMonitor;
+use fwit_quantities::units::Micros;
+use fwit_report::run::view::DisturbanceKind;
+
+/// Watches until it is dropped. Disturbances that last longer than a run, such as a hidden tab, are
+/// reported to the next run too.
+pub(super) struct DisturbanceWatcher {
+    queue: DisturbanceQueue,
+    ongoing: RefCell<Vec<DisturbanceKind>>,
+    pressure: Option<CpuPressureObserver>,
+}
+
+impl DisturbanceWatcher {
+    /// Watches the machine, and the disturbances that the page reports.
+    pub(super) fn new(queue: &DisturbanceQueue) -> DisturbanceWatcher {
+        let pending = Rc::clone(queue);
+        let pressure = CpuPressureObserver::observe(move |critical, now_ms| {
+            pending.borrow_mut().push((DisturbanceKind::Pressure, critical, now_ms));
+        });
+        DisturbanceWatcher { queue: Rc::clone(queue), ongoing: RefCell::default(), pressure }
+    }
+
+    /// Reports to a monitor what has happened since the last call.
+    pub(super) fn flush_to_monitor(&self, monitor: &mut DisturbanceMonitor, now: Micros) {
+        monitor.reports_cpu_pressure = self.pressure.is_some();
+        let mut ongoing = self.ongoing.borrow_mut();
+        for kind in ongoing.iter() {
+            monitor.set_disturbance_active(*kind, true, now);
+        }
+        for (kind, is_active, at_ms) in self.queue.take() {
+            monitor.set_disturbance_active(kind, is_active, Micros::from_millis(at_ms));
+            ongoing.retain(|t| *t != kind);
+            if is_active {
+                ongoing.push(kind);
+            }
+        }
+        monitor.detect_clock_step((js_sys::Date::now() * 1e3) as i64, now);
+    }
+}

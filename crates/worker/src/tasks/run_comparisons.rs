@@ -1,0 +1,197 @@
+//! Computes the confidence intervals that compare separate runs.
+//!
+//! The per-second histograms of recently opened runs are cached, and other runs are requested from
+//! the page. The work is done in slices, so that the worker can read a message that cancels it.
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use gloo_timers::future::TimeoutFuture;
+
+use super::PagePort;
+use fwit_messages::{FromWorker, RunKey};
+use fwit_report::run::intervals::{IntervalJob, PerSecondLatencies, RunIntervals};
+use fwit_report::run::view::Measure;
+use fwit_run::format::RunFile;
+
+/// Length of a slice before other messages are read, ms.
+const SLICE_MS: f64 = 50.0;
+/// Maximum number of cached cells of histograms, 8 bytes each: two dozen runs of ten minutes.
+const MAX_CACHED_CELLS: usize = 16_000_000;
+
+/// A run's per-second histograms: cluster latency first, then response time.
+type SecondsByMeasure = [Rc<PerSecondLatencies>; 2];
+
+/// Comparisons in progress, and the seconds of the last runs.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RunComparisonQueue {
+    inner: Rc<RefCell<ComparisonQueueState>>,
+}
+
+#[derive(Debug, Default)]
+struct ComparisonQueueState {
+    pending: Vec<PendingComparison>,
+    cached_runs: VecDeque<(RunKey, SecondsByMeasure)>,
+}
+
+/// A comparison that the page waits for.
+#[derive(Debug)]
+struct PendingComparison {
+    request: u32,
+    measure: Measure,
+    keys: Vec<RunKey>,
+    runs: Vec<Option<SecondsByMeasure>>,
+}
+
+impl ComparisonQueueState {
+    fn find_pending(&self, request: u32) -> Option<&PendingComparison> {
+        self.pending.iter().find(|w| w.request == request)
+    }
+
+    fn find_pending_mut(&mut self, request: u32) -> Option<&mut PendingComparison> {
+        self.pending.iter_mut().find(|w| w.request == request)
+    }
+}
+
+impl RunComparisonQueue {
+    /// Caches the seconds of a run, and returns them.
+    pub(super) fn cache_run_seconds(&self, key: RunKey, file: &RunFile) -> SecondsByMeasure {
+        let seconds = [Measure::Cluster, Measure::Response]
+            .map(|m| Rc::new(PerSecondLatencies::from_run(file, m)));
+        let mut inner = self.inner.borrow_mut();
+        inner.cached_runs.retain(|(other, _)| *other != key);
+        inner.cached_runs.push_back((key, seconds.clone()));
+        let cells = |(_, seconds): &(RunKey, SecondsByMeasure)| {
+            seconds.iter().map(|s| s.stored_cell_count()).sum::<usize>()
+        };
+        while inner.cached_runs.len() > 1
+            && inner.cached_runs.iter().map(cells).sum::<usize>() > MAX_CACHED_CELLS
+        {
+            inner.cached_runs.pop_front();
+        }
+        seconds
+    }
+
+    /// Cancels a comparison. If it is being computed, it stops at its next slice.
+    pub(super) fn cancel_comparison(&self, request: u32) {
+        self.inner.borrow_mut().pending.retain(|w| w.request != request);
+    }
+
+    /// Accepts a comparison. It starts as soon as all its runs are there.
+    pub(super) fn request_comparison(
+        &self,
+        port: &PagePort,
+        request: u32,
+        measure: Measure,
+        keys: Vec<RunKey>,
+    ) {
+        let mut inner = self.inner.borrow_mut();
+        let cached =
+            |key: &RunKey| inner.cached_runs.iter().find(|s| s.0 == *key).map(|s| s.1.clone());
+        let runs: Vec<Option<SecondsByMeasure>> = keys.iter().map(cached).collect();
+        let missing = runs.iter().enumerate().filter(|(_, r)| r.is_none()).map(|(i, _)| i as u32);
+        let missing: Vec<u32> = missing.collect();
+        inner.pending.retain(|w| w.request != request);
+        inner.pending.push(PendingComparison { request, measure, keys, runs });
+        drop(inner);
+        if missing.is_empty() {
+            self.start_comparison(port, request);
+        } else {
+            port.send_message(&FromWorker::RunsNeeded { request, indices: missing });
+        }
+    }
+
+    /// Adds a run that was requested from the page.
+    pub(super) fn add_requested_run(&self, port: &PagePort, request: u32, index: u32, json: &str) {
+        let key = self
+            .inner
+            .borrow()
+            .find_pending(request)
+            .and_then(|w| w.keys.get(index as usize).cloned());
+        // The comparison was cancelled in the meantime.
+        let Some(key) = key else { return };
+        let seconds = match fwit_run::read_run_file(json.as_bytes()) {
+            Ok(file) => self.cache_run_seconds(key, &file),
+            Err(error) => {
+                self.cancel_comparison(request);
+                let result = Err(error.to_string());
+                return port.send_message(&FromWorker::ComparisonResult {
+                    request,
+                    result,
+                    is_final: true,
+                });
+            }
+        };
+        let is_complete =
+            self.inner.borrow_mut().find_pending_mut(request).is_some_and(|waiting| {
+                if let Some(slot) = waiting.runs.get_mut(index as usize) {
+                    *slot = Some(seconds);
+                }
+                waiting.runs.iter().all(Option::is_some)
+            });
+        if is_complete {
+            self.start_comparison(port, request);
+        }
+    }
+
+    fn start_comparison(&self, port: &PagePort, request: u32) {
+        let inner = self.inner.borrow();
+        let Some(waiting) = inner.find_pending(request) else { return };
+        let which = usize::from(waiting.measure != Measure::Cluster);
+        let runs = waiting
+            .runs
+            .iter()
+            .flatten()
+            .filter_map(|seconds| seconds.get(which).cloned())
+            .collect();
+        let job = IntervalJob::new(runs, waiting.measure);
+        drop(inner);
+        let (queue, port) = (self.clone(), port.clone());
+        wasm_bindgen_futures::spawn_local(async move {
+            if let Some(intervals) = queue.compute_in_slices(&port, request, job).await {
+                queue.cancel_comparison(request);
+                let result = Ok(Box::new(intervals));
+                port.send_message(&FromWorker::ComparisonResult {
+                    request,
+                    result,
+                    is_final: true,
+                });
+            }
+        });
+    }
+
+    /// Returns the complete confidence intervals; `None` if the comparison was cancelled.
+    async fn compute_in_slices(
+        &self,
+        port: &PagePort,
+        request: u32,
+        mut job: IntervalJob,
+    ) -> Option<RunIntervals> {
+        let mut reported = false;
+        let now = || port.scope.performance().map_or(0.0, |p| p.now());
+        let mut since = now();
+        while job.process_next_run() {
+            if !reported && !job.partial_results().scopes.is_empty() {
+                reported = true;
+                let result = Ok(Box::new(job.partial_results().clone()));
+                port.send_message(&FromWorker::ComparisonResult {
+                    request,
+                    result,
+                    is_final: false,
+                });
+            }
+            if (0.0..SLICE_MS).contains(&(now() - since)) {
+                continue;
+            }
+            port.send_message(&FromWorker::ComparisonProgress {
+                request,
+                fraction_done: job.progress(),
+            });
+            TimeoutFuture::new(0).await;
+            self.inner.borrow().find_pending(request)?;
+            since = now();
+        }
+        Some(job.into_results())
+    }
+}

@@ -1,0 +1,363 @@
+//! The application shell around every view: header, routing, keyboard shortcuts, drop zone and
+//! notices.
+
+use leptos::prelude::*;
+
+use super::actions::PageActions;
+use super::compare::CompareView;
+use super::components::{Icon, ManualLink};
+use super::drop_zone::DropZone;
+use super::experiment::{ExperimentPage, ExperimentResultView};
+use super::import::{ImportLinksView, ImportProgressBar};
+use super::library::LibraryView;
+use super::live::LiveView;
+use super::notices::NoticeList;
+use super::plan_form::PlanFormView;
+use super::result::{LinkedRunView, RunResultView};
+use super::state::{
+    CurrentRoute, EngineClient, EngineStatus, ExperimentFormState, ImportQueue, LibraryListState,
+    NoticeQueue, PlanFormState, RunLibrary, Theme, ThemeSetting, navigate_to,
+};
+use super::trend::TrendView;
+use super::watch::WatchView;
+use crate::browser::focus_keeper::FocusKeeper;
+use crate::browser::listener::EventListener;
+use crate::browser::{document, prefs};
+use fwit_present::compared_runs::ComparedRuns;
+use fwit_present::route::{PlanPrefill, Route, TrendQuery};
+
+/// Replaces the static placeholder in index.html with the application.
+pub fn mount_app() {
+    document::remove_element("start");
+    leptos::mount::mount_to_body(App);
+}
+
+#[component]
+fn App() -> impl IntoView {
+    let (route, engine, library) = (CurrentRoute::new(), EngineClient::new(), RunLibrary::new());
+    provide_context(route);
+    provide_context(engine);
+    provide_context(library);
+    provide_context(LibraryListState::new());
+    let plan_form = PlanFormState::new();
+    provide_context(plan_form);
+    provide_context(ExperimentFormState::new(plan_form));
+    let notices = NoticeQueue::new();
+    provide_context(notices);
+    provide_context(ImportQueue::new());
+    provide_context(ThemeSetting::new());
+    provide_context(PageActions::from_context());
+    super::automation::install_window_api();
+    let hash_listener = EventListener::on_window("hashchange", move |_| route.sync_from_url());
+    let key_listener = EventListener::on_window("keydown", move |event| {
+        handle_shortcut(route, engine, notices, &event)
+    });
+    // Kept as long as the page exists.
+    StoredValue::new_local((hash_listener, key_listener));
+    library.listen_to_other_tabs();
+    leptos::task::spawn_local(crate::browser::worker_module::load_when_idle());
+    leptos::task::spawn_local(async move { library.refresh_cards().await });
+    expect_context::<PageActions>().recover_interrupted_runs();
+    let view_title = current_view_title();
+    sync_document_with_state(view_title);
+    // These views track their URL parameters themselves, so they are not recreated when those
+    // change.
+    let view = Memo::new(move |_| match route.get() {
+        Route::Library(_) => Route::LIBRARY,
+        Route::Compare(_) => Route::Compare(ComparedRuns::default()),
+        Route::Trend(_) => Route::Trend(TrendQuery::default()),
+        other => other,
+    });
+    let main = NodeRef::<leptos::html::Main>::new();
+    main.on_load(|main| {
+        // Kept as long as the page exists.
+        StoredValue::new_local(FocusKeeper::install(&main));
+    });
+    // Moves the focus to the new view, for keyboard users and screen readers.
+    Effect::new(move |before: Option<()>| {
+        view.track();
+        if before.is_some() {
+            notices.dismiss_stale_errors();
+            document::try_focus("main");
+            document::scroll_to_top();
+        }
+    });
+    view! {
+        <a
+            class="skip"
+            href="#main"
+            on:click=move |event| {
+                event.prevent_default();
+                document::reveal_and_focus("main");
+            }
+        >
+            "Skip to content"
+        </a>
+        <AppHeader />
+        <main id="main" tabindex="-1" aria-label=view_title node_ref=main>
+            {move || match view.get() {
+                Route::Plan(prefill) => view! { <PlanFormView prefill /> }.into_any(),
+                Route::Live => view! { <LiveView /> }.into_any(),
+                Route::Watch => view! { <WatchView /> }.into_any(),
+                Route::Library(_) => view! { <LibraryView /> }.into_any(),
+                Route::Result(id) => view! { <RunResultView id /> }.into_any(),
+                Route::Linked(run) => view! { <LinkedRunView run /> }.into_any(),
+                Route::Experiment(None) => view! { <ExperimentPage /> }.into_any(),
+                Route::Experiment(Some(id)) => view! { <ExperimentResultView id /> }.into_any(),
+                Route::Compare(_) => view! { <CompareView /> }.into_any(),
+                Route::Trend(_) => view! { <TrendView /> }.into_any(),
+                Route::Open { runs, titles } => view! { <ImportLinksView runs titles /> }.into_any(),
+                Route::Unknown(hash) => view! { <NotFoundView hash /> }.into_any(),
+            }}
+        </main>
+        <HelpDialog />
+        <DropZone />
+        <ImportProgressBar />
+        <NoticeList />
+    }
+}
+
+/// The title of the current view.
+fn current_view_title() -> Memo<String> {
+    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
+    Memo::new(move |_| match route.get() {
+        Route::Plan(_) => "New run".to_string(),
+        Route::Live | Route::Watch => "Run under way".to_string(),
+        Route::Library(_) => "Runs".to_string(),
+        Route::Result(id) | Route::Experiment(Some(id)) => library
+            .cards
+            .with(|cards| cards.iter().flatten().find(|c| c.id == id).map(|c| c.name.clone()))
+            .unwrap_or(id),
+        Route::Experiment(None) => "Experiment".to_string(),
+        Route::Compare(_) => "Comparison".to_string(),
+        Route::Trend(_) => "Trend".to_string(),
+        Route::Open { .. } => "Opening".to_string(),
+        Route::Linked(_) => "From a link".to_string(),
+        Route::Unknown(_) => "Not found".to_string(),
+    })
+}
+
+/// Updates the document's title, theme and `data-fwit` when the state changes.
+fn sync_document_with_state(view_title: Memo<String>) {
+    let (engine, ThemeSetting(theme)) = (expect_context::<EngineClient>(), expect_context());
+    Effect::new(move |_| {
+        document::set_root_data(
+            "fwit",
+            Some(engine.status.with(EngineStatus::data_attribute_value)),
+        )
+    });
+    Effect::new(move |_| {
+        let theme = theme.get().attribute_value();
+        document::set_root_data("theme", theme);
+        prefs::set_preference("theme", theme);
+    });
+    let title = Memo::new(move |_| {
+        let view_title = view_title.get();
+        let running = engine.status.with(EngineStatus::is_busy);
+        if running { format!("▶ {view_title} · fwit") } else { format!("{view_title} · fwit") }
+    });
+    Effect::new(move |_| document::set_title(&title.get()));
+}
+
+/// Returns whether a route shows the library or an item of it.
+fn is_library_route(route: &Route) -> bool {
+    matches!(
+        route,
+        Route::Library(_)
+            | Route::Result(_)
+            | Route::Experiment(Some(_))
+            | Route::Compare(_)
+            | Route::Trend(_)
+    )
+}
+
+#[component]
+fn AppHeader() -> impl IntoView {
+    let (route, engine) = (expect_context::<CurrentRoute>(), expect_context::<EngineClient>());
+    let (library, ThemeSetting(theme)) = (expect_context::<RunLibrary>(), expect_context());
+    let current = move |is: fn(&Route) -> bool| route.matches(is).then_some("page");
+    let count = move || library.cards.with(|c| c.as_ref().map(Vec::len)).filter(|n| *n > 0);
+    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
+    let theme_icon = move || match theme.get() {
+        Theme::System => view! { <Icon name="auto" /> },
+        Theme::Light => view! { <Icon name="sun" /> },
+        Theme::Dark => view! { <Icon name="moon" /> },
+    };
+    let theme_label = move || match theme.get() {
+        Theme::System => "Colours: as the system. Switch to light",
+        Theme::Light => "Colours: light. Switch to dark",
+        Theme::Dark => "Colours: dark. Switch to the system's",
+    };
+    view! {
+        <header class="head">
+            <a class="head-name" href="#/">"fwit"</a>
+            <nav aria-label="Main">
+                <a href="#/" aria-current=move || current(|r| matches!(r, Route::Plan(_)))>
+                    "New run"
+                </a>
+                <a
+                    href="#/experiment"
+                    aria-current=move || current(|r| matches!(r, Route::Experiment(None)))
+                >
+                    "Experiment"
+                </a>
+                <Show when=move || busy.get()>
+                    <a
+                        href="#/run"
+                        class="head-live"
+                        aria-current=move || current(|r| matches!(r, Route::Live))
+                    >
+                        "Live"
+                    </a>
+                </Show>
+                <a
+                    href="#/runs"
+                    aria-current=move || current(is_library_route)
+                >
+                    "Runs"
+                    <span class="head-count">
+                        {count}
+                    </span>
+                </a>
+            </nav>
+            <button
+                type="button"
+                class="button-icon"
+                aria-label="Help"
+                title="Help and keys (?)"
+                on:click=move |_| show_help_dialog()
+            >
+                "?"
+            </button>
+            <button
+                type="button"
+                class="button-icon"
+                aria-label=theme_label
+                title=theme_label
+                on:click=move |_| theme.update(|t| *t = t.next())
+            >
+                {theme_icon}
+            </button>
+        </header>
+    }
+}
+
+const MANUAL_LINKS: [(&str, &str); 5] = [
+    ("tutorial.html", "Tutorial: from the first run to a decision"),
+    ("your-cluster.html", "Test your own cluster"),
+    ("troubleshooting.html", "Messages, and what to do"),
+    ("glossary.html", "Glossary"),
+    ("index.html", "All pages of the manual"),
+];
+
+const KEYBOARD_SHORTCUTS: [(&str, &str); 10] = [
+    ("n", "New run"),
+    ("e", "Experiment"),
+    ("l", "Live view"),
+    ("r", "Runs"),
+    ("/", "Search in Runs"),
+    ("F2, Delete", "Rename or delete the run whose row has the focus, in Runs"),
+    ("Ctrl + Z", "Undo the last deletion"),
+    ("Ctrl + Enter", "Start, in the plan form"),
+    ("s", "Stop the run, in the live view"),
+    ("?", "This help"),
+];
+
+fn handle_shortcut(
+    route: CurrentRoute,
+    engine: EngineClient,
+    notices: NoticeQueue,
+    event: &web_sys::Event,
+) {
+    use wasm_bindgen::JsCast as _;
+    let Some(event) = event.dyn_ref::<web_sys::KeyboardEvent>() else { return };
+    if event.default_prevented() || document::is_typing() || document::has_open_dialog() {
+        return;
+    }
+    if event.ctrl_key() || event.alt_key() || event.meta_key() {
+        let undo = event.key() == "z" && !event.alt_key();
+        if undo && notices.run_latest_undo() {
+            event.prevent_default();
+        }
+        return;
+    }
+    match event.key().as_str() {
+        "n" => navigate_to(&Route::Plan(PlanPrefill::default())),
+        "e" => navigate_to(&Route::Experiment(None)),
+        "l" => navigate_to(&Route::Live),
+        "r" => navigate_to(&Route::LIBRARY),
+        "/" => {
+            event.prevent_default();
+            focus_library_search(route);
+        }
+        "s" if route.get_untracked() == Route::Live => engine.stop(),
+        "?" => show_help_dialog(),
+        _ => {}
+    }
+}
+
+/// Opens the library and focuses its search field.
+fn focus_library_search(route: CurrentRoute) {
+    if !route.matches_untracked(|r| matches!(r, Route::Library(_))) {
+        navigate_to(&Route::LIBRARY);
+    }
+    // The view appears within the next frames.
+    document::focus_when_rendered(super::library::SEARCH_FIELD_ID);
+}
+
+fn show_help_dialog() {
+    crate::browser::document::show_dialog("keys");
+}
+
+#[component]
+fn HelpDialog() -> impl IntoView {
+    view! {
+        <dialog id="keys" class="dialog" aria-labelledby="keys-title">
+            <h2 id="keys-title">"Help"</h2>
+            <ul class="help">
+                {MANUAL_LINKS.map(|(page, text)| view! { <li><ManualLink page text /></li> })}
+            </ul>
+            <h3>"Keys"</h3>
+            <table class="table">
+                <tbody>
+                    {KEYBOARD_SHORTCUTS
+                        .map(|(key, description)| {
+                            view! {
+                                <tr>
+                                    <th scope="row">
+                                        <kbd>{key}</kbd>
+                                    </th>
+                                    <td>{description}</td>
+                                </tr>
+                            }
+                        })}
+                </tbody>
+            </table>
+            <p class="hint">
+                "Charts: arrow keys move the cursor, Shift with them selects, + and − zoom, Esc \
+                 shows all again. Files can be dropped anywhere on the page."
+            </p>
+            <form method="dialog">
+                <button class="button">"Close"</button>
+            </form>
+        </dialog>
+    }
+}
+
+#[component]
+fn NotFoundView(hash: String) -> impl IntoView {
+    view! {
+        <section class="empty">
+            <h1>"There is nothing here"</h1>
+            <p>
+                "The address “"<code>{format!("#{hash}")}</code>
+                "” leads nowhere in fwit. It may be cut off, or of a newer version."
+            </p>
+            <p>
+                <a class="button button-main" href="#/">"Plan a run"</a>
+                " "
+                <a class="button" href="#/runs">"See your runs"</a>
+            </p>
+        </section>
+    }
+}

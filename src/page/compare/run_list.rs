@@ -1,0 +1,245 @@
+//! The list of compared runs: each run's name, colour and line style, their order, and the
+//! baseline. All of it is stored in the URL.
+
+use leptos::prelude::*;
+
+use super::run_styles;
+use crate::browser::document;
+use crate::browser::environment::format_local_time;
+use crate::page::components::{Icon, SimulatedBadge};
+use crate::page::intervals::OpenedRuns;
+use crate::page::state::{CurrentRoute, navigate_to};
+use fwit_chart::colour::ColourName;
+use fwit_chart::figure::LegendSymbol;
+use fwit_chart::legend_symbol;
+use fwit_present::compared_runs::{
+    COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunStyle, line_style_label,
+};
+use fwit_present::import_source::has_start_time;
+use fwit_present::route::Route;
+
+/// Renders a run's symbol, as in the chart legends.
+pub(super) fn run_legend_symbol(look: &RunStyle) -> impl IntoView + use<> {
+    let svg = legend_symbol::render_symbol_svg(look.legend_symbol(), look.colour());
+    view! { <span class="run-sign" aria-hidden="true" inner_html=svg></span> }
+}
+
+/// Rows are keyed by position, not by run, so that the focus stays in place when the user moves a
+/// run.
+#[component]
+pub(super) fn ComparedRunList(
+    compared_runs: Memo<ComparedRuns>,
+    #[prop(into)] runs: Signal<OpenedRuns>,
+) -> impl IntoView {
+    let count = Memo::new(move |_| compared_runs.with(|compared_runs| compared_runs.runs().len()));
+    let editing = RwSignal::new(None::<usize>);
+    view! {
+        <ol class="sides" aria-label="Runs compared, the baseline first">
+            <For each=move || 0..count.get() key=|place| *place let:place>
+                <ComparedRunRow place compared_runs runs count editing />
+            </For>
+        </ol>
+    }
+}
+
+#[component]
+fn ComparedRunRow(
+    place: usize,
+    compared_runs: Memo<ComparedRuns>,
+    runs: Signal<OpenedRuns>,
+    count: Memo<usize>,
+    editing: RwSignal<Option<usize>>,
+) -> impl IntoView {
+    let route = expect_context::<CurrentRoute>();
+    let side = Memo::new(move |_| {
+        compared_runs.with(|compared_runs| compared_runs.runs().get(place).cloned())
+    });
+    let look = Memo::new(move |_| {
+        let looks =
+            runs.with(|runs| compared_runs.with(|compared_runs| run_styles(compared_runs, runs)));
+        looks.get(place).cloned().unwrap_or_else(|| RunStyle::default_for_index(place))
+    });
+    let name = move || look.with(|look| look.name.clone());
+    let update_style = move |change: &dyn Fn(&mut RunStyle)| {
+        let new =
+            compared_runs.with_untracked(|compared_runs| compared_runs.with_style(place, change));
+        route.replace(Route::Compare(new));
+    };
+    let move_to = move |new_index: usize, focus: &str| {
+        let new = compared_runs
+            .with_untracked(|compared_runs| compared_runs.with_run_moved(place, new_index));
+        editing.set(None);
+        route.replace(Route::Compare(new));
+        document::focus_when_rendered(&format!("{focus}-{new_index}"));
+    };
+    let remove = move |_| {
+        editing.set(None);
+        // Add a history entry, so that Back restores the run.
+        navigate_to(&Route::Compare(
+            compared_runs.with_untracked(|compared_runs| compared_runs.without_run(place)),
+        ));
+        document::focus_when_rendered(&format!(
+            "side-look-{}",
+            place.min(count.get_untracked() - 2)
+        ));
+    };
+    let run = move || {
+        let id = side.get()?.id;
+        let run = runs.with(|runs| runs.iter().find(|run| run.view.id == id).cloned())?;
+        let view = &run.view;
+        Some(view! {
+            <a href=format!("#/run/{}", view.id) title=view.name.clone()>
+                {view.name.clone()}
+            </a>
+            <span class="row hint">
+                {view.is_simulated().then(|| view! { <SimulatedBadge /> })}
+                {has_start_time(&view.started_at).then(|| format_local_time(&view.started_at))}
+            </span>
+        })
+    };
+    let is_baseline = place == 0;
+    let is_open = move || editing.get() == Some(place);
+    view! {
+        <li class="side">
+            <button
+                type="button"
+                class="side-look"
+                id=format!("side-look-{place}")
+                aria-expanded=move || is_open().to_string()
+                aria-label=move || format!("Colour and line of {}", name())
+                title="Colour and line"
+                on:click=move |_| editing.update(|e| *e = (*e != Some(place)).then_some(place))
+            >
+                {move || look.with(run_legend_symbol)}
+            </button>
+            <input
+                type="text"
+                class="label-input"
+                id=format!("side-name-{place}")
+                maxlength=MAX_NAME_CHARS.to_string()
+                aria-label=format!("Label of run {}", place + 1)
+                prop:value=move || match side.get().map(|side| side.style.name) {
+                    Some(typed) if typed.is_empty() => typed,
+                    _ => name(),
+                }
+                on:input:target=move |event| {
+                    let name = event.target().value();
+                    update_style(&|look| look.name.clone_from(&name));
+                }
+            />
+            <span class="side-run">{run}</span>
+            <span class="side-acts">
+                {if is_baseline {
+                    view! { <span class="badge" title="The others are compared with it">"baseline"</span> }
+                        .into_any()
+                } else {
+                    view! {
+                        <button
+                            type="button"
+                            class="button-quiet"
+                            title="Compare the others with it"
+                            aria-label=move || format!("Make baseline: {}", name())
+                            on:click=move |_| move_to(0, "side-look")
+                        >
+                            "Make baseline"
+                        </button>
+                    }
+                        .into_any()
+                }}
+                <button
+                    type="button"
+                    class="button-icon"
+                    id=format!("side-up-{place}")
+                    disabled=is_baseline
+                    aria-label=move || format!("Move {} up", name())
+                    title="Up"
+                    on:click=move |_| move_to(place - 1, if place == 1 { "side-down" } else { "side-up" })
+                >
+                    "↑"
+                </button>
+                <button
+                    type="button"
+                    class="button-icon"
+                    id=format!("side-down-{place}")
+                    disabled=move || { place + 1 >= count.get() }
+                    aria-label=move || format!("Move {} down", name())
+                    title="Down"
+                    on:click=move |_| {
+                        let last = place + 2 >= count.get_untracked();
+                        move_to(place + 1, if last { "side-up" } else { "side-down" });
+                    }
+                >
+                    "↓"
+                </button>
+                <button
+                    type="button"
+                    class="button-icon"
+                    disabled=move || count.get() <= 2
+                    aria-label=move || format!("Take {} out of the comparison", name())
+                    title="Take out"
+                    on:click=remove
+                >
+                    <Icon name="close" />
+                </button>
+            </span>
+            <Show when=is_open>
+                <div class="side-looks">
+                    <SymbolPicker
+                        legend="Colour"
+                        name=format!("color-{place}")
+                        options=(0..MAX_COMPARED_RUNS)
+                            .map(|n| (legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColourName::for_series(n)), COLOR_NAMES[n].to_string()))
+                            .collect()
+                        chosen=Signal::derive(move || look.with(|look| look.color))
+                        on_choice=Callback::new(move |n| update_style(&|look| look.color = n))
+                    />
+                    <SymbolPicker
+                        legend="Line"
+                        name=format!("line-{place}")
+                        options=(0..MAX_COMPARED_RUNS)
+                            .map(|n| {
+                                let look = RunStyle { line_style: n, ..RunStyle::default_for_index(n) };
+                                (legend_symbol::render_symbol_svg(look.legend_symbol(), ColourName::Text), line_style_label(n))
+                            })
+                            .collect()
+                        chosen=Signal::derive(move || look.with(|look| look.line_style))
+                        on_choice=Callback::new(move |n| update_style(&|look| look.line_style = n))
+                    />
+                </div>
+            </Show>
+        </li>
+    }
+}
+
+/// A radio group of colour or line symbols.
+#[component]
+fn SymbolPicker(
+    legend: &'static str,
+    name: String,
+    /// SVG and label of each symbol.
+    options: Vec<(String, String)>,
+    chosen: Signal<usize>,
+    on_choice: Callback<usize>,
+) -> impl IntoView {
+    let option = |(n, (svg, description)): (usize, (String, String))| {
+        let title = description.clone();
+        view! {
+            <label title=title>
+                <input
+                    type="radio"
+                    name=name.clone()
+                    aria-label=description
+                    prop:checked=move || chosen.get() == n
+                    on:change=move |_| on_choice.run(n)
+                />
+                <span aria-hidden="true" inner_html=svg></span>
+            </label>
+        }
+    };
+    view! {
+        <fieldset class="signs">
+            <legend>{legend}</legend>
+            {options.into_iter().enumerate().map(option).collect_view()}
+        </fieldset>
+    }
+}

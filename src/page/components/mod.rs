@@ -1,0 +1,19 @@
+//! Small components that several views share.
+
+mod badge;
+mod failures;
+mod file_picker;
+mod help_links;
+mod icon;
+mod measure_switch;
+mod menu;
+mod rename;
+
+pub use badge::{Badge, BadgeTone, SimulatedBadge};
+pub use failures::render_error_list;
+pub use file_picker::FilePicker;
+pub use help_links::{ManualLink, MethodLink};
+pub use icon::Icon;
+pub use measure_switch::MeasureSwitch;
+pub use menu::{DropdownMenu, MenuItem};
+pub use rename::RenameForm;

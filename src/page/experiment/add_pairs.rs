@@ -1,0 +1,110 @@
+//! Controls for adding pairs to a finished experiment, with a suggestion of how many it needs.
+
+use std::sync::Arc;
+
+use leptos::prelude::*;
+
+use crate::page::actions::PageActions;
+use crate::page::components::{Icon, MethodLink};
+use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
+use fwit_messages::OpenedExperiment;
+use fwit_present::statistical_methods::POWER;
+use fwit_quantities::units::parse_decimal;
+use fwit_report::experiment::view::ReportedVerdict;
+
+/// Maximum number of pairs that are proposed at once.
+const MAX_SUGGESTED_PAIRS: u64 = 40;
+
+/// The buttons "Go on" (for an interrupted
+/// experiment) and "Add pairs".
+#[component]
+pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
+    let view = &opened.view;
+    let engine = expect_context::<EngineClient>();
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let plan_form = expect_context::<PlanFormState>();
+    let primary_metrics = || view.comparisons.iter().flat_map(|c| &c.primaries);
+    let is_inconclusive = primary_metrics().any(|m| m.verdict == ReportedVerdict::Inconclusive);
+    let needed =
+        primary_metrics().filter_map(|m| m.more_pairs).filter(|n| *n <= MAX_SUGGESTED_PAIRS).max();
+    let missing_pairs = view.pairs.saturating_sub(view.pairs_used);
+    let was_interrupted = view.ended.is_some() && missing_pairs > 0 && !view.periods.is_empty();
+    let pairs = RwSignal::new(needed.unwrap_or(10).to_string());
+    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
+    let id = StoredValue::new(view.id.clone());
+    let extend = move |extra_pairs: u32| {
+        let id = id.get_value();
+        leptos::task::spawn_local(async move {
+            let started = actions
+                .extend_experiment(&id, extra_pairs, plan_form.entered_api_key(), None, false)
+                .await;
+            notices.ok_or_show_error(started);
+        });
+    };
+    let add = move |_| match parse_decimal(&pairs.get_untracked()) {
+        Some(n) if n >= 1.0 && n.fract() == 0.0 && n < 1e6 => extend(n as u32),
+        _ => notices.show_error("Pairs to add: give a whole number, 1 or more.".to_string()),
+    };
+    if !is_inconclusive && !was_interrupted && !view.extendable {
+        return None;
+    }
+    Some(view! {
+        <details id="more-pairs" open=was_interrupted>
+            <summary>"More pairs"</summary>
+            <div class="row">
+                {was_interrupted
+                    .then(|| {
+                        view! {
+                            <button
+                                type="button"
+                                class=if view.pairs_used == 0 { "button" } else { "button button-main" }
+                                disabled=move || busy.get()
+                                on:click=move |_| extend(0)
+                            >
+                                <Icon name="play" />
+                                {match missing_pairs {
+                                    1 => "Go on: 1 pair is missing".to_string(),
+                                    _ => format!("Go on: {missing_pairs} pairs are missing"),
+                                }}
+                            </button>
+                        }
+                    })}
+                {view
+                    .extendable
+                    .then(|| {
+                        view! {
+                            <div class="field field-small">
+                                <label for="pairs-to-add">"Pairs to add"</label>
+                                <input
+                                    id="pairs-to-add"
+                                    inputmode="numeric"
+                                    prop:value=move || pairs.get()
+                                    on:input:target=move |event| pairs.set(event.target().value())
+                                />
+                            </div>
+                            <button
+                                type="button"
+                                class="button"
+                                disabled=move || busy.get()
+                                on:click=add
+                            >
+                                <Icon name="add" />
+                                "Add pairs"
+                            </button>
+                        }
+                    })}
+            </div>
+            <p class="hint">
+                {if view.extendable {
+                    "The order of periods was random, so pairs can be added after a look at the \
+                     result. From then on the verdicts use e-values, and p-values are not valid."
+                } else {
+                    "The orders of this experiment were balanced: pairs that are added after a \
+                     look could not be judged. A new experiment can be set up so that it may be \
+                     extended."
+                }}
+                <MethodLink method=POWER />
+            </p>
+        </details>
+    })
+}

@@ -1,0 +1,192 @@
+//! Actions on the selected runs, or on all runs.
+
+use leptos::prelude::*;
+
+use super::search::SEARCH_FIELD_ID;
+use crate::browser::document;
+use crate::page::actions::PageActions;
+use crate::page::components::Icon;
+use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary, navigate_to};
+use fwit_present::library::{LibraryCard, LibraryCardKind};
+use fwit_present::library_labels;
+use fwit_present::route::{Route, TrendQuery};
+
+/// Returns the selected cards, newest first.
+fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCard> {
+    library.cards.with(|cards| {
+        list.selection.with(|choice| {
+            cards.iter().flatten().filter(|card| choice.contains(&card.id)).cloned().collect()
+        })
+    })
+}
+
+/// Compares the selected runs, or combines the selected experiments. Disabled if both kinds are
+/// selected.
+#[component]
+pub(super) fn CompareButton() -> impl IntoView {
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let counts = Memo::new(move |_| {
+        let selected = selected_cards(library, list);
+        let experiments =
+            selected.iter().filter(|card| card.kind == LibraryCardKind::Experiment).count();
+        (selected.len(), experiments)
+    });
+    let on_click = move |_| {
+        // Oldest first, because the first run is the baseline.
+        let ids = untrack(|| selected_cards(library, list)).into_iter().rev().map(|card| card.id);
+        let ids: Vec<String> = ids.collect();
+        if counts.get_untracked().1 == 0 {
+            navigate_to(&Route::Compare(ids.into()));
+        } else {
+            leptos::task::spawn_local(async move {
+                notices.ok_or_show_error(actions.combine_experiments(&ids).await);
+            });
+        }
+    };
+    view! {
+        <button
+            type="button"
+            class="button button-main"
+            disabled=move || {
+                let (all, experiments) = counts.get();
+                all < 2 || (experiments > 0 && experiments < all)
+            }
+            title="Choose two or more runs to compare, or experiments of one plan to combine"
+            on:click=on_click
+        >
+            {move || match counts.get() {
+                (n, 0) if n >= 2 => format!("Compare {n} runs"),
+                (n, e) if n >= 2 && e == n => format!("Combine {n} experiments"),
+                (n, e) if e > 0 && e < n => "Choose only runs, or only experiments".to_string(),
+                (_, e) if e > 0 => "Combine".to_string(),
+                _ => "Compare".to_string(),
+            }}
+        </button>
+    }
+}
+
+/// Opens the trend of the selected runs, or of all search results if fewer than two are selected.
+#[component]
+pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let show = move |_| {
+        let runs = untrack(|| selected_cards(library, list)).into_iter();
+        let ids: Vec<String> =
+            runs.filter(|card| card.kind == LibraryCardKind::Run).map(|card| card.id).collect();
+        navigate_to(&Route::Trend(if ids.len() < 2 {
+            TrendQuery { search: search.get_untracked(), ..TrendQuery::default() }
+        } else {
+            TrendQuery { ids, ..TrendQuery::default() }
+        }));
+    };
+    view! {
+        <button
+            type="button"
+            class="button"
+            title="How the chosen runs, or all that the search finds, changed from run to run"
+            on:click=show
+        >
+            "Trend"
+        </button>
+    }
+}
+
+/// The number of selected items, with buttons to tag, export and delete them.
+#[component]
+pub(super) fn BulkActionBar(shown: Memo<Vec<String>>) -> impl IntoView {
+    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let actions = expect_context::<PageActions>();
+    let count = Memo::new(move |_| list.selection.with(|choice| choice.len()));
+    let selection_text = move || {
+        let hidden = shown.with(|shown| list.selection.with(|choice| choice.hidden_count(shown)));
+        library_labels::selected_count_label(count.get(), hidden)
+    };
+    let clear_selection = move |_| {
+        list.selection.update(|choice| choice.clear());
+        document::try_focus(SEARCH_FIELD_ID);
+    };
+    let delete = move |_| {
+        // Move the focus before the rows are removed.
+        let next = shown
+            .with_untracked(|shown| list.selection.with_untracked(|c| c.focus_after_delete(shown)));
+        let next = next.map_or_else(|| "main".to_string(), |id| format!("delete-{id}"));
+        document::try_focus(&next);
+        actions.delete_with_undo(untrack(|| selected_cards(library, list)));
+    };
+    let export = move |_| {
+        let cards = match count.get_untracked() {
+            0 => library.cards.get_untracked().unwrap_or_default(),
+            _ => untrack(|| selected_cards(library, list)),
+        };
+        actions.export_as_zip(cards, list.export_progress);
+    };
+    let (typed, notices) = (RwSignal::new(String::new()), expect_context::<NoticeQueue>());
+    let tag = move |event: leptos::ev::SubmitEvent| {
+        event.prevent_default();
+        let (cards, tags) = (untrack(|| selected_cards(library, list)), typed.get_untracked());
+        leptos::task::spawn_local(async move {
+            if notices.ok_or_show_error(actions.add_tags(cards, &tags).await).is_some() {
+                typed.try_set(String::new());
+            }
+        });
+    };
+    let exporting = move || {
+        list.export_progress.get().map(|[done, all]| {
+            view! {
+                <span class="row" role="group" aria-label="Export">
+                    <progress max=all.to_string() value=done.to_string() aria-label="Exported so far">
+                    </progress>
+                    <span>{format!("{done} of {}", library_labels::run_count_label(all))}</span>
+                    <button
+                        type="button"
+                        class="button"
+                        on:click=move |_| list.export_progress.set(None)
+                    >
+                        "Cancel"
+                    </button>
+                </span>
+            }
+        })
+    };
+    view! {
+        <div class="row chosen-acts" class:chosen-some=move || { count.get() > 0 }>
+            <span role="status">
+                {move || if count.get() > 0 { selection_text() } else { String::new() }}
+            </span>
+            <Show when=move || { count.get() > 0 }>
+                <button type="button" class="button-quiet" on:click=clear_selection>
+                    "Clear selection"
+                </button>
+            </Show>
+            <span class="spacer"></span>
+            <Show when=move || { count.get() > 0 }>
+                <form class="row tag-all" on:submit=tag>
+                    <input type="text" id="tag-all" aria-label="Tag for the chosen runs" placeholder="Tag" required prop:value=typed on:input:target=move |event| typed.set(event.target().value()) />
+                    <button class="button"><Icon name="tag" />"Add tag"</button>
+                </form>
+            </Show>
+            {exporting}
+            <Show when=move || list.export_progress.with(Option::is_none)>
+                <button
+                    type="button"
+                    class="button"
+                    title="As one zip, which this page opens again, here or in another browser"
+                    on:click=export
+                >
+                    <Icon name="down" />
+                    {move || match count.get() {
+                        0 => "Export all".to_string(),
+                        n => format!("Export {n}"),
+                    }}
+                </button>
+            </Show>
+            <Show when=move || { count.get() > 0 }>
+                <button type="button" class="button" title="Can be undone" on:click=delete>
+                    <Icon name="trash" />
+                    {move || format!("Delete {}", count.get())}
+                </button>
+            </Show>
+        </div>
+    }
+}

@@ -1,0 +1,83 @@
+//! The library's search field and result count. The query is stored in the URL.
+
+use leptos::prelude::*;
+
+use crate::browser::document;
+use crate::page::state::{CurrentRoute, navigate_to};
+use fwit_present::library_labels;
+use fwit_present::route::Route;
+
+pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
+
+/// The search field, and the number of visible runs.
+#[component]
+pub(super) fn LibrarySearchBar(
+    search: Memo<String>,
+    shown: Memo<Vec<String>>,
+    count: Memo<Option<usize>>,
+) -> impl IntoView {
+    let route = expect_context::<CurrentRoute>();
+    // Typing creates no entries in the browser's history.
+    let set_query = move |text: String| route.replace(Route::Library(text));
+    let escape = move |event: leptos::ev::KeyboardEvent| {
+        if event.key() == "Escape" && !search.with_untracked(String::is_empty) {
+            event.prevent_default();
+            set_query(String::new());
+        }
+    };
+    let count_text = move || {
+        let shown = shown.with(Vec::len);
+        library_labels::visible_count_label(shown, count.get().unwrap_or_default())
+    };
+    view! {
+        <form class="search" role="search" on:submit=|event| event.prevent_default()>
+            <input
+                type="search"
+                id=SEARCH_FIELD_ID
+                aria-label="Search runs"
+                aria-describedby="runs-search-hint"
+                placeholder="Search  ( / )"
+                autocomplete="off"
+                spellcheck="false"
+                maxlength="500"
+                prop:value=move || search.get()
+                on:input:target=move |event| set_query(event.target().value())
+                on:keydown=escape
+            />
+            <p class="search-count" role="status">
+                {count_text}
+            </p>
+            <p class="hint" id="runs-search-hint">
+                "Name, tag, note, tool, node. Filters: "<code>"tag:x"</code>", "
+                <code>"tool:k6"</code>", "<code>"is:experiment"</code>", "
+                <code>"is:simulated"</code>", "<code>"is:doubtful"</code>
+            </p>
+        </form>
+    }
+}
+
+#[component]
+pub(super) fn NoSearchResults() -> impl IntoView {
+    let route = expect_context::<CurrentRoute>();
+    view! {
+        <section class="empty empty-found">
+            <h2>"No run matches"</h2>
+            <p class="wrap">
+                "None has all of “"{move || route.library_query()}
+                "”. Words are looked for in names, tags, notes, tools, nodes and plans."
+            </p>
+            <p>
+                <button
+                    type="button"
+                    class="button"
+                    on:click=move |_| {
+                        navigate_to(&Route::LIBRARY);
+                        document::try_focus(SEARCH_FIELD_ID);
+                    }
+                >
+                    "Clear the search"
+                </button>
+            </p>
+        </section>
+    }
+}

@@ -1,0 +1,157 @@
+//! The result of the connection check for each address of each node, with advice.
+
+use leptos::prelude::*;
+
+use crate::page::components::{Badge, BadgeTone, ManualLink};
+use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
+use fwit_engine::check::{AddressProbeResult, FindingSeverity, NodeConnectionCheck};
+use fwit_model::plan::PlanDraft;
+use fwit_quantities::units::Micros;
+
+/// The report. Empty until the user starts a check.
+#[component]
+pub fn ConnectionCheckReport() -> impl IntoView {
+    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let finds_leader = move || {
+        form.draft
+            .with_untracked(|d| d.resolve_protocol().is_none_or(|d| d.supports_leader_discovery()))
+    };
+    let check_inputs = Memo::new(move |_| {
+        let urls = |d: &PlanDraft| d.nodes.iter().map(|n| n.url.clone()).collect::<Vec<_>>();
+        form.draft.with(|d| (d.protocol.clone(), urls(d)))
+    });
+    Effect::new(move |before: Option<(String, Vec<String>)>| {
+        let now = check_inputs.get();
+        // Discard a result that is for other nodes.
+        if before.is_some_and(|before| before != now) {
+            engine.check.set(ConnectionCheckState::NotStarted);
+        }
+        now
+    });
+    view! {
+        <section
+            class="check"
+            id="check"
+            tabindex="-1"
+            aria-live="polite"
+            aria-label="Connection check"
+        >
+            {move || match engine.check.get() {
+                ConnectionCheckState::NotStarted => ().into_any(),
+                ConnectionCheckState::Running => {
+                    view! { <p class="busy">"Asking every address of every node…"</p> }.into_any()
+                }
+                ConnectionCheckState::Failed(message) => view! { <p class="wrong">{message}</p> }.into_any(),
+                ConnectionCheckState::Done(nodes) => render_check_report(nodes, finds_leader()).into_any(),
+            }}
+        </section>
+    }
+}
+
+fn badge_tone_for_grade(grade: FindingSeverity) -> BadgeTone {
+    match grade {
+        FindingSeverity::Good => BadgeTone::Good,
+        FindingSeverity::Limited => BadgeTone::Warn,
+        FindingSeverity::Bad => BadgeTone::Bad,
+    }
+}
+
+fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> impl IntoView {
+    let addresses = || nodes.iter().flat_map(|n| &n.addresses);
+    let worst =
+        addresses().map(AddressProbeResult::worst_severity).max().unwrap_or(FindingSeverity::Bad);
+    let count = addresses().count();
+    let leaders = addresses().filter(|a| a.role.as_deref() == Some("leader")).count();
+    let summary = match worst {
+        FindingSeverity::Good if count == 1 => "The address is ready.".into(),
+        FindingSeverity::Limited if count == 1 => "The address can be loaded, with a limit.".into(),
+        FindingSeverity::Good => format!("All {count} addresses are ready."),
+        FindingSeverity::Limited => {
+            format!("All {count} addresses can be loaded, some with a limit.")
+        }
+        FindingSeverity::Bad => {
+            let is_bad = |node: &&NodeConnectionCheck| {
+                node.addresses.iter().any(|a| a.worst_severity() == FindingSeverity::Bad)
+            };
+            let names: Vec<&str> = nodes.iter().filter(is_bad).map(|n| n.name.as_str()).collect();
+            format!("This page can't send requests to {}.", names.join(", "))
+        }
+    };
+    let no_leader = (finds_leader && worst != FindingSeverity::Bad && leaders == 0).then(|| {
+        view! {
+            <p class="hint">
+                "No node says that it leads: writes will fail until there is a leader."
+            </p>
+        }
+    });
+    view! {
+        <h2>"Connection check"</h2>
+        <p>{summary}</p>
+        {no_leader}
+        <ul class="check-list">
+            {nodes.into_iter().map(|n| view! { <li>{render_node_check(n)}</li> }).collect_view()}
+        </ul>
+        {(worst == FindingSeverity::Bad)
+            .then(|| {
+                view! {
+                    <p>
+                        <ManualLink page="cors.html" text="CORS in five minutes" />
+                        " · "
+                        <ManualLink page="troubleshooting.html" text="Other messages" />
+                    </p>
+                }
+            })}
+    }
+}
+
+fn render_node_check(check: NodeConnectionCheck) -> impl IntoView {
+    let many = check.addresses.len() > 1;
+    let name = check.name;
+    // Extra addresses without problems are not listed.
+    let is_ready = |(i, a): &(usize, AddressProbeResult)| {
+        *i > 0 && a.worst_severity() == FindingSeverity::Good
+    };
+    let (ready, listed): (Vec<_>, Vec<_>) =
+        check.addresses.into_iter().enumerate().partition(is_ready);
+    let ready = match ready.len() {
+        0 => None,
+        1 => Some(format!("{name}: 1 extra address is ready.")),
+        n => Some(format!("{name}: {n} extra addresses are ready.")),
+    };
+    let listed = listed
+        .into_iter()
+        .map(|(i, a)| {
+            let label = if many && i > 0 { format!("{name}, extra address") } else { name.clone() };
+            render_address_check(label, a)
+        })
+        .collect_view();
+    view! {
+        {listed}
+        {ready.map(|text| view! { <p class="hint">{text}</p> })}
+    }
+}
+
+fn render_address_check(label: String, facts: AddressProbeResult) -> impl IntoView {
+    let mut details = Vec::new();
+    details.extend(facts.role.clone());
+    details.extend((!facts.http_version.is_empty()).then(|| facts.http_version.clone()));
+    details.extend(facts.round_trip_us.map(|us| format!("round trip {}", Micros(us))));
+    let findings = facts.findings();
+    let advice: Vec<_> =
+        findings.iter().map(|f| f.advice.clone()).filter(|a| !a.is_empty()).collect();
+    view! {
+        <div class="check-address">
+            <strong>{label}</strong>
+            <code>{facts.url}</code>
+            <span class="check-facts">{details.join(" · ")}</span>
+            <span class="badges">
+                {findings
+                    .into_iter()
+                    .map(|f| view! { <Badge text=f.what tone=badge_tone_for_grade(f.grade) /> })
+                    .collect_view()}
+            </span>
+            {advice.into_iter().map(|a| view! { <p class="advice">{a}</p> }).collect_view()}
+            {facts.failure.map(|f| view! { <p class="hint">"The browser says: "{f}</p> })}
+        </div>
+    }
+}

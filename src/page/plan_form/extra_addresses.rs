@@ -1,0 +1,169 @@
+//! Searches for extra addresses automatically, and shows how many connections the plan uses.
+
+use std::time::Duration;
+
+use leptos::leptos_dom::helpers::TimeoutHandle;
+use leptos::prelude::*;
+
+use crate::browser::document;
+use crate::page::components::Icon;
+use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
+use fwit_form::address_messages::{describe_address_search, summarize_connections};
+use fwit_form::extra_addresses::AddressSearchTrigger;
+use fwit_model::plan::PlanDraft;
+use fwit_present::plan_form::is_loopback_host;
+
+/// How long a node's address must stay unchanged in the form before the node is probed.
+pub(super) const PROBE_DEBOUNCE: Duration = Duration::from_millis(400);
+
+/// Searches for extra addresses, then calls `on_done` (immediately if no search is needed). The API
+/// key is sent only if the user requested the search.
+fn find_extra_addresses(
+    form: PlanFormState,
+    engine: EngineClient,
+    trigger: AddressSearchTrigger,
+    on_done: impl FnOnce() + 'static,
+) {
+    form.resize_extra_addresses();
+    let Some(probe_plan) = untrack(|| form.address_search_plan(trigger)) else { return on_done() };
+    let key = form.entered_api_key().filter(|_| trigger == AddressSearchTrigger::UserRequest);
+    let on_probed = move |checks: &[_]| {
+        form.add_found_addresses(trigger, checks);
+        on_done();
+    };
+    engine.search_extra_addresses(&probe_plan, key, Box::new(on_probed));
+}
+
+/// Searches for extra addresses at the user's request, then calls `on_done`.
+pub fn find_addresses_on_request(
+    form: PlanFormState,
+    engine: EngineClient,
+    on_done: impl FnOnce() + 'static,
+) {
+    find_extra_addresses(form, engine, AddressSearchTrigger::UserRequest, on_done);
+}
+
+/// The extra addresses of each node in the form.
+fn extra_addresses_per_node(form: PlanFormState) -> Vec<String> {
+    form.draft.with_untracked(|d| d.nodes.iter().map(|n| n.extra_addresses.clone()).collect())
+}
+
+/// Searches for extra addresses before a run. The result is shown as a notice, because the page
+/// leaves the form immediately afterwards.
+pub fn find_addresses_before_start(
+    form: PlanFormState,
+    engine: EngineClient,
+    notices: NoticeQueue,
+    on_done: impl FnOnce() + 'static,
+) {
+    let before = extra_addresses_per_node(form);
+    find_extra_addresses(form, engine, AddressSearchTrigger::BeforeRun, move || {
+        let plan = form.draft.with_untracked(PlanDraft::to_plan);
+        if let (Ok(plan), true) = (plan, extra_addresses_per_node(form) != before) {
+            let messages =
+                form.address_cache.with_untracked(|cache| describe_address_search(&plan, cache));
+            notices.show_success(messages.join(" "));
+        }
+        on_done();
+    });
+}
+
+/// Searches for extra addresses whenever the user has entered a node without any, and adapts their
+/// number to the number of clients. A page served from another host searches only when a run
+/// starts, because requests to this machine trigger a permission prompt.
+pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
+    let timer = StoredValue::new(None::<TimeoutHandle>);
+    let clear = move || {
+        if let Some(Some(timer)) = timer.try_update_value(Option::take) {
+            timer.clear();
+        }
+    };
+    // Everything that the extra addresses depend on. A change restarts the debounce timer.
+    let inputs = Memo::new(move |_| {
+        let probe_plan =
+            form.address_search_plan(AddressSearchTrigger::AddressEntered).map(|p| p.cluster);
+        let needed = form
+            .draft
+            .with(|d| d.to_plan().ok())
+            .map(|p| fwit_engine::addresses::addresses_needed_per_node(&p));
+        (probe_plan, needed, form.may_probe.get(), engine.status.with(EngineStatus::is_busy))
+    });
+    Effect::new(move |_| {
+        clear();
+        let (_, needed, may_probe, busy) = inputs.get();
+        if busy || needed.is_none() {
+            return;
+        }
+        let on_debounced = move || {
+            if may_probe && is_loopback_host(&document::page_host()) {
+                find_extra_addresses(form, engine, AddressSearchTrigger::AddressEntered, || ());
+            } else {
+                form.resize_extra_addresses();
+            }
+        };
+        timer.set_value(set_timeout_with_handle(on_debounced, PROBE_DEBOUNCE).ok());
+    });
+    on_cleanup(clear);
+}
+
+/// The buttons for the extra addresses of all nodes.
+#[component]
+pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let can_add =
+        Memo::new(move |_| form.address_search_plan(AddressSearchTrigger::UserRequest).is_some());
+    let can_remove = Memo::new(move |_| {
+        form.draft
+            .with(|d| d.nodes.iter().any(|n| n.extra_addresses.split_whitespace().count() > 1))
+    });
+    let busy =
+        move || engine.is_searching_addresses.get() || engine.status.with(EngineStatus::is_busy);
+    view! {
+        <button
+            type="button"
+            class="button"
+            title="Asks the nodes of this machine under names such as l1.localhost, and writes as \
+                   many addresses as the clients need"
+            disabled=move || busy() || !can_add.get()
+            on:click=move |_| find_addresses_on_request(form, engine, || ())
+        >
+            <Icon name="add" />
+            "Find extra addresses"
+        </button>
+        <button
+            type="button"
+            class="button"
+            title="One address per node"
+            disabled=move || !can_remove.get()
+            on:click=move |_| form.remove_extra_addresses()
+        >
+            "Remove extra addresses"
+        </button>
+    }
+}
+
+/// The result of the search, and the number of connections that the plan opens.
+#[component]
+pub fn ExtraAddressNotes(form: PlanFormState) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let notes = Memo::new(move |_| {
+        let plan = form.draft.with(PlanDraft::to_plan).ok()?;
+        form.address_cache.with(|cache| {
+            Some((describe_address_search(&plan, cache), summarize_connections(&plan, cache)?))
+        })
+    });
+    view! {
+        <div class="lane-notes" aria-live="polite">
+            {move || engine.is_searching_addresses.get().then(|| view! { <p class="busy">"Looking for extra addresses…"</p> })}
+            {move || {
+                let (search_messages, connections) = notes.get()?;
+                let class = if connections.is_insufficient { "note note-warn" } else { "hint" };
+                Some(view! {
+                    {search_messages.into_iter().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
+                    <p class=class>{connections.text}</p>
+                    {connections.advice.map(|text| view! { <p class="hint">{text}</p> })}
+                })
+            }}
+        </div>
+    }
+}

@@ -1,0 +1,284 @@
+//! The form's load settings: size, operations and duration. The essential fields come first; the
+//! others are under "More settings".
+
+use leptos::prelude::*;
+
+use super::field::{SelectField, TextAreaField, TextField, ToggleField};
+use crate::page::state::PlanFormState;
+use fwit_model::plan::{
+    CLOSED_MODEL, OPEN_MODEL, PLAN_PRESETS, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
+    SECTION_LOAD_MODEL, fields_in_section,
+};
+use fwit_present::plan_form::{DISABLE_STICKINESS_FIELD, control_id, input_mode, is_preset};
+
+/// Renders the fields of a section in the order of [`section`], followed by its switches.
+fn render_section_fields(form: PlanFormState, group: &'static str) -> impl IntoView {
+    let model = Memo::new(move |_| form.draft.with(|d| d.load_model().to_string()));
+    move || {
+        let (switches, others): (Vec<_>, Vec<_>) = fields_in_section(group, &model.get())
+            .filter(|field| field.path != DISABLE_STICKINESS_FIELD)
+            .partition(|field| field.kind == PlanFieldKind::Switch);
+        view! {
+            <div class="fields">
+                {others.into_iter().map(|field| render_field_control(form, field)).collect_view()}
+            </div>
+            {switches.into_iter().map(|field| render_toggle_field(form, field)).collect_view()}
+        }
+    }
+}
+
+/// Renders a drop-down or a text field, depending on the field's kind.
+fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyView {
+    let path = &*field.path;
+    let value = Signal::derive(move || form.draft.with(|d| d.field_text(path).unwrap_or_default()));
+    let set = move |new: String| form.edit_draft(|d| d.set_field_text(path, new));
+    if let PlanFieldKind::Choice(all) = field.kind {
+        let options: Vec<(String, String)> = all
+            .iter()
+            .map(|(value, option_label)| ((*value).into(), (*option_label).into()))
+            .collect();
+        return view! { <SelectField form field=path label=&*field.label options value set /> }
+            .into_any();
+    }
+    view! {
+        <TextField
+            form
+            field=path
+            label=&*field.label
+            unit=field.unit
+            hint=field.description
+            keyboard=input_mode(field.kind)
+            value
+            set
+        />
+    }
+    .into_any()
+}
+
+fn render_toggle_field(form: PlanFormState, field: &'static PlanField) -> impl IntoView {
+    let path = &*field.path;
+    view! {
+        <ToggleField
+            id=control_id("f", path)
+            label=&*field.label
+            on=Signal::derive(move || form.draft.with(|d| d.is_switch_on(path)))
+            set=move |on: bool| form.edit_draft(|d| d.set_field_text(path, on.to_string()))
+        >
+            {field.description}
+        </ToggleField>
+    }
+}
+
+/// Clients, duration, name, stickiness.
+#[component]
+pub fn EssentialLoadFields(form: PlanFormState) -> impl IntoView {
+    let sticky =
+        Signal::derive(move || form.draft.with(|d| !d.is_switch_on(DISABLE_STICKINESS_FIELD)));
+    let no_leader = Memo::new(move |_| {
+        form.draft.with(|d| d.resolve_protocol().is_some_and(|d| !d.supports_leader_discovery()))
+    });
+    view! {
+        <fieldset class="panel">
+            <legend>{SECTION_LOAD}</legend>
+            {render_section_fields(form, SECTION_LOAD)}
+            <ToggleField
+                id=control_id("f", DISABLE_STICKINESS_FIELD)
+                label="Leader-sticky"
+                on=sticky
+                set=move |on: bool| form.edit_draft(|d| d.set_field_text(DISABLE_STICKINESS_FIELD, (!on).to_string()))
+            >
+                "On: after its first redirect a client sends everything to the leader, until \
+                 that fails. Off: it keeps asking the node it chose, and every write to a \
+                 follower is redirected again."
+            </ToggleField>
+            <Show when=move || no_leader.get()>
+                <p class="hint">
+                    "This protocol does not report a leader, so each client stays with its first \
+                     node."
+                </p>
+            </Show>
+        </fieldset>
+    }
+}
+
+/// All other fields.
+#[component]
+pub fn MoreSettings(form: PlanFormState) -> impl IntoView {
+    view! {
+        <details class="panel more">
+            <summary>"More settings"</summary>
+            <div class="more-body">
+                <PresetButtons form />
+                <LoadModelFields form />
+                <ThresholdAndFaultFields form />
+                <OperationMixFields form />
+                <KeySpaceFields form />
+            </div>
+        </details>
+    }
+}
+
+#[component]
+fn PresetButtons(form: PlanFormState) -> impl IntoView {
+    view! {
+        <fieldset class="presets">
+            <legend>"Preset"</legend>
+            {PLAN_PRESETS
+                .map(|preset| {
+                    let on = Memo::new(move |_| form.draft.with(|d| is_preset(d, preset.name)));
+                    view! {
+                        <button
+                            type="button"
+                            class="choice"
+                            aria-pressed=move || if on.get() { "true" } else { "false" }
+                            on:click=move |_| form.apply_preset(preset.name)
+                        >
+                            <strong>{preset.name}</strong>
+                            <span>{preset.description}</span>
+                        </button>
+                    }
+                })}
+        </fieldset>
+    }
+}
+
+#[component]
+fn LoadModelFields(form: PlanFormState) -> impl IntoView {
+    let model = move |value: &'static str, label: &'static str, about: &'static str| {
+        view! {
+            <label class="radio">
+                <input
+                    type="radio"
+                    name="model"
+                    prop:checked=move || form.draft.with(|d| d.load_model() == value)
+                    on:change=move |_| form.edit_draft(|d| d.set_field_text("load.model", value))
+                />
+                <span>
+                    {label}
+                    <small>{about}</small>
+                </span>
+            </label>
+        }
+    };
+    view! {
+        <fieldset>
+            <legend>{SECTION_LOAD_MODEL}</legend>
+            <div class="radios">
+                {model(CLOSED_MODEL, "Closed", "Each client waits for its answer, thinks, and asks \
+                                         again.")}
+                {model(OPEN_MODEL, "Open", "Requests are due by a schedule, whether or not earlier ones \
+                                      were answered.")}
+            </div>
+            {render_section_fields(form, SECTION_LOAD_MODEL)}
+            <TextAreaField
+                form
+                field="load.stages"
+                label="Stages"
+                value=Signal::derive(move || form.draft.with(|d| d.stages.clone()))
+                set=move |text: String| form.edit_draft(|d| d.stages = text)
+                hint="Empty for a load that does not change. “0→50 in 30s, 50 for 2m, 20 for 1m”: \
+                      a ramp, then levels; clients, or requests a second in the open model. They \
+                      take the place of clients (or rate) and duration above; the warm-up is \
+                      their beginning."
+            />
+        </fieldset>
+    }
+}
+
+#[component]
+fn ThresholdAndFaultFields(form: PlanFormState) -> impl IntoView {
+    view! {
+        <fieldset>
+            <legend>"Thresholds and faults"</legend>
+            <TextAreaField
+                form
+                field="thresholds"
+                label="Thresholds, one a line"
+                value=Signal::derive(move || form.draft.with(|d| d.thresholds.clone()))
+                set=move |text: String| form.edit_draft(|d| d.thresholds = text)
+                hint="Such as “get.cluster.p95 < 50ms”, “errors < 0.1%”, “rate > 200/s”, “health \
+                      = healthy”. With “abort:” in front the run ends as soon as it is \
+                      certain to fail."
+            />
+            <TextAreaField
+                form
+                field="chaos"
+                label="Faults and notes during the run, one per line"
+                value=Signal::derive(move || form.draft.with(|d| d.chaos.clone()))
+                set=move |text: String| form.edit_draft(|d| d.chaos = text)
+                hint="Such as “at 5s: pause leader for 5s” or “at 9s: say Unplug n2”. The \
+                      protocol decides which faults are available."
+            />
+        </fieldset>
+    }
+}
+
+#[component]
+fn OperationMixFields(form: PlanFormState) -> impl IntoView {
+    let ops = Memo::new(move |_| {
+        form.draft.with(|d| d.mix.iter().map(|(op, _)| op.clone()).collect::<Vec<_>>())
+    });
+    let set_all_weights = move |weight: &'static str| {
+        form.edit_draft(|d| d.mix.iter_mut().for_each(|(_, w)| *w = weight.to_string()));
+    };
+    let mix_errors = Memo::new(move |_| form.validation.visible_messages("mix"));
+    view! {
+        <fieldset id="f-mix" tabindex="-1">
+            <legend>"Mix"</legend>
+            <p class="hint">
+                "Weight of each operation: 2 comes twice as often as 1, 0 never. "
+                <button type="button" class="button-link" on:click=move |_| set_all_weights("1")>
+                    "All equal"
+                </button>
+                ", "
+                <button type="button" class="button-link" on:click=move |_| set_all_weights("0")>
+                    "all 0"
+                </button>
+            </p>
+            <div class="mix">
+                {move || {
+                    ops.get()
+                        .into_iter()
+                        .enumerate()
+                        .map(|(i, op)| {
+                            let value = Signal::derive(move || {
+                                form.draft.with(|d| {
+                                    d.mix.get(i).map(|(_, w)| w.clone()).unwrap_or_default()
+                                })
+                            });
+                            view! {
+                                <TextField
+                                    form
+                                    field=format!("mix.{op}")
+                                    label=op
+                                    keyboard="numeric"
+                                    value
+                                    set=move |text: String| {
+                                        form.edit_draft(|d| {
+                                            if let Some((_, w)) = d.mix.get_mut(i) {
+                                                *w = text;
+                                            }
+                                        });
+                                    }
+                                />
+                            }
+                        })
+                        .collect_view()
+                }}
+            </div>
+            <div class="problems">
+                {move || mix_errors.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
+            </div>
+        </fieldset>
+    }
+}
+
+#[component]
+fn KeySpaceFields(form: PlanFormState) -> impl IntoView {
+    view! {
+        <fieldset>
+            <legend>{SECTION_KEYS}</legend>
+            {render_section_fields(form, SECTION_KEYS)}
+        </fieldset>
+    }
+}

@@ -1,0 +1,127 @@
+//! Shows which addresses the browser lets this page access, and triggers the browser's permission
+//! prompt before the load starts.
+
+use std::pin::pin;
+
+use futures_util::future::{join_all, select};
+use gloo_timers::future::TimeoutFuture;
+use leptos::prelude::*;
+
+use crate::browser::{document, permissions};
+use crate::page::state::{NoticeQueue, PlanFormState};
+use fwit_form::reachability::{
+    IpAddressSpace, PermissionState, ReachabilityReport, check_reachability,
+};
+use fwit_model::plan::{BaseUrl, PlanDraft};
+
+/// How long an unresponsive node may delay the start.
+const PERMISSION_PROBE_TIMEOUT_MS: u32 = 30_000;
+
+/// The browser's permissions for access to this machine and to the local network.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct NetworkPermissions {
+    loopback: Option<PermissionState>,
+    local: Option<PermissionState>,
+}
+
+async fn query_network_permissions() -> NetworkPermissions {
+    let state_of = async |space: IpAddressSpace| {
+        permissions::permission_state(space.permission_names())
+            .await
+            .map(|state| PermissionState::from_browser_state(&state))
+    };
+    NetworkPermissions {
+        loopback: state_of(IpAddressSpace::Loopback).await,
+        local: state_of(IpAddressSpace::Local).await,
+    }
+}
+
+fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> ReachabilityReport {
+    let Ok(page) = BaseUrl::parse(&document::page_origin()) else {
+        return ReachabilityReport::default();
+    };
+    if draft.is_simulated() {
+        return ReachabilityReport::default();
+    }
+    let addresses = draft.nodes.iter().flat_map(|node| {
+        std::iter::once(node.url.as_str()).chain(node.extra_addresses.split_whitespace())
+    });
+    let addresses: Vec<BaseUrl> = addresses.filter_map(|a| BaseUrl::parse(a).ok()).collect();
+    check_reachability(&page, document::is_secure_context(), &addresses, |space| match space {
+        IpAddressSpace::Loopback => permissions.loopback,
+        IpAddressSpace::Local => permissions.local,
+        IpAddressSpace::Public => None,
+    })
+}
+
+/// Shows which requests the browser will allow.
+#[component]
+pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
+    let permissions = RwSignal::new(NetworkPermissions::default());
+    leptos::task::spawn_local(async move {
+        let granted = query_network_permissions().await;
+        permissions.try_set(granted);
+    });
+    let access =
+        Memo::new(move |_| form.draft.with(|d| evaluate_reachability(d, permissions.get())));
+    view! {
+        <div aria-live="polite">
+            {move || {
+                let ReachabilityReport { blocked, notes, .. } = access.get();
+                view! {
+                    {blocked
+                        .into_iter()
+                        .map(|text| view! { <p class="note note-warn">{text}</p> })
+                        .collect_view()}
+                    {notes.into_iter().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
+                }
+            }}
+        </div>
+    }
+}
+
+/// Triggers the browser's permission prompt if necessary, waits for the user's decision, and calls
+/// `on_decided` with `true`. If the browser blocks the nodes, shows a notice and calls `on_decided`
+/// with `false`.
+pub fn ensure_network_access(
+    form: PlanFormState,
+    notices: NoticeQueue,
+    on_decided: impl FnOnce(bool) + 'static,
+) {
+    if form.draft.with_untracked(|d| evaluate_reachability(d, ALL_PERMISSIONS_PROMPT))
+        == ReachabilityReport::default()
+    {
+        return on_decided(true);
+    }
+    leptos::task::spawn_local(async move {
+        let current_access = async || {
+            let permissions = query_network_permissions().await;
+            form.draft.try_with_untracked(|d| evaluate_reachability(d, permissions))
+        };
+        let Some(mut access) = current_access().await else { return };
+        if !access.probe_before_start.is_empty() {
+            notices.show_success(
+                "Asking the nodes once. The browser may need your permission for that.",
+            );
+            let nodes: Vec<String> =
+                access.probe_before_start.iter().map(ToString::to_string).collect();
+            let all = join_all(nodes.iter().map(|node| document::is_reachable(node)));
+            select(pin!(all), TimeoutFuture::new(PERMISSION_PROBE_TIMEOUT_MS)).await;
+            let Some(after) = current_access().await else { return };
+            access = after;
+        }
+        match access.blocked.into_iter().next() {
+            Some(reason) => {
+                notices.show_error(reason);
+                on_decided(false);
+            }
+            None => on_decided(true),
+        }
+    });
+}
+
+/// Assumes that the browser would ask for each permission.
+const ALL_PERMISSIONS_PROMPT: NetworkPermissions = NetworkPermissions {
+    loopback: Some(PermissionState::Prompt),
+    local: Some(PermissionState::Prompt),
+};

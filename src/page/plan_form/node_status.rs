@@ -1,0 +1,103 @@
+//! Probes the status of the form's nodes.
+//!
+//! The API key is sent only when the user types it or presses a button. It therefore never goes to
+//! a half-typed address, or to one that a link has put into the form.
+
+use futures_channel::oneshot;
+use futures_util::future::join_all;
+use gloo_timers::callback::Timeout;
+use leptos::prelude::*;
+
+use super::extra_addresses::PROBE_DEBOUNCE;
+use crate::browser::document;
+use crate::page::state::{EngineClient, EngineStatus, PlanFormState};
+use fwit_form::node_list::NodeProbeState;
+use fwit_messages::Identify;
+use fwit_model::plan::{NodeConfig, PlanDraft, serialization};
+use fwit_present::plan_form::is_loopback_host;
+
+/// Probes each node whose state passes `should_probe`, independently of the others. The future
+/// completes when all probes have finished. The form is updated even if the future is dropped.
+pub fn probe_nodes(
+    form: PlanFormState,
+    engine: EngineClient,
+    key: Option<String>,
+    should_probe: fn(Option<NodeProbeState>) -> bool,
+) -> impl Future {
+    let mut completions = Vec::new();
+    let plan = form.draft.with_untracked(PlanDraft::to_plan).ok();
+    let plan = plan.filter(|plan| {
+        plan.cluster.sim.is_none() && !engine.status.with_untracked(EngineStatus::is_busy)
+    });
+    let Some(mut plan) = plan else { return join_all(completions) };
+    // Each probe's plan has one node, but the faults may name the others.
+    plan.chaos.clear();
+    for node in std::mem::take(&mut plan.cluster.nodes) {
+        let (url, with_key) = (node.url.clone(), key.is_some());
+        if !should_probe(form.node_statuses.read_untracked().probe_state(&url)) {
+            continue;
+        }
+        let probe_id = form.node_statuses.write().begin_probe(&url);
+        plan.cluster.nodes = vec![NodeConfig { extra_addresses: Vec::new(), ..node }];
+        let (done, is_done) = oneshot::channel();
+        completions.push(is_done);
+        engine.send_request(
+            Identify { plan_json: serialization::plan_to_json(&plan), api_key: key.clone() },
+            move |reply| {
+                let facts = reply.ok().and_then(|mut nodes| nodes.pop()?.addresses.pop());
+                form.node_statuses.write().record_result(
+                    &url,
+                    probe_id,
+                    with_key,
+                    facts.unwrap_or_default(),
+                );
+                let _ = done.send(());
+            },
+        );
+    }
+    join_all(completions)
+}
+
+/// Probes the nodes when the addresses, the protocol or the key change, and when the user returns
+/// to the window, because the leader may have changed.
+pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
+    let inputs = Memo::new(move |_| {
+        let draft = form.draft.read();
+        let urls: Vec<String> = draft.nodes.iter().map(|node| node.url.clone()).collect();
+        (
+            form.api_key.get(),
+            form.may_probe.get(),
+            urls,
+            draft.protocol.clone(),
+            draft.custom.clone(),
+        )
+    });
+    let timer = StoredValue::new_local(None);
+    Effect::new(move |old_key: Option<String>| {
+        let (key, may_probe, ..) = inputs.get();
+        let is_new_key = old_key.is_some_and(|old| old != key);
+        let on_debounced = move || match form.entered_api_key() {
+            Some(_) if !is_new_key => {
+                drop(probe_nodes(form, engine, None, |state| state.is_none()))
+            }
+            key => drop(probe_nodes(form, engine, key, |_| true)),
+        };
+        timer.set_value(
+            may_probe.then(|| Timeout::new(PROBE_DEBOUNCE.as_millis() as u32, on_debounced)),
+        );
+        key
+    });
+    let focus_listener = window_event_listener(leptos::ev::focus, move |_| {
+        // On a hosted page, probing an unresponsive node could repeat a permission prompt that the
+        // user dismissed.
+        let should_probe = |state: Option<_>| {
+            state.is_some_and(|state| {
+                state == NodeProbeState::Ready || is_loopback_host(&document::page_host())
+            })
+        };
+        if form.entered_api_key().is_none() {
+            drop(probe_nodes(form, engine, None, should_probe));
+        }
+    });
+    on_cleanup(move || focus_listener.remove());
+}

@@ -1,0 +1,310 @@
+//! The header of a result: name, metadata and actions.
+
+use std::sync::Arc;
+
+use leptos::prelude::*;
+
+use super::export::ExportMenu;
+use super::linked::{ShareLinkButton, UnsavedRunMarker};
+use crate::browser::environment::{format_local_date, format_local_time};
+use crate::browser::files;
+use crate::page::actions::PageActions;
+use crate::page::components::{DropdownMenu, Icon, MenuItem, RenameForm};
+use crate::page::labels::TagsAndNoteLine;
+use crate::page::sections::render_byline;
+use crate::page::state::{
+    EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
+    RunMode, navigate_to,
+};
+use fwit_engine::capacity::CapacityOptions;
+use fwit_messages::OpenedRun;
+use fwit_model::plan::validate_plan;
+use fwit_present::document::Document;
+use fwit_present::import_source::has_start_time;
+use fwit_present::library::{LibraryCard, LibraryCardKind, run_file_name};
+use fwit_present::route::Route;
+use fwit_report::experiment::ExperimentTemplate;
+
+#[component]
+pub fn ResultHeader(
+    run: Arc<OpenedRun>,
+    renamed: Callback<Arc<OpenedRun>>,
+    document: Memo<Document>,
+) -> impl IntoView {
+    let plan = validate_plan(&run.view.plan).ok().filter(|_| run.view.source.is_none());
+    let id = use_context::<UnsavedRunMarker>().is_none().then(|| run.view.id.clone());
+    view! {
+        <header class="view-head">
+            <div class="view-head-row">
+                <EditableRunName run=run.clone() renamed />
+                <RunActionButtons run=run.clone() plan />
+            </div>
+            <div class="row byline">
+                {render_byline(document)}
+                <CompareWithPreviousLink run=run.clone() />
+                {id.map(|id| view! { <TagsAndNoteLine id /> })}
+            </div>
+            <RecoveredRunNotice run />
+        </header>
+    }
+}
+
+/// Returns a click handler that opens the “Sticky or not?” experiment form with this plan.
+pub(super) fn sticky_experiment_click_handler(
+    plan: fwit_model::plan::Plan,
+) -> impl Fn(leptos::ev::MouseEvent) {
+    let (form, experiment_form) =
+        (expect_context::<PlanFormState>(), expect_context::<ExperimentFormState>());
+    move |_| {
+        form.fill_from_plan(&plan);
+        experiment_form.open_with_template(form, ExperimentTemplate::Sticky);
+    }
+}
+
+/// Shows when a recovered run will be deleted, and a button to keep it.
+#[component]
+fn RecoveredRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let id = run.view.id.clone();
+    let stored_id = StoredValue::new(id.clone());
+    let expiry = Memo::new(move |_| library.expiry_time(&id));
+    let keep = move |_| {
+        let id = stored_id.get_value();
+        leptos::task::spawn_local(async move {
+            notices.ok_or_show_error(library.keep_permanently(&id).await);
+        });
+    };
+    move || {
+        expiry.get().map(|expires_at| {
+            view! {
+                <div class="note note-warn">
+                    <p>
+                        {format!(
+                            "This run was recovered. It will be deleted on {}, or sooner if there is \
+                             no room.",
+                            format_local_date(&expires_at),
+                        )}
+                    </p>
+                    <button type="button" class="button" on:click=keep>
+                        "Keep it"
+                    </button>
+                </div>
+            }
+        })
+    }
+}
+
+/// The run's name, with a button to rename it.
+#[component]
+pub(super) fn EditableRunName(
+    run: Arc<OpenedRun>,
+    renamed: Callback<Arc<OpenedRun>>,
+) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let (editing, is_in_library) =
+        (RwSignal::new(false), use_context::<UnsavedRunMarker>().is_none());
+    let name = if run.view.name.is_empty() {
+        "Run without a name".to_string()
+    } else {
+        run.view.name.clone()
+    };
+    let (old_name, id) = (run.view.name.clone(), run.view.id.clone());
+    let done = Callback::new(move |new: Option<String>| {
+        editing.set(false);
+        let Some(name) = new else { return };
+        let id = id.clone();
+        leptos::task::spawn_local(async move {
+            if let Some(run) = notices.ok_or_show_error(library.rename_run(&id, &name).await) {
+                // The view may no longer exist when the run is saved.
+                renamed.try_run(run);
+            }
+        });
+    });
+    move || {
+        if editing.get() {
+            let name = old_name.clone();
+            view! { <RenameForm name label="Name of the run" done /> }.into_any()
+        } else {
+            view! {
+                <div class="name-line">
+                    <h1 title=name.clone()>{name.clone()}</h1>
+                    {is_in_library
+                        .then(|| {
+                            view! {
+                                <button
+                                    type="button"
+                                    class="button-icon"
+                                    aria-label="Rename this run"
+                                    title="Rename"
+                                    on:click=move |_| editing.set(true)
+                                >
+                                    <Icon name="pen" />
+                                </button>
+                            }
+                        })}
+                </div>
+            }
+            .into_any()
+        }
+    }
+}
+
+/// A link that compares the run with the previous run of the same name, to see whether a change
+/// helped.
+#[component]
+fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let previous = Memo::new(move |_| {
+        let view = &run.view;
+        let last = library.cards.with(|cards| {
+            let same =
+                |card: &&LibraryCard| card.kind == LibraryCardKind::Run && card.name == view.name;
+            let previous = cards.iter().flatten().filter(same);
+            let previous = previous.filter(|card| card.started_at < view.started_at);
+            previous.max_by(|a, b| a.started_at.cmp(&b.started_at)).cloned()
+        });
+        let last = last.filter(|card| has_start_time(&card.started_at))?;
+        let route = Route::Compare(vec![last.id.clone(), view.id.clone()].into());
+        Some((route.to_string(), format_local_time(&last.started_at)))
+    });
+    move || {
+        previous.get().map(|(route, started_at)| {
+            view! {
+                <p class="run-before">
+                    <a href=route>{format!("Compare with the run before, of {started_at}")}</a>
+                </p>
+            }
+        })
+    }
+}
+
+/// Buttons for actions on the run.
+#[component]
+pub(super) fn RunActionButtons(
+    run: Arc<OpenedRun>,
+    plan: Option<fwit_model::plan::Plan>,
+) -> impl IntoView {
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
+    let shown_id = run.view.id.clone();
+    let for_download = run.clone();
+    let save = move |_| {
+        let name = run_file_name(&for_download.view.name, &for_download.view.id);
+        let run = for_download.clone();
+        leptos::task::spawn_local(async move {
+            // The saved file has the current tags and note. If the run was deleted, the opened file
+            // is saved instead.
+            let json =
+                library.latest_file_text(&run.view.id).await.unwrap_or_else(|_| run.json.clone());
+            notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
+        });
+    };
+    let for_delete = run.clone();
+    let delete = move |_| {
+        let card = fwit_present::library::LibraryCard::from_run(
+            &for_delete.view,
+            for_delete.json.len() as u64,
+        );
+        actions.delete_with_undo(vec![card]);
+        navigate_to(&Route::LIBRARY);
+    };
+    let others = Memo::new(move |_| {
+        library.cards.with(|cards| {
+            cards
+                .iter()
+                .flatten()
+                .filter(|c| c.id != shown_id && c.kind == LibraryCardKind::Run)
+                .map(|c| (c.id.clone(), c.name.clone(), c.started_at.clone()))
+                .collect::<Vec<_>>()
+        })
+    });
+    let (id, for_export) = (run.view.id.clone(), run.clone());
+    let own_start = run.view.started_at.clone();
+    // The older run is the baseline.
+    let compare = move |other: String| {
+        let found = others.with_untracked(|all| all.iter().find(|(id, ..)| *id == other).cloned());
+        let Some((other, _, other_start)) = found else { return };
+        let pair = if other_start <= own_start { [other, id.clone()] } else { [id.clone(), other] };
+        navigate_to(&Route::Compare(pair.to_vec().into()));
+    };
+    let (is_in_library, for_link) = (use_context::<UnsavedRunMarker>().is_none(), run.clone());
+    let (engine, run_id) = (expect_context::<EngineClient>(), run.view.id.clone());
+    let capacity_result = run.view.capacity.clone();
+    let run_again = plan.clone().map(|plan| {
+        let capacity =
+            capacity_result.map(|found| CapacityOptions::from_previous_search(&found, &plan));
+        // A run from a file or a link may name nodes that this user does not want to send load to.
+        let busy = move || engine.status.with(EngineStatus::is_busy);
+        let run_again = move |_| {
+            if engine.was_run_in_this_tab(&run_id) {
+                form.fill_from_plan(&plan);
+                let mode = RunMode { capacity: capacity.clone(), ..RunMode::default() };
+                notices.ok_or_show_error(actions.start_run_in_mode(
+                    mode,
+                    plan.clone(),
+                    form.entered_api_key(),
+                    None,
+                    false,
+                ));
+            } else {
+                form.open_with_plan(&plan);
+            }
+        };
+        view! {
+            <button type="button" class="button button-main" disabled=busy on:click=run_again>
+                <Icon name="play" />
+                "Run again"
+            </button>
+        }
+    });
+    view! {
+        <div class="row acts">
+            {run_again}
+            <button type="button" class="button" on:click=save>
+                <Icon name="down" />
+                "Save JSON"
+            </button>
+            <ExportMenu run=for_export />
+            <ShareLinkButton run=for_link />
+            <Show when=move || is_in_library && others.with(|o| !o.is_empty())>
+                <select
+                    class="button"
+                    aria-label="Compare with another run"
+                    on:change:target={
+                        let compare = compare.clone();
+                        move |event| compare(event.target().value())
+                    }
+                >
+                    <option value="">"Compare with…"</option>
+                    {move || {
+                        others
+                            .get()
+                            .into_iter()
+                            .map(|(id, name, other_start)| {
+                                let other_start = has_start_time(&other_start).then(|| format!(" ({})", format_local_time(&other_start)));
+                                let label = name + &other_start.unwrap_or_default();
+                                view! { <option value=id>{label}</option> }
+                            })
+                            .collect_view()
+                    }}
+                </select>
+            </Show>
+            <DropdownMenu label="More">
+                {plan
+                    .map(|plan| {
+                        let used = plan.clone();
+                        let use_plan = move |_| form.open_with_plan(&used);
+                        view! {
+                            <MenuItem label="Sticky or not?" on_click=sticky_experiment_click_handler(plan.clone()) />
+                            <MenuItem label="Use this plan" on_click=use_plan />
+                            <MenuItem
+                                label="Copy plan link"
+                                on_click=move |_| actions.copy_plan_link(&plan)
+                            />
+                        }
+                    })}
+                {is_in_library.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
+            </DropdownMenu>
+        </div>
+    }
+}

@@ -1,0 +1,129 @@
+//! Small multiples: the same small chart for each operation or each node, the slowest first.
+
+use std::sync::Arc;
+
+use leptos::prelude::*;
+
+use crate::page::chart::{ChartDataTable, ChartFigure};
+use crate::page::state::ResultFilters;
+use fwit_chart::figure::Chart;
+use fwit_chart::legend_symbol;
+use fwit_messages::OpenedRun;
+use fwit_present::charts::CurveGrouping;
+use fwit_present::small_multiples::{
+    MAX_EXPANDED_CHARTS, SmallMultiples, SmallMultiplesMetric, build_small_multiples,
+    has_small_multiples,
+};
+
+/// Renders nothing if there is only one operation and one node.
+#[component]
+pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
+    let ways = [(CurveGrouping::Operation, "by operation"), (CurveGrouping::Node, "by node")];
+    let ways: Vec<_> =
+        ways.into_iter().filter(|(by, _)| has_small_multiples(&run.view, *by)).collect();
+    let Some(first) = ways.first().map(|(by, _)| *by) else { return ().into_any() };
+    let (by, over) = (RwSignal::new(first), RwSignal::new(SmallMultiplesMetric::Latency));
+    let drawn = Memo::new_with_compare(
+        move |_| {
+            build_small_multiples(&run.view, by.get(), over.get(), looked.measure.get())
+                .map_err(|e| e.to_string())
+        },
+        |_, _| true,
+    );
+    view! {
+        <div>
+            <div class="chart-options">
+                {(ways.len() > 1).then(|| view! { <RadioSwitch name="multiples-by" legend="Charts" ways chosen=by /> })}
+                <RadioSwitch
+                    name="multiples-over"
+                    legend="What they show"
+                    ways=vec![(SmallMultiplesMetric::Latency, "latency"), (SmallMultiplesMetric::Rate, "rate")]
+                    chosen=over
+                />
+                <span class="hint">"One scale, the slowest first."</span>
+            </div>
+            {move || match drawn.get() {
+                Ok(drawn) => view! { <SmallMultiplesCharts drawn looked /> }.into_any(),
+                Err(error) => view! { <p class="wrong">{error}</p> }.into_any(),
+            }}
+        </div>
+    }
+    .into_any()
+}
+
+#[component]
+fn RadioSwitch<T: Copy + PartialEq + Send + Sync + 'static>(
+    /// The `name` attribute of the radio buttons.
+    name: &'static str,
+    legend: &'static str,
+    ways: Vec<(T, &'static str)>,
+    chosen: RwSignal<T>,
+) -> impl IntoView {
+    let radio = |(value, label): (T, &'static str)| {
+        view! {
+            <label>
+                <input
+                    type="radio"
+                    name=name
+                    prop:checked=move || chosen.get() == value
+                    on:change=move |_| chosen.set(value)
+                />
+                <span>{label}</span>
+            </label>
+        }
+    };
+    view! {
+        <fieldset class="switch">
+            <legend class="visually-hidden">{legend}</legend>
+            {ways.into_iter().map(radio).collect_view()}
+        </fieldset>
+    }
+}
+
+#[component]
+fn SmallMultiplesCharts(drawn: SmallMultiples, looked: ResultFilters) -> impl IntoView {
+    let Some(all) = drawn.combined else {
+        return view! { <p class="hint">"Nothing was recorded."</p> }.into_any();
+    };
+    let legend_entries = drawn.charts.first().map(|chart| chart.legend()).unwrap_or_default();
+    let key = |entry: fwit_chart::figure::LegendEntry| {
+        view! {
+            <li class="chart-key chart-key-plain">
+                <span inner_html=legend_symbol::render_symbol_svg(entry.symbol, entry.colour)></span>
+                {entry.label}
+            </li>
+        }
+    };
+    let mut shown = drawn.charts;
+    let rest = StoredValue::new(shown.split_off(shown.len().min(MAX_EXPANDED_CHARTS)));
+    let more = rest.with_value(Vec::len);
+    let open = RwSignal::new(false);
+    view! {
+        <ul class="chart-legend">{legend_entries.into_iter().map(key).collect_view()}</ul>
+        <ChartGrid charts=shown looked />
+        {(more > 0)
+            .then(|| {
+                view! {
+                    <details class="multiples-rest" on:toggle:target=move |e| open.set(e.target().open())>
+                        <summary>{format!("{more} faster ones")}</summary>
+                        <Show when=move || open.get()>
+                            <ChartGrid charts=rest.get_value() looked />
+                        </Show>
+                    </details>
+                }
+            })}
+        <div class="chart">
+            <ChartDataTable chart=Signal::stored(all) />
+        </div>
+    }
+    .into_any()
+}
+
+#[component]
+fn ChartGrid(charts: Vec<Arc<dyn Chart>>, looked: ResultFilters) -> impl IntoView {
+    let figure = |chart: Arc<dyn Chart>| {
+        let (cursor, stretch) = (Some(looked.cursor), Some(looked.time_range));
+        view! { <ChartFigure chart=Signal::stored(chart) height=130.0 cursor stretch small=true /> }
+    };
+    view! { <div class="multiples">{charts.into_iter().map(figure).collect_view()}</div> }
+}

@@ -1,0 +1,68 @@
+//! Tracks which validation problems a form shows, and at which fields.
+
+use std::collections::BTreeSet;
+
+use leptos::prelude::*;
+
+use fwit_model::plan::ValidationProblem;
+use fwit_present::plan_form::{control_for_field, control_id, problem_messages_for_field};
+
+/// A form's validation state. A field's problems are shown once the user has left the field or has
+/// tried to start.
+#[derive(Clone, Copy)]
+pub struct FormValidation {
+    /// The prefix of the DOM ids of the form's controls.
+    id_prefix: &'static str,
+    /// All problems of the form.
+    pub problems: Memo<Vec<ValidationProblem>>,
+    /// Whether the user has tried to start. All problems are shown then.
+    pub submit_attempted: RwSignal<bool>,
+    touched: RwSignal<BTreeSet<String>>,
+}
+
+impl FormValidation {
+    pub fn new(prefix: &'static str, problems: Memo<Vec<ValidationProblem>>) -> FormValidation {
+        FormValidation {
+            id_prefix: prefix,
+            problems,
+            submit_attempted: RwSignal::new(false),
+            touched: RwSignal::new(BTreeSet::new()),
+        }
+    }
+
+    /// Returns the DOM id of a field's control.
+    pub fn field_id(self, field: &str) -> String {
+        control_id(self.id_prefix, field)
+    }
+
+    /// Records that the user has left a field, so that its problems are shown.
+    pub fn mark_touched(self, field: &str) {
+        self.touched.update(|t| {
+            t.insert(control_for_field(field));
+        });
+    }
+
+    /// Forgets which fields the user has left, because the form has other fields now.
+    pub fn clear_touched(self) {
+        self.touched.update(BTreeSet::clear);
+    }
+
+    /// Clears the touched fields and the submit attempt.
+    pub fn reset(self) {
+        self.clear_touched();
+        self.submit_attempted.set(false);
+    }
+
+    pub fn should_show_problems(self, field: &str) -> bool {
+        self.submit_attempted.get() || self.touched.with(|t| t.contains(&control_for_field(field)))
+    }
+
+    /// Returns the problems to show at a field.
+    pub fn visible_messages(self, field: &str) -> Vec<String> {
+        if self.should_show_problems(field) {
+            self.problems.with(|p| problem_messages_for_field(p, field))
+        } else {
+            Vec::new()
+        }
+    }
+}

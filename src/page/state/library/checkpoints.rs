@@ -1,0 +1,165 @@
+//! Saves checkpoints of runs in progress, and recovers interrupted runs from them.
+
+use super::RunLibrary;
+use crate::browser::environment::{now_rfc3339, rfc3339_in_days, seconds_since};
+use crate::browser::locks;
+use crate::browser::run_store::{RunStore, RunStoreError, StoredCheckpoint};
+use crate::page::state::{LibraryItem, run_name_from_lock};
+use fwit_messages::RunCheckpointData;
+
+use leptos::prelude::*;
+
+/// Days until a recovered run is deleted, unless the user keeps it.
+const RECOVERED_RETENTION_DAYS: u32 = 30;
+
+/// A run counts as interrupted if its checkpoint is older than this. Checkpoints are saved every
+/// five seconds.
+const STALE_CHECKPOINT_AGE_S: f64 = 20.0;
+
+/// Returns when a checkpoint's head was saved, as RFC 3339.
+fn checkpoint_saved_at(head: &str) -> Option<String> {
+    #[derive(serde::Deserialize)]
+    struct HeadTimestamp {
+        finished_at: String,
+    }
+    fwit_model::json::parse_object::<HeadTimestamp>(head.as_bytes())
+        .ok()
+        .map(|timestamp| timestamp.finished_at)
+}
+
+impl RunLibrary {
+    /// Resets the checkpoint counters for a new run.
+    pub fn reset_checkpoint_state(self) {
+        self.inner.update_value(|inner| (inner.checkpoint_parts, inner.warned) = (0, false));
+    }
+
+    /// Saves a checkpoint of the current run.
+    ///
+    /// # Errors
+    /// If it cannot be saved. Only the first such error of a run is returned.
+    pub async fn save_checkpoint(
+        self,
+        id: &str,
+        checkpoint: &RunCheckpointData,
+    ) -> Result<(), RunStoreError> {
+        let number = self.inner.try_update_value(|inner| {
+            inner.checkpoint_parts += 1;
+            inner.checkpoint_parts
+        });
+        let checkpoint = match self.get_or_open_store().await {
+            Ok(store) => {
+                store
+                    .save_checkpoint(id, &checkpoint.head, number.unwrap_or(1), &checkpoint.part)
+                    .await
+            }
+            Err(error) => Err(error),
+        };
+        let warned = self.inner.try_update_value(|inner| {
+            let warned = inner.warned;
+            inner.warned |= checkpoint.is_err();
+            warned
+        });
+        checkpoint.or_else(|error| if warned == Some(true) { Ok(()) } else { Err(error) })
+    }
+
+    /// Restores a run from its checkpoint, or returns `None` if it has none. The run is not added
+    /// to the library.
+    pub async fn restore_from_checkpoint(self, id: &str) -> Result<Option<LibraryItem>, String> {
+        let store = self.get_or_open_store().await.map_err(|error| error.to_string())?;
+        match store.load_checkpoint(id, 0).await.map_err(|error| error.to_string())? {
+            Some(StoredCheckpoint { head, parts }) => {
+                let analysis = self.inner.with_value(|inner| inner.analysis.clone());
+                analysis.recover_from_checkpoint(head, parts).await.map(Some)
+            }
+            None => Ok(None),
+        }
+    }
+
+    /// Returns a run's checkpoint without its first `known_parts` parts, or `None` if it has none.
+    pub async fn load_checkpoint(
+        self,
+        id: &str,
+        known_parts: u32,
+    ) -> Result<Option<StoredCheckpoint>, String> {
+        let store = self.get_or_open_store().await.map_err(|error| error.to_string())?;
+        // Parts are numbered from 1.
+        store
+            .load_checkpoint(id, known_parts.saturating_add(1))
+            .await
+            .map_err(|error| error.to_string())
+    }
+
+    /// Builds a run from a checkpoint that covers it from its first second.
+    pub async fn build_run_from_full_checkpoint(
+        self,
+        checkpoint: RunCheckpointData,
+    ) -> Result<LibraryItem, String> {
+        let analysis = self.inner.with_value(|inner| inner.analysis.clone());
+        analysis.recover_from_checkpoint(checkpoint.head, vec![checkpoint.part]).await
+    }
+
+    /// Deletes the checkpoint of a run that has finished and been saved.
+    pub async fn delete_checkpoint(self, id: &str) {
+        if let Ok(store) = self.get_or_open_store().await {
+            // If this fails, the run is recovered at the next visit. At worst, the library has it
+            // twice.
+            let _ = store.delete_checkpoint(id).await;
+        }
+    }
+
+    /// Returns the ids of runs that have a checkpoint. Some may still be in progress in another
+    /// tab.
+    pub async fn checkpoint_ids(self) -> Vec<String> {
+        let Ok(store) = self.get_or_open_store().await else { return Vec::new() };
+        let ids = store.checkpoint_ids().await.unwrap_or_default();
+        if locks::held_lock_names().await.is_some() {
+            ids
+        } else {
+            self.filter_stale_checkpoints(&store, ids).await
+        }
+    }
+
+    /// Returns the ids whose checkpoints are stale. Used when the browser does not report other
+    /// tabs' locks.
+    async fn filter_stale_checkpoints(self, store: &RunStore, ids: Vec<String>) -> Vec<String> {
+        let mut stale = Vec::new();
+        for id in ids {
+            let head = store
+                .load_checkpoint(&id, u32::MAX)
+                .await
+                .ok()
+                .flatten()
+                .map(|checkpoint| checkpoint.head);
+            let saved_at = head.and_then(|head| checkpoint_saved_at(&head));
+            if saved_at
+                .and_then(|at| seconds_since(&at))
+                .is_none_or(|s| s.abs() > STALE_CHECKPOINT_AGE_S)
+            {
+                stale.push(id);
+            }
+        }
+        stale
+    }
+
+    /// Returns the name of the run that another tab has in progress.
+    pub async fn run_name_in_other_tab(self) -> Option<String> {
+        let held = locks::held_lock_names().await?;
+        held.iter().find_map(|lock| run_name_from_lock(lock).map(ToString::to_string))
+    }
+
+    /// Adds a recovered run. It is deleted after 30 days, unless the user keeps it.
+    pub async fn add_recovered(self, item: LibraryItem) -> Result<(), RunStoreError> {
+        let mut card = item.card();
+        card.expires_at = rfc3339_in_days(RECOVERED_RETENTION_DAYS);
+        self.save_and_refresh(item, card, true).await
+    }
+
+    /// Returns when a recovered run will be deleted, RFC 3339; `None` if it is kept.
+    pub fn expiry_time(self, id: &str) -> Option<String> {
+        self.cards.with(|cards| {
+            let card = cards.iter().flatten().find(|card| card.id == id)?;
+            let is_expired = card.expires_at.as_str() <= now_rfc3339().as_str();
+            Some(card.expires_at.clone()).filter(|until| !until.is_empty() && !is_expired)
+        })
+    }
+}
