@@ -15,8 +15,8 @@ use fwit_drive::{
 };
 use fwit_drive::{BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgress as Seen};
 use fwit_model::plan::Plan;
-use fwit_present::route::Route;
-use fwit_present::watch;
+use fwit_present::page::route::Route;
+use fwit_present::page::watch;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::format::ExperimentFile;
 use fwit_report::run::remote_progress::WatchedRun;

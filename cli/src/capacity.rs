@@ -1,10 +1,10 @@
 //! `fwit capacity`: finds the highest request rate that stays within a limit.
 
 use anyhow::{Result, anyhow};
-use fwit_engine::capacity::CapacityOptions;
+use fwit_engine::load::capacity::CapacityOptions;
 use fwit_model::json;
-use fwit_present::capacity;
 use fwit_present::library::run_file_name;
+use fwit_present::run::capacity;
 use fwit_quantities::units::Micros;
 
 use crate::exit::ExitOutcome;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use anyhow::{Result, ensure};
-use fwit_present::compared_runs::RunStyle;
+use fwit_present::comparison::compared_runs::RunStyle;
 use fwit_present::document::comparison::{ComparisonInput, comparison_document};
 use fwit_report::run::compare::{RunComparison, build_run_comparison};
 use fwit_report::run::intervals::{IntervalJob, PerSecondLatencies, add_intervals_to_comparison};

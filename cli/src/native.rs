@@ -8,13 +8,13 @@ use std::sync::{Arc, OnceLock};
 use std::thread::available_parallelism;
 
 use anyhow::{Result, anyhow};
-use fwit_engine::capacity::CapacitySearch;
-use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::environment::{
     Clock as _, FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
 use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
+use fwit_engine::load::capacity::CapacitySearch;
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_gateway::tls;
 use fwit_model::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_native::clock::NativeClock;

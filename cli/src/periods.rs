@@ -3,9 +3,9 @@
 use std::cell::RefCell;
 
 use anyhow::{Context as _, Result};
-use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{RunStartError, StopHandle};
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_present::experiment::experiment_progress_message as period_words;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::format::ExperimentFile;

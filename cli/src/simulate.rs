@@ -6,9 +6,9 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
-use fwit_engine::capacity::CapacitySearch;
 use fwit_engine::environment::Clock as _;
 use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_engine::sim::variants::transports_for_variants;

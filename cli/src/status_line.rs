@@ -1,6 +1,7 @@
 //! The status of a run in progress, as one line.
 
-use fwit_present::{capacity, number_format, run_messages};
+use fwit_present::number_format;
+use fwit_present::run::{capacity, messages};
 use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_report::run::view::{LiveRunPhase, LiveSnapshot};
 
@@ -44,7 +45,7 @@ impl StatusLine {
         let [p50, p99] = &self.p50_p99_ms;
         let phase = match self.phase {
             LiveRunPhase::Measuring => String::new(),
-            other => format!("{} ", run_messages::phase_label(other, self.verify)),
+            other => format!("{} ", messages::phase_label(other, self.verify)),
         };
         format!(
             "{phase}{elapsed} of {total} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",

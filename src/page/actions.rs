@@ -20,8 +20,8 @@ use crate::browser::{clipboard, document};
 use fwit_messages::RunFailure;
 use fwit_model::plan::{Plan, ValidationProblem, encode_plan_link};
 use fwit_model::secret::api_key_problem;
-use fwit_present::route::Route;
-use fwit_present::run_messages::{self, trust_origins_prompt};
+use fwit_present::page::route::Route;
+use fwit_present::run::messages::{self, trust_origins_prompt};
 use fwit_report::experiment::format::{ExperimentFile, PeriodFile};
 use fwit_report::experiment::{self, Experiment};
 
@@ -165,14 +165,14 @@ impl PageActions {
                 },
                 Some(name) if on_end.is_some() => report_failure(format!(
                     "{} Stop it there first, or give the option `beside: true`.",
-                    run_messages::other_tab_running_warning(&name)
+                    messages::other_tab_running_warning(&name)
                 )),
                 Some(name) => {
                     let yes = Callback::new(move |()| {
                         self.notices.ok_or_show_error(begin(None));
                     });
                     let no = ("Cancel".to_string(), Callback::new(|()| {}));
-                    let text = run_messages::other_tab_running_warning(&name);
+                    let text = messages::other_tab_running_warning(&name);
                     self.notices.show_question(text, vec![("Start anyway".into(), yes), no]);
                 }
             }

@@ -14,11 +14,11 @@ use super::state::{
     EngineClient, EngineStatus, PlanFormState, RunLibrary, RunMode, RunOutcome, navigate_to,
 };
 use crate::browser::files::InputFile;
-use fwit_engine::addresses;
-use fwit_engine::check::NodeConnectionCheck;
-use fwit_engine::controls::RunControl;
+use fwit_engine::cluster::addresses;
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_engine::load::controls::RunControl;
 use fwit_model::plan::{Plan, ValidationProblem, preset_plan, serialization};
-use fwit_present::route::Route;
+use fwit_present::page::route::Route;
 use fwit_report::experiment::{self, ExperimentError};
 use fwit_report::live_summary::LiveSummary;
 use fwit_report::run::compare::build_run_comparison;

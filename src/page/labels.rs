@@ -5,9 +5,9 @@ use leptos::prelude::*;
 use super::components::Icon;
 use super::state::{CurrentRoute, LibraryEditError, RunLibrary, navigate_to};
 use fwit_present::library::LibraryCard;
-use fwit_present::library_edit::LibraryEdit;
-use fwit_present::library_search::add_tag_filter;
-use fwit_present::route::Route;
+use fwit_present::library::edit::LibraryEdit;
+use fwit_present::library::search::add_tag_filter;
+use fwit_present::page::route::Route;
 use fwit_run::labels::{MAX_NOTE_CHARS, MAX_TAG_CHARS, MAX_TAGS, UserLabels};
 
 /// Tags as buttons that search for them.

@@ -12,9 +12,9 @@ use fwit_model::plan::PlanDraft;
 use fwit_present::document::PageControl;
 use fwit_present::document::live::live_document;
 use fwit_present::number_format;
-use fwit_present::run_messages;
-use fwit_present::simulated::{self, SimulationProgress};
-use fwit_present::view_state::ResultTab;
+use fwit_present::page::view_state::ResultTab;
+use fwit_present::run::messages;
+use fwit_present::run::simulated::{self, SimulationProgress};
 use fwit_report::run::view::LiveRunPhase;
 
 /// The live view. Without a run, it shows what to do next.
@@ -137,9 +137,8 @@ pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
 #[component]
 fn RunningView(engine: EngineClient) -> impl IntoView {
     let name = move || engine.plan.with(|p| p.as_ref().map(|p| p.name.clone()).unwrap_or_default());
-    let description = move || {
-        engine.plan.with(|p| p.as_ref().map(run_messages::describe_plan).unwrap_or_default())
-    };
+    let description =
+        move || engine.plan.with(|p| p.as_ref().map(messages::describe_plan).unwrap_or_default());
     let total_s = engine
         .plan
         .with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.total_duration().as_secs()));
@@ -172,7 +171,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
     let phase_label = move || match phase.get() {
         _ if stopping.get() => "stopping",
-        phase => run_messages::phase_label(phase, engine.live.with_untracked(|l| l.plan.verify)),
+        phase => messages::phase_label(phase, engine.live.with_untracked(|l| l.plan.verify)),
     };
     let expected_duration = engine
         .plan
@@ -206,8 +205,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
         })
     });
     // For screen readers: a message that changes after each tenth of the run.
-    let announcement =
-        Memo::new(move |_| engine.live.with(run_messages::accessible_progress_message));
+    let announcement = Memo::new(move |_| engine.live.with(messages::accessible_progress_message));
     view! {
         <div class="progress">
             <progress

@@ -13,10 +13,10 @@ use super::sections::render_byline;
 use crate::browser::document;
 use fwit_present::document::PageControl;
 use fwit_present::document::run::lead_only_document;
-use fwit_present::route::Route;
-use fwit_present::share_link_messages::omitted_data_message;
-use fwit_present::verdict::NEAR_READS_BUTTON_LABEL;
-use fwit_present::view_state::ResultViewState;
+use fwit_present::page::route::Route;
+use fwit_present::page::share_link_messages::omitted_data_message;
+use fwit_present::page::view_state::ResultViewState;
+use fwit_present::run::verdict::NEAR_READS_BUTTON_LABEL;
 use fwit_report::run::link::decode_run_link;
 use fwit_report::run::summary;
 

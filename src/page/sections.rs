@@ -12,7 +12,7 @@ use crate::browser::files;
 use crate::browser::listener::EventListener;
 use fwit_export::ExportFormat;
 use fwit_present::document::{Document, Section};
-use fwit_present::view_state::ResultTab;
+use fwit_present::page::view_state::ResultTab;
 
 /// Renders the metadata line below a title, with the start in local time.
 pub fn render_byline(document: Memo<Document>) -> impl IntoView {

@@ -8,10 +8,11 @@ use leptos::prelude::*;
 use super::blocks::render_plain_blocks;
 use super::state::{ResultFilters, RunLibrary};
 use fwit_messages::OpenedRun;
+use fwit_present::charts;
 use fwit_present::document::{Block, ChartSync, DocumentTable, charts_block};
-use fwit_present::selection::{SelectionTableRow, describe_selection, selection_table_rows};
-use fwit_present::slowest_requests;
-use fwit_present::{charts, latency_breakdown};
+use fwit_present::run::latency_breakdown;
+use fwit_present::run::selection::{SelectionTableRow, describe_selection, selection_table_rows};
+use fwit_present::run::slowest_requests;
 use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::Measure;
 use fwit_report::run::view::RunView;
@@ -74,7 +75,7 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
         <Show when=move || !requested.with(RunSelection::is_whole_run)>
             <p class="part-chip">
                 <button type="button" class="chip" aria-pressed="true" title="Show the whole run" on:click=clear>
-                    {move || requested.with(fwit_present::selection::selection_label)}
+                    {move || requested.with(fwit_present::run::selection::selection_label)}
                     " ✕"
                 </button>
             </p>

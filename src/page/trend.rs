@@ -8,11 +8,11 @@ use super::components::{MethodLink, SimulatedBadge};
 use super::state::{CurrentRoute, RunLibrary, navigate_to};
 use crate::browser::environment::{format_local_time, local_epoch_seconds};
 use fwit_present::library::LibraryCard;
-use fwit_present::library_search::LibraryQuery;
+use fwit_present::library::search::LibraryQuery;
+use fwit_present::library::trend::{LocalTime, RunTrend, TrendRun};
 use fwit_present::number_format::{format_ms, format_percent};
-use fwit_present::route::{Route, TrendQuery};
+use fwit_present::page::route::{Route, TrendQuery};
 use fwit_present::statistical_methods::SECTIONS;
-use fwit_present::trend::{LocalTime, RunTrend, TrendRun};
 use fwit_quantities::units::format_three_digits;
 
 /// The trend of the runs that the URL lists, or that its search query finds.

@@ -11,7 +11,9 @@ use fwit_present::document::{
     Block, ChartSync, ColorTone, DocumentTable, MetricTile, TableCell, charts_block, number_column,
     text_column,
 };
-use fwit_present::watch::{WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows};
+use fwit_present::page::watch::{
+    WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows,
+};
 use fwit_report::run::remote_progress::WatchedRun;
 
 /// The URL of the run's state, and the interval between requests for it.

@@ -1,7 +1,7 @@
 //! Summarizes the comparison of two builds in one line, and as JSON.
 
-use fwit_present::checks::describe_worst_problem;
 use fwit_present::experiment::format_metric_value;
+use fwit_present::run::checks::describe_worst_problem;
 use fwit_quantities::ratio::{describe_ratio, is_shown_as_multiple};
 use fwit_quantities::units::format_three_digits;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};

@@ -308,7 +308,7 @@ pub struct CapacityFlags {
     /// A plan's file, or the name of one that `fwit plan` prints
     pub plan: PathBuf,
     /// The limit, written as a threshold of a plan: a percentile or the share of errors
-    #[arg(long, value_name = "THRESHOLD", default_value = fwit_engine::capacity::DEFAULT_CAPACITY_LIMIT)]
+    #[arg(long, value_name = "THRESHOLD", default_value = fwit_engine::load::capacity::DEFAULT_CAPACITY_LIMIT)]
     pub limit: String,
     /// The highest rate to try, in requests per second [default: ten times the plan's rate; 10,000
     /// if the plan has clients and no rate]

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
-use fwit_present::run_messages;
+use fwit_present::run::messages;
 use fwit_quantities::units::Micros;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
 use fwit_report::run::intervals::regression::{
@@ -46,8 +46,8 @@ impl BaselineRules {
             format!(
                 "--fail-on can't judge this run: it takes {} of measured time, and the plan has {}. Set \
                  load.duration_s to {MIN_SECONDS_FOR_INTERVAL} or more.",
-                run_messages::format_planned_duration(needed),
-                run_messages::format_planned_duration(measured)
+                messages::format_planned_duration(needed),
+                messages::format_planned_duration(measured)
             )
         })
     }

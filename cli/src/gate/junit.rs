@@ -1,6 +1,6 @@
 //! Checks as JUnit XML, which every CI server shows.
 
-use fwit_present::checks::describe_check;
+use fwit_present::run::checks::describe_check;
 use fwit_report::checks::{Check, CheckKind, CheckStatus};
 use quick_xml::escape::escape;
 

@@ -111,10 +111,10 @@ pub fn print_json(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Res
 /// The fields of `--json` for a run. `file` is where it was saved.
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let result = match &run.capacity {
-        Some(capacity) => fwit_present::capacity::capacity_summary(capacity),
-        None => fwit_present::verdict::run_verdict(run).headline,
+        Some(capacity) => fwit_present::run::capacity::capacity_summary(capacity),
+        None => fwit_present::run::verdict::run_verdict(run).headline,
     };
-    let problem = fwit_present::checks::describe_worst_problem(run.checks.iter());
+    let problem = fwit_present::run::checks::describe_worst_problem(run.checks.iter());
     let (total, events) = (&run.total, &run.subscribers);
     let events = (!events.list.is_empty())
         .then(|| json!({ "delivered": events.total_delivered(), "lost": events.total_lost() }));

@@ -5,7 +5,7 @@ mod histogram;
 
 use anyhow::Result;
 use fwit_present::document::{experiment, run};
-use fwit_present::run_messages;
+use fwit_present::run::messages;
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::view::RunView;
 
@@ -39,7 +39,7 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
                 OpenedItem::Experiment(item) => write_experiment(&mut sheet, &item.1),
                 OpenedItem::Plan(plan) => {
                     sheet.add_paragraph(TerminalTone::Strong, &plan.name);
-                    sheet.add_paragraph(TerminalTone::Plain, &run_messages::describe_plan(&plan));
+                    sheet.add_paragraph(TerminalTone::Plain, &messages::describe_plan(&plan));
                     sheet.add_paragraph(TerminalTone::Faint, "A plan: `fwit run` runs it.");
                 }
             }

@@ -8,8 +8,8 @@ use std::fs;
 use std::rc::Rc;
 use std::thread;
 
-use fwit_engine::capacity::CapacityOptions;
 use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_model::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;

@@ -1,7 +1,7 @@
 //! Exports a run's tables as CSV: one row per operation, node and measure, with counts, errors by
 //! kind and percentiles.
 
-use fwit_present::import_source::has_start_time;
+use fwit_present::run::import_source::has_start_time;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_report::run::compare::percentile_name;
 use fwit_report::run::view::{

@@ -8,7 +8,7 @@ use std::io::Cursor;
 
 use fwit_export::{ExportError, ExportFormat, ExportSelection, export_run};
 use fwit_import::{ImportedItem, import_file};
-use fwit_present::compared_runs::RunStyle;
+use fwit_present::comparison::compared_runs::RunStyle;
 use fwit_present::document::comparison::{ComparisonInput, comparison_document};
 use fwit_quantities::sample::Measure;
 use fwit_report::run::compare::build_run_comparison;

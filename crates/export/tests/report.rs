@@ -5,7 +5,7 @@
 use crate::simulated;
 
 use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_present::table_cells::{StatColumn, latency_table_cell};
+use fwit_present::run::table_cells::{StatColumn, latency_table_cell};
 use fwit_quantities::sample::Measure;
 use fwit_report::run::summary;
 use fwit_report::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
@@ -65,7 +65,7 @@ fn report_figures_match_page() {
         found.iter().any(|r| Some(&r[0]) == row.node.as_ref() && r[7].ends_with(&p99))
     }));
     for expected_text in [
-        fwit_present::run_messages::describe_run_totals(&view),
+        fwit_present::run::messages::describe_run_totals(&view),
         view.latency_groups.headline.clone(),
         "50 clients, sticky".into(),
         "2026-11-21 10:00:00 UTC".into(),

@@ -1,6 +1,6 @@
 //! Messages about extra addresses and connections in the plan form.
 
-use fwit_engine::addresses::{
+use fwit_engine::cluster::addresses::{
     AddressSearchError, CONNECTIONS_PER_ORIGIN, MAX_BROWSER_CONNECTIONS, max_clients_per_node,
 };
 use fwit_model::plan::{LoadModel, NodeConfig, Plan};

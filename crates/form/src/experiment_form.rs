@@ -1,7 +1,7 @@
 //! The form for an experiment: where problems are shown, and the labels of its fields.
 
 use fwit_model::plan::{PlanField, PlanFieldKind, ValidationProblem};
-use fwit_present::plan_form;
+use fwit_present::page::plan_form;
 
 pub fn experiment_field_label(field: &str) -> String {
     let parts: Vec<&str> = field.splitn(3, '.').collect();

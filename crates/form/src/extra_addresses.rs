@@ -4,16 +4,16 @@
 //! Extra addresses that the user typed, and those of an opened plan, change only at the user's
 //! request.
 //!
-//! The page sends the probe requests, `fwit_engine::addresses` computes how many addresses are
+//! The page sends the probe requests, `fwit_engine::cluster::addresses` computes how many addresses are
 //! needed, and [`address_messages`](super::address_messages) has the messages.
 
 use std::collections::BTreeMap;
 
-use fwit_engine::addresses::{
+use fwit_engine::cluster::addresses::{
     AddressSearchError, AddressSearchResult, address_probe_plan, address_search_results,
     addresses_needed_per_node, candidate_addresses,
 };
-use fwit_engine::check::NodeConnectionCheck;
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_model::plan::{BaseUrl, NodeConfig, NodeDraft, Plan, PlanDraft};
 
 /// Number of extra addresses that one click adds while the form is not a valid plan.
@@ -210,7 +210,7 @@ pub fn address_count_to_add(draft: &PlanDraft) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_engine::check::AddressProbeResult;
+    use fwit_engine::diagnostics::connection_check::AddressProbeResult;
     use fwit_model::plan::preset_plan;
 
     fn quick_preset_draft() -> PlanDraft {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use fwit_engine::check::{AddressProbeResult, FindingSeverity};
+use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeverity};
 use fwit_model::plan::address_list::{AddressListEntry, parse_address_list};
 use fwit_model::plan::{BaseUrl, NodeDraft, PlanDraft};
 use fwit_present::document::ColorTone;
-use fwit_present::node_status::{NodeStatusRow, notable_slowdown_factor};
+use fwit_present::run::node_status::{NodeStatusRow, notable_slowdown_factor};
 use fwit_quantities::units::Micros;
 
-use fwit_present::plan_form::next_unused_node_name;
+use fwit_present::page::plan_form::next_unused_node_name;
 
 /// The headers that a node must send to a page.
 const REQUIRED_CORS_HEADERS: &str = "Access-Control-Allow-Origin: *\nAccess-Control-Allow-Headers: Authorization, *\n\
@@ -249,7 +249,7 @@ mod tests {
             assert_eq!(probes.status_lines(&draft)[0].state, state);
         }
         assert_eq!(probes.node_names_in_state(&draft, NodeProbeState::Unusable), ["n1"]);
-        fwit_present::plan_form::use_simulated_cluster(&mut draft, "busy leader");
+        fwit_present::page::plan_form::use_simulated_cluster(&mut draft, "busy leader");
         assert!(probes.node_names_in_state(&draft, NodeProbeState::Unusable).is_empty());
     }
 }

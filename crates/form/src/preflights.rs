@@ -1,7 +1,7 @@
 //! Messages about CORS preflights: the forecast in the plan form, and how to avoid them.
 
-use fwit_engine::check::NodeConnectionCheck;
-use fwit_engine::preflights::{
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_engine::diagnostics::preflights::{
     DEFAULT_PREFLIGHT_AGE, DEFAULT_RESPONSE_TIME, ForecastAssumptions, OperationPreflights,
     PreflightCacheLimits,
 };
@@ -18,7 +18,7 @@ pub fn preflight_assumptions_from_checks(
 ) -> ForecastAssumptions {
     let addresses = || checked.iter().flat_map(|node| &node.addresses).filter(|a| a.readable);
     let seconds_to_micros = |seconds: u32| Micros(u64::from(seconds) * 1_000_000);
-    let age = |a: &fwit_engine::check::AddressProbeResult| {
+    let age = |a: &fwit_engine::diagnostics::connection_check::AddressProbeResult| {
         a.max_age_s.map_or(DEFAULT_PREFLIGHT_AGE, seconds_to_micros)
     };
     ForecastAssumptions {
@@ -79,7 +79,7 @@ pub fn describe_preflight_forecast(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_engine::check::AddressProbeResult;
+    use fwit_engine::diagnostics::connection_check::AddressProbeResult;
 
     fn operation_forecast(op: &'static str, preflights: u64, by_key: bool) -> OperationPreflights {
         OperationPreflights {

@@ -3,7 +3,7 @@
 use fwit_model::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
 use fwit_model::protocol::import::import_protocol;
 use fwit_model::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
-use fwit_present::plan_form;
+use fwit_present::page::plan_form;
 
 /// The available protocols: names in plans, and titles.
 pub fn protocol_options() -> Vec<(&'static str, String)> {

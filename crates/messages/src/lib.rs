@@ -15,11 +15,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
-use fwit_engine::capacity;
-use fwit_engine::check::NodeConnectionCheck;
-use fwit_engine::controls::RunControl;
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_engine::diagnostics::trial::TrialStep;
 use fwit_engine::live_run::RunStartError;
-use fwit_engine::trial::TrialStep;
+use fwit_engine::load::capacity;
+use fwit_engine::load::controls::RunControl;
 use fwit_report::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_report::run::intervals::RunIntervals;
 use fwit_report::run::operation_aliases::OperationAliases;

@@ -5,7 +5,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use fwit_present::published::{MAX_INDEX_BYTES, PublishedRun, PublishedRuns, is_plain_file_name};
+use fwit_present::library::published::{
+    MAX_INDEX_BYTES, PublishedRun, PublishedRuns, is_plain_file_name,
+};
 use fwit_report::experiment::ExperimentError;
 use fwit_run::RunFileError;
 

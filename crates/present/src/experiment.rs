@@ -298,7 +298,7 @@ pub fn describe_experiment_design(experiment: &Experiment) -> String {
         if variants.len() == 2 { "pairs" } else { "rounds" },
         design.period_s,
         design.settle_s,
-        super::simulated::describe_experiment_duration(experiment)
+        crate::run::simulated::describe_experiment_duration(experiment)
     )
 }
 

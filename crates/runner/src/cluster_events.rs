@@ -3,8 +3,8 @@
 
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
-use fwit_engine::server_metrics::ServerMetricsSample;
-use fwit_engine::timeline::RunTimelineEntry;
+use fwit_engine::monitoring::server_metrics::ServerMetricsSample;
+use fwit_engine::monitoring::timeline::RunTimelineEntry;
 use fwit_quantities::units::Micros;
 use fwit_run::histogram_codec::round_to_three_decimals;
 use fwit_run::leadership::{LeaderSpan, LeadershipHistory, WriteGap};

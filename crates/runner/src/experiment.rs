@@ -3,9 +3,9 @@
 use std::cell::{Cell, RefCell};
 
 use crate::period::{self, PeriodEnvironment};
-use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{RunStartError, StopHandle};
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::run_state::SharedRunState;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::format::PeriodFile;

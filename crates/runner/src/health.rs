@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use crate::littles_law;
-use fwit_engine::disturbance_monitor::DisturbanceMonitor;
+use fwit_engine::cluster::failover::PauseTotals;
+use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
-use fwit_engine::failover::PauseTotals;
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::recorder::Recorder;
-use fwit_engine::trust::OriginTrust;
 use fwit_model::plan::{LoadModel, NodeConfig, Plan};
 use fwit_model::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;

@@ -3,10 +3,10 @@
 use std::cell::RefCell;
 
 use crate::report::{RunMetadata, RunReport};
-use fwit_engine::disturbance_monitor::DisturbanceMonitor;
+use fwit_engine::consistency::history::PendingWrites;
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::history::PendingWrites;
 use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::format::PeriodFile;
 use fwit_report::experiment::{Experiment, PeriodId, period_from_run};

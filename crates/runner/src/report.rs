@@ -2,9 +2,9 @@
 
 use crate::cluster_events;
 use crate::verification::collect_verification;
-use fwit_engine::client::SimulatedClient;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
+use fwit_engine::load::client::SimulatedClient;
 use fwit_engine::recorder::{ClientTally, Recorder};
 use fwit_model::plan::{LoadModel, serialization as plan_wire};
 use fwit_quantities::sample::{HttpVersion, Measure};

@@ -4,8 +4,8 @@
 use crate::health::{self, HealthInput};
 use crate::littles_law;
 use crate::report::RunReport;
+use fwit_engine::cluster::failover::PauseTotals;
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::failover::PauseTotals;
 use fwit_engine::recorder::{Recorder, SecondTally};
 use fwit_model::plan::LoadModel;
 use fwit_quantities::units::Micros;

@@ -1,8 +1,8 @@
 //! Converts the results of a run's correctness checks into the run file's form.
 
-use fwit_engine::consistency_results::ReadBackResult;
+use fwit_engine::consistency::linearizability::TimedOperation;
+use fwit_engine::consistency::results::ReadBackResult;
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::linearizability::TimedOperation;
 use fwit_engine::live_run::LiveRun;
 use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_model::protocol::KeyPool;

@@ -13,8 +13,8 @@ use crate::page::state::{AmbiguousFile, LibraryItem, navigate_to};
 use fwit_messages::{OpenedItem, OpenedRun};
 use fwit_model::plan::serialization;
 use fwit_present::library::LibraryCard;
-use fwit_present::library_edit::LibraryEdit;
-use fwit_present::route::{PlanPrefill, Route};
+use fwit_present::library::edit::LibraryEdit;
+use fwit_present::page::route::{PlanPrefill, Route};
 use fwit_run::relabel::{is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id};
 
 /// Maximum number of files whose errors are shown individually.
@@ -246,7 +246,7 @@ impl PageActions {
             return Ok(Route::Experiment(None));
         }
         let id = item.id().to_string();
-        if !fwit_present::route::is_valid_run_id(&id) {
+        if !fwit_present::page::route::is_valid_run_id(&id) {
             return Err(format!(
                 "Its id “{id}” has other characters than letters, digits, “-”, “_” and “.”."
             ));

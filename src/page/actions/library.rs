@@ -9,9 +9,9 @@ use crate::browser::environment::now_rfc3339;
 use crate::page::state::UNDO_LABEL;
 use fwit_import::MAX_ARCHIVE_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
+use fwit_present::library::edit::LibraryEdit;
+use fwit_present::library::labels;
 use fwit_present::library::{LibraryCard, run_file_name};
-use fwit_present::library_edit::LibraryEdit;
-use fwit_present::library_labels;
 use fwit_run::labels::UserLabels;
 
 impl PageActions {
@@ -40,7 +40,7 @@ impl PageActions {
                 });
             });
             notices.show_success_with_action(
-                library_labels::deleted_message(&cards),
+                labels::deleted_message(&cards),
                 (UNDO_LABEL.into(), undo),
             );
         });
@@ -102,7 +102,7 @@ impl PageActions {
                 return notices
                     .show_error(format!("The browser could not save “{name}”: {reason}."));
             }
-            let exported = library_labels::run_count_label(cards.len() - missing.len());
+            let exported = labels::run_count_label(cards.len() - missing.len());
             notices.show_success(format!(
                 "{exported} in “{name}”. Open it here or in another browser."
             ));

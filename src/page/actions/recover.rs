@@ -8,7 +8,7 @@ use crate::browser::run_store::RunStoreError;
 use crate::browser::{files, locks};
 use crate::page::state::{LibraryItem, ProgressCheckpoint, navigate_to, run_lock_name};
 use fwit_present::library::run_file_name;
-use fwit_present::run_messages;
+use fwit_present::run::messages;
 
 /// Time after which an interrupted run can be told apart from one in progress.
 const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;
@@ -62,7 +62,7 @@ impl PageActions {
                 let route = item.route();
                 let show = Callback::new(move |()| navigate_to(&route));
                 self.notices.show_info(
-                    run_messages::recovered_run_message(&item.card()),
+                    messages::recovered_run_message(&item.card()),
                     ("Show".into(), show),
                 );
             }
@@ -146,7 +146,7 @@ impl PageActions {
             }
         };
         self.notices
-            .show_error(format!("{reason} {}", run_messages::recovered_run_message(&item.card())));
+            .show_error(format!("{reason} {}", messages::recovered_run_message(&item.card())));
         Some(item)
     }
 }

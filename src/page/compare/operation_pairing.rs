@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use crate::page::intervals::OpenedRuns;
 use crate::page::state::CurrentRoute;
-use fwit_present::route::Route;
+use fwit_present::page::route::Route;
 use fwit_report::run::operation_aliases::{
     OperationAliases, suggest_aliases, unmatched_operations,
 };

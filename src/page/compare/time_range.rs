@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use crate::page::intervals::OpenedRuns;
 use crate::page::state::{CurrentRoute, RunLibrary};
-use fwit_present::selection::round_out_to_seconds;
+use fwit_present::run::selection::round_out_to_seconds;
 use fwit_report::run::operation_aliases::{OperationAliases, applicable_aliases};
 use fwit_report::run::select::RunSelection;
 

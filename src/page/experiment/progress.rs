@@ -12,7 +12,7 @@ use fwit_present::charts::{self, TimelineMarks};
 use fwit_present::document::experiment::period_charts_block;
 use fwit_present::document::lead::key_metric_tiles;
 use fwit_present::document::{ChartSync, charts_block, hint_block};
-use fwit_present::simulated::{self, SimulationProgress};
+use fwit_present::run::simulated::{self, SimulationProgress};
 use fwit_present::statistical_methods::E_VALUES;
 use fwit_present::{experiment as words, number_format};
 use fwit_report::experiment::view::ExperimentView;

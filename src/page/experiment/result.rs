@@ -17,8 +17,8 @@ use fwit_messages::OpenedExperiment;
 use fwit_present::document::Document;
 use fwit_present::document::experiment::experiment_document;
 use fwit_present::library::{LibraryCard, run_file_name};
-use fwit_present::route::Route;
-use fwit_present::view_state::ResultTab;
+use fwit_present::page::route::Route;
+use fwit_present::page::view_state::ResultTab;
 
 /// Opens a saved experiment by its id and shows it.
 #[component]

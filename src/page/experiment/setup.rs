@@ -18,7 +18,8 @@ use crate::page::state::{
 use fwit_form::address_messages::summarize_connections;
 use fwit_form::experiment_form;
 use fwit_model::plan::PlanDraft;
-use fwit_present::{experiment as words, run_messages};
+use fwit_present::experiment as words;
+use fwit_present::run::messages;
 use fwit_report::experiment::{
     Experiment, ExperimentDraft, ExperimentTemplate, min_pairs_for_order,
 };
@@ -129,7 +130,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
         plan_form.draft.with(|d| {
             d.to_plan().map_or_else(
                 |_| "The plan in the form can't start yet: see what it lacks there.".to_string(),
-                |plan| run_messages::describe_plan(&plan),
+                |plan| messages::describe_plan(&plan),
             )
         })
     });

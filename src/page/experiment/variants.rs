@@ -8,7 +8,7 @@ use crate::page::plan_form::{SelectField, TextAreaField, TextField};
 use crate::page::state::{ExperimentFormState, PlanFormState};
 use fwit_form::experiment_form::{cell_options, plan_field_label, variant_label};
 use fwit_model::plan::PlanField;
-use fwit_present::plan_form::input_mode;
+use fwit_present::page::plan_form::input_mode;
 use fwit_report::experiment::MAX_VARIANTS;
 
 #[component]

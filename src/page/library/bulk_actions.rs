@@ -7,9 +7,9 @@ use crate::browser::document;
 use crate::page::actions::PageActions;
 use crate::page::components::Icon;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary, navigate_to};
+use fwit_present::library::labels;
 use fwit_present::library::{LibraryCard, LibraryCardKind};
-use fwit_present::library_labels;
-use fwit_present::route::{Route, TrendQuery};
+use fwit_present::page::route::{Route, TrendQuery};
 
 /// Returns the selected cards, newest first.
 fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCard> {
@@ -100,7 +100,7 @@ pub(super) fn BulkActionBar(shown: Memo<Vec<String>>) -> impl IntoView {
     let count = Memo::new(move |_| list.selection.with(|choice| choice.len()));
     let selection_text = move || {
         let hidden = shown.with(|shown| list.selection.with(|choice| choice.hidden_count(shown)));
-        library_labels::selected_count_label(count.get(), hidden)
+        labels::selected_count_label(count.get(), hidden)
     };
     let clear_selection = move |_| {
         list.selection.update(|choice| choice.clear());
@@ -137,7 +137,7 @@ pub(super) fn BulkActionBar(shown: Memo<Vec<String>>) -> impl IntoView {
                 <span class="row" role="group" aria-label="Export">
                     <progress max=all.to_string() value=done.to_string() aria-label="Exported so far">
                     </progress>
-                    <span>{format!("{done} of {}", library_labels::run_count_label(all))}</span>
+                    <span>{format!("{done} of {}", labels::run_count_label(all))}</span>
                     <button
                         type="button"
                         class="button"

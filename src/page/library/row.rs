@@ -8,12 +8,12 @@ use crate::page::actions::PageActions;
 use crate::page::components::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge};
 use crate::page::labels::TagButtons;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
-use fwit_present::import_source::has_start_time;
+use fwit_present::library::edit::LibraryEdit;
+use fwit_present::library::labels;
 use fwit_present::library::{LibraryCard, LibraryCardKind};
-use fwit_present::library_edit::LibraryEdit;
-use fwit_present::library_labels;
 use fwit_present::number_format;
-use fwit_present::run_messages;
+use fwit_present::run::import_source::has_start_time;
+use fwit_present::run::messages;
 use fwit_quantities::units::format_three_digits;
 use fwit_report::run::view::RunEndReason;
 
@@ -165,7 +165,7 @@ fn RunNameCell(card: Memo<Option<LibraryCard>>) -> impl IntoView {
                 let simulated = c.simulated.then(|| view! { <SimulatedBadge /> });
                 let tool = (!c.tool.is_empty()).then(|| view! { <Badge text=c.tool.clone() /> });
                 let ended = (c.ended != RunEndReason::Completed)
-                    .then(|| view! { <Badge text=run_messages::end_reason_label(c.ended) tone=BadgeTone::Warn /> });
+                    .then(|| view! { <Badge text=messages::end_reason_label(c.ended) tone=BadgeTone::Warn /> });
                 let warnings =
                     (c.warning_count > 0).then(|| view! { <Badge text="warnings" tone=BadgeTone::Warn /> });
                 let expiry = (!c.expires_at.is_empty()).then(|| {
@@ -196,7 +196,7 @@ fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
     fn format_percentile_ms(us: Option<u64>) -> String {
         us.map_or_else(|| "–".to_string(), |us| number_format::format_ms(us as f64))
     }
-    let plan = text(library_labels::card_plan_summary);
+    let plan = text(labels::card_plan_summary);
     let has_errors = Memo::new(move |_| card.with(|c| c.as_ref().is_some_and(|c| c.errors > 0)));
     view! {
         <td class="when" role="cell">{text(|c| format_start_time(&c.started_at))}</td>
@@ -207,7 +207,7 @@ fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
         <td class="number" role="cell" data-label="p50 ms">{text(|c| format_percentile_ms(c.p50_us))}</td>
         <td class="number" role="cell" data-label="p99 ms">{text(|c| format_percentile_ms(c.p99_us))}</td>
         <td class="number" role="cell" data-label="errors" class:wrong=move || has_errors.get()>
-            {text(library_labels::card_errors_label)}
+            {text(labels::card_errors_label)}
         </td>
         <td class="number size" role="cell">{text(|c| number_format::format_bytes(c.bytes))}</td>
     }

@@ -4,8 +4,8 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::state::{CurrentRoute, navigate_to};
-use fwit_present::library_labels;
-use fwit_present::route::Route;
+use fwit_present::library::labels;
+use fwit_present::page::route::Route;
 
 pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
 
@@ -27,7 +27,7 @@ pub(super) fn LibrarySearchBar(
     };
     let count_text = move || {
         let shown = shown.with(Vec::len);
-        library_labels::visible_count_label(shown, count.get().unwrap_or_default())
+        labels::visible_count_label(shown, count.get().unwrap_or_default())
     };
     view! {
         <form class="search" role="search" on:submit=|event| event.prevent_default()>

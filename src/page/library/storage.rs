@@ -4,7 +4,7 @@ use leptos::prelude::*;
 
 use crate::browser::{document, storage_quota};
 use crate::page::state::{NoticeQueue, RunLibrary};
-use fwit_present::library_labels::{self, BrowserStorageInfo};
+use fwit_present::library::labels::{self, BrowserStorageInfo};
 
 /// The storage usage, and a button that requests persistent storage.
 #[component]
@@ -24,7 +24,7 @@ pub(super) fn StoragePanel() -> impl IntoView {
     let request_persistence = move |_| {
         leptos::task::spawn_local(async move {
             let granted = storage_quota::request_persistence().await;
-            let message = library_labels::persistence_request_message(granted);
+            let message = labels::persistence_request_message(granted);
             if granted == Some(true) {
                 notices.show_success(message);
             } else {
@@ -38,13 +38,13 @@ pub(super) fn StoragePanel() -> impl IntoView {
     let usage_text = move || {
         let storage = state.get();
         library.cards.with(|cards| {
-            library_labels::describe_storage_usage(cards.as_deref().unwrap_or_default(), storage)
+            labels::describe_storage_usage(cards.as_deref().unwrap_or_default(), storage)
         })
     };
     view! {
         <section class="storage hint" aria-label="Storage">
             <p>
-                {usage_text} " " {move || library_labels::describe_storage_persistence(state.get(), document::is_secure_context())}
+                {usage_text} " " {move || labels::describe_storage_persistence(state.get(), document::is_secure_context())}
             </p>
             <Show when=move || state.get().persistent == Some(false)>
                 <button type="button" class="button" on:click=request_persistence>

@@ -11,11 +11,11 @@ use crate::page::state::{
     ConnectionCheckState, EngineClient, EngineStatus, ExperimentFormState, NoticeQueue,
     PlanFormState, TrialState,
 };
-use fwit_engine::preflights::forecast_preflights;
+use fwit_engine::diagnostics::preflights::forecast_preflights;
 use fwit_form::preflights;
 use fwit_messages::K6Script;
 use fwit_model::plan::{Plan, PlanDraft, serialization};
-use fwit_present::{browser_overhead, run_messages, simulated};
+use fwit_present::run::{browser_overhead, messages, simulated};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::ExperimentTemplate;
 
@@ -62,13 +62,13 @@ pub fn PlanActionBar(
                     let duration_text =
                         duration_text.map(|t| format!(" Takes {t}.")).unwrap_or_default();
                     let requirements =
-                        run_messages::describe_resource_estimate(&plan).map(|n| format!(" {n}"));
+                        messages::describe_resource_estimate(&plan).map(|n| format!(" {n}"));
                     // The timeout may have been set for another cluster.
                     let timeout = plan.load.timeout;
                     let timeout_text = if timeout < SHORT_TIMEOUT_THRESHOLD {
                         format!(
                             " Requests fail after {}.",
-                            run_messages::format_planned_duration(timeout)
+                            messages::format_planned_duration(timeout)
                         )
                     } else {
                         String::new()
@@ -76,7 +76,7 @@ pub fn PlanActionBar(
                     let requirements = requirements.unwrap_or_default();
                     format!(
                         "{}{duration_text}{timeout_text}{requirements}",
-                        run_messages::describe_plan(&plan)
+                        messages::describe_plan(&plan)
                     )
                 },
             )
@@ -100,7 +100,7 @@ pub fn PlanActionBar(
         engine.calibration.with(|c| match (c.running, &c.failure, &c.latest) {
             (true, ..) => Some("Measuring how fast this browser is…".to_string()),
             (_, Some(failure), _) => Some(failure.clone()),
-            (_, _, Some(known)) => Some(run_messages::describe_calibration(known)),
+            (_, _, Some(known)) => Some(messages::describe_calibration(known)),
             _ => None,
         })
     });

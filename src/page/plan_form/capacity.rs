@@ -8,9 +8,11 @@ use crate::browser::document;
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, ManualLink};
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState, RunMode};
-use fwit_engine::capacity::{CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION};
+use fwit_engine::load::capacity::{
+    CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
+};
 use fwit_model::plan::{Plan, PlanDraft};
-use fwit_present::capacity::search_load_warning;
+use fwit_present::run::capacity::search_load_warning;
 
 /// Returns the search settings, and the plan whose load the search varies. If the user enters no
 /// maximum rate, it is derived from the plan.

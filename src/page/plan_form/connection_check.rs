@@ -4,7 +4,9 @@ use leptos::prelude::*;
 
 use crate::page::components::{Badge, BadgeTone, ManualLink};
 use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
-use fwit_engine::check::{AddressProbeResult, FindingSeverity, NodeConnectionCheck};
+use fwit_engine::diagnostics::connection_check::{
+    AddressProbeResult, FindingSeverity, NodeConnectionCheck,
+};
 use fwit_model::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 

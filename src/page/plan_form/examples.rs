@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
 use crate::page::state::{NoticeQueue, RunMode};
-use fwit_engine::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
+use fwit_engine::load::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
 use fwit_model::plan::{Plan, preset_plan};
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::{Experiment, stickiness_experiment};

@@ -11,7 +11,7 @@ use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState}
 use fwit_form::address_messages::{describe_address_search, summarize_connections};
 use fwit_form::extra_addresses::AddressSearchTrigger;
 use fwit_model::plan::PlanDraft;
-use fwit_present::plan_form::is_loopback_host;
+use fwit_present::page::plan_form::is_loopback_host;
 
 /// How long a node's address must stay unchanged in the form before the node is probed.
 pub(super) const PROBE_DEBOUNCE: Duration = Duration::from_millis(400);
@@ -85,7 +85,7 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
         let needed = form
             .draft
             .with(|d| d.to_plan().ok())
-            .map(|p| fwit_engine::addresses::addresses_needed_per_node(&p));
+            .map(|p| fwit_engine::cluster::addresses::addresses_needed_per_node(&p));
         (probe_plan, needed, form.may_probe.get(), engine.status.with(EngineStatus::is_busy))
     });
     Effect::new(move |_| {

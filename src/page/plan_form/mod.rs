@@ -38,8 +38,8 @@ use super::published::SampleResultLinks;
 use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
 use fwit_form::node_list::{NodeProbeState, format_node_list};
-use fwit_present::plan_form::field_label;
-use fwit_present::route::PlanPrefill;
+use fwit_present::page::plan_form::field_label;
+use fwit_present::page::route::PlanPrefill;
 
 #[component]
 pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {

@@ -14,7 +14,7 @@ use crate::page::state::{EngineClient, EngineStatus, PlanFormState};
 use fwit_form::node_list::NodeProbeState;
 use fwit_messages::Identify;
 use fwit_model::plan::{NodeConfig, PlanDraft, serialization};
-use fwit_present::plan_form::is_loopback_host;
+use fwit_present::page::plan_form::is_loopback_host;
 
 /// Probes each node whose state passes `should_probe`, independently of the others. The future
 /// completes when all probes have finished. The form is updated even if the future is dropped.

@@ -20,7 +20,7 @@ use fwit_form::node_list::format_node_list;
 use fwit_model::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
 use fwit_model::secret::api_key_problem;
 use fwit_present::document::Block;
-use fwit_present::plan_form::simulated_preset;
+use fwit_present::page::plan_form::simulated_preset;
 
 /// The cluster: the user's own, or a simulated one.
 #[component]

@@ -18,8 +18,8 @@ use crate::page::state::{
 use fwit_messages::OpenedRun;
 use fwit_model::plan::validate_plan;
 use fwit_present::document::PageControl;
-use fwit_present::import_source::reimport_button_label;
-use fwit_present::route::{PlanPrefill, Route};
+use fwit_present::page::route::{PlanPrefill, Route};
+use fwit_present::run::import_source::reimport_button_label;
 use fwit_report::run::view::{RunView, available_measures};
 
 /// Number of connections that a browser opens to a node without extra addresses.
@@ -104,7 +104,7 @@ fn save_contradiction_button(run: &RunView, i: usize) -> Option<AnyView> {
 fn NearReadsExperimentButton(plan: fwit_model::plan::Plan) -> impl IntoView {
     view! {
         <button type="button" class="button-link" on:click=sticky_experiment_click_handler(plan)>
-            {fwit_present::verdict::NEAR_READS_BUTTON_LABEL}
+            {fwit_present::run::verdict::NEAR_READS_BUTTON_LABEL}
         </button>
     }
 }

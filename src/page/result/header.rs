@@ -16,13 +16,13 @@ use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
     RunMode, navigate_to,
 };
-use fwit_engine::capacity::CapacityOptions;
+use fwit_engine::load::capacity::CapacityOptions;
 use fwit_messages::OpenedRun;
 use fwit_model::plan::validate_plan;
 use fwit_present::document::Document;
-use fwit_present::import_source::has_start_time;
 use fwit_present::library::{LibraryCard, LibraryCardKind, run_file_name};
-use fwit_present::route::Route;
+use fwit_present::page::route::Route;
+use fwit_present::run::import_source::has_start_time;
 use fwit_report::experiment::ExperimentTemplate;
 
 #[component]

@@ -10,8 +10,8 @@ use crate::page::components::Icon;
 use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary};
 use fwit_messages::{LINK_FORMAT, OpenedRun};
 use fwit_model::plan::BaseUrl;
-use fwit_present::route::Route;
-use fwit_present::share_link_messages::{
+use fwit_present::page::route::Route;
+use fwit_present::page::share_link_messages::{
     describe_link_contents, describe_link_length, omitted_data_message,
 };
 use fwit_report::run::link::decode_run_link;

@@ -23,8 +23,8 @@ use super::resource::detached_resource;
 use super::sections::DocumentView;
 use super::state::{ResultFilters, RunLibrary};
 use fwit_messages::OpenedRun;
-use fwit_present::client_selection::toggle_clients;
 use fwit_present::document::run::{RunFilters, run_document};
+use fwit_present::run::client_selection::toggle_clients;
 use fwit_report::run::link::decode_run_link;
 use fwit_report::run::summary;
 

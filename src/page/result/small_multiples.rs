@@ -10,7 +10,7 @@ use fwit_chart::figure::Chart;
 use fwit_chart::legend_symbol;
 use fwit_messages::OpenedRun;
 use fwit_present::charts::CurveGrouping;
-use fwit_present::small_multiples::{
+use fwit_present::charts::small_multiples::{
     MAX_EXPANDED_CHARTS, SmallMultiples, SmallMultiplesMetric, build_small_multiples,
     has_small_multiples,
 };

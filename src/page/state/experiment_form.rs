@@ -9,7 +9,7 @@ use crate::browser::prefs;
 use fwit_form::experiment_form::assign_problems_to_controls;
 use fwit_model::json;
 use fwit_model::plan::{PlanDraft, PlanField, ValidationProblem, serialization};
-use fwit_present::route::Route;
+use fwit_present::page::route::Route;
 use fwit_report::experiment::{self, Experiment, ExperimentDraft, ExperimentTemplate};
 
 /// The session storage key of the draft, so that it survives a reload.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fwit_messages::{OpenedExperiment, OpenedItem, OpenedRun};
 use fwit_present::library::LibraryCard;
-use fwit_present::route::Route;
+use fwit_present::page::route::Route;
 use fwit_report::experiment::view::ExperimentView;
 use fwit_report::run::view::UserLabels;
 

@@ -3,8 +3,8 @@
 
 use leptos::prelude::*;
 
-use fwit_present::library_order::LibrarySortOrder;
-use fwit_present::library_selection::LibrarySelection;
+use fwit_present::library::order::LibrarySortOrder;
+use fwit_present::library::selection::LibrarySelection;
 
 #[derive(Clone, Copy)]
 pub struct LibraryListState {

@@ -9,7 +9,7 @@ use super::navigation::navigate_to;
 use super::notices::NoticeQueue;
 use super::notices::UNDO_LABEL;
 use crate::browser::{document, prefs};
-use fwit_engine::check::NodeConnectionCheck;
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_form::extra_addresses::{
     self, AddressSearchTrigger, ExtraAddressState, ExtraAddressStates,
 };
@@ -20,11 +20,11 @@ use fwit_model::plan::{
     BaseUrl, NodeDraft, Plan, PlanDraft, SIM_PRESETS, decode_plan_link, preset_plan, serialization,
 };
 use fwit_model::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL, built_in_protocol};
-use fwit_present::plan_form::{
+use fwit_present::page::plan_form::{
     apply_preset, draft_with_nodes, edit_draft, is_loopback_host, next_unused_node_name,
     sort_problems, use_own_cluster, use_simulated_cluster,
 };
-use fwit_present::route::{PlanPrefill, Route};
+use fwit_present::page::route::{PlanPrefill, Route};
 
 /// The session storage key of the draft, so that it survives a reload.
 const DRAFT_STORAGE_KEY: &str = "draft";

@@ -9,8 +9,8 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::browser::listener::EventListener;
-use fwit_present::selection::round_out_to_seconds;
-use fwit_present::view_state::{ResultTab, ResultViewState};
+use fwit_present::page::view_state::{ResultTab, ResultViewState};
+use fwit_present::run::selection::round_out_to_seconds;
 use fwit_report::run::select::{RunSelection, SelectionView};
 use fwit_report::run::view::Measure;
 

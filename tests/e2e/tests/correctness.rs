@@ -136,7 +136,7 @@ fn run_against_store(store: FaultyStore, clients: u32, keys: &Value) -> (FaultyS
     let (_, _, view) = wait_for_run(&browser);
     // The page shows the verdict of the same checks.
     browser.open(&page.url(&format!("#/run/{}", view.id))).unwrap();
-    let verdict = json!(fwit_present::checks::summarize_checks(&view.checks));
+    let verdict = json!(fwit_present::run::checks::summarize_checks(&view.checks));
     let is_shown = format!("document.querySelector('.result')?.innerText.includes({verdict})");
     browser.wait_for(&is_shown, RUN_TIMEOUT).unwrap();
     let store = std::mem::take(&mut *store.lock().unwrap());

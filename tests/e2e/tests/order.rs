@@ -11,7 +11,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster, WebdisCluster};
-use fwit_engine::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
+use fwit_engine::consistency::linearizability::{
+    LinearizabilityChecker, ReadGuarantee, TimedOperation,
+};
 use fwit_quantities::units::Micros;
 use fwit_run::verification::LinearizabilityResult;
 use fwit_stats::random::RandomStream;

@@ -6,7 +6,7 @@ use std::process::Command;
 use fwit_e2e::{Browser, PageServer, PythonEnv, npm};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_model::plan::{preset_plan, serialization};
-use fwit_present::selection::selection_table_rows;
+use fwit_present::run::selection::selection_table_rows;
 use fwit_quantities::units::Micros;
 use fwit_report::run::select::{RunSelection, view_selection};
 use fwit_report::run::view::{Measure, RunView};

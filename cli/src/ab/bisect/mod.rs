@@ -73,7 +73,7 @@ struct FaultInjectionError(Check);
 
 impl fmt::Display for FaultInjectionError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&fwit_present::checks::describe_check(&self.0))
+        f.write_str(&fwit_present::run::checks::describe_check(&self.0))
     }
 }
 

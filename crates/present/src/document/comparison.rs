@@ -13,15 +13,15 @@ use super::{
     chart_block, charts_block, hint_block, latency_groups, new_section, note_block, number_column,
     text_block, text_column,
 };
-use crate::change::ChangeDescription;
+use crate::charts::shift;
 use crate::charts::{self, TimeSeriesMetric};
-use crate::compared_runs::RunStyle;
-use crate::plan_form::{field_label, format_field_value};
-use crate::table_cells::{StatColumn, format_compared_metric, partition_plan_differences};
-use crate::view_state::ResultTab;
-use crate::{
-    checks, import_source, latency_breakdown, run_messages, shift, statistical_methods, verdict,
-};
+use crate::comparison::change::ChangeDescription;
+use crate::comparison::compared_runs::RunStyle;
+use crate::page::plan_form::{field_label, format_field_value};
+use crate::page::view_state::ResultTab;
+use crate::run::table_cells::{StatColumn, format_compared_metric, partition_plan_differences};
+use crate::run::{checks, import_source, latency_breakdown, messages, verdict};
+use crate::statistical_methods;
 
 /// Maximum number of plan differences listed below the verdict.
 const MAX_NAMED_DIFFERENCES: usize = 3;
@@ -305,7 +305,7 @@ fn findings_blocks(c: &RunComparison) -> Vec<Block> {
 
 fn run_metadata_table(c: &RunComparison) -> Block {
     let rows = c.runs.iter().map(|run| {
-        let length = run_messages::format_planned_duration(Micros::from_secs(run.measured_s));
+        let length = messages::format_planned_duration(Micros::from_secs(run.measured_s));
         let began =
             if import_source::has_start_time(&run.started_at) { &run.started_at } else { "–" };
         table_row![&run.label, &run.name, &run.id, length, &run.time_source, began]

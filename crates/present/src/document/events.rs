@@ -13,8 +13,8 @@ use super::{
     note_block, number_column, text_block, text_column,
 };
 use crate::number_format::format_integer;
-use crate::verification::{self, VerificationSeverity};
-use crate::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
+use crate::run::verification::{self, VerificationSeverity};
+use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
 
 pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
     let sentences = run.leadership.iter().flat_map(event_descriptions::describe_leadership);

@@ -13,10 +13,11 @@ use super::{
 use crate::experiment::{
     self as shown, format_metric_value, format_p_value, format_ratio_change, format_ratio_interval,
 };
-use crate::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::number_format::{format_count, format_percent};
-use crate::view_state::ResultTab;
-use crate::{charts, checks, run_messages, statistical_methods};
+use crate::page::view_state::ResultTab;
+use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
+use crate::run::{checks, messages};
+use crate::{charts, statistical_methods};
 
 pub fn experiment_document(view: &ExperimentView) -> Document {
     let mut facts = vec![
@@ -31,7 +32,7 @@ pub fn experiment_document(view: &ExperimentView) -> Document {
     facts.extend(
         view.ended
             .filter(|e| *e != RunEndReason::Completed)
-            .map(|e| run_messages::end_reason_label(e).into()),
+            .map(|e| messages::end_reason_label(e).into()),
     );
     let per_comparison = |blocks: fn(&VariantComparison) -> Vec<Block>| {
         let named = view.comparisons.iter().map(|c| (comparison_label(c), blocks(c)));
@@ -336,7 +337,7 @@ fn latency_group_blocks(view: &ExperimentView) -> Vec<Block> {
 fn excluded_period_blocks(view: &ExperimentView) -> Vec<Block> {
     let rows = view.periods.iter().filter_map(|p| {
         let variant = &view.variants.get(p.variant as usize)?.name;
-        let at = crate::event_descriptions::format_elapsed(p.started_s);
+        let at = crate::run::event_descriptions::format_elapsed(p.started_s);
         Some(table_row![
             (p.pair + 1).to_string(),
             p.attempt.to_string(),

@@ -8,9 +8,9 @@ use fwit_chart::legend_symbol;
 use super::{
     Block, CheckStatus, ColumnHeader, DocumentTable, MetricTile, StatusNote, TableCell, TextStyle,
 };
-use crate::latency_breakdown::{self, LatencyBreakdownBar};
-use crate::node_status::NodeStatusRow;
 use crate::number_format::format_percent;
+use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
+use crate::run::node_status::NodeStatusRow;
 
 /// Cell text longer than this many bytes may wrap.
 const CELL_WRAP_THRESHOLD: usize = 32;

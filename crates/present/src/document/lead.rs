@@ -8,9 +8,9 @@ use super::{
     Block, ColorTone, MetricTile, PageControl, StatusNote, hint_block, note_block, text_block,
 };
 use crate::number_format::{self, format_integer, format_percent};
-use crate::table_cells::format_non_error_outcomes;
-use crate::table_cells::{StatColumn, format_error_summary, latency_table_cell};
-use crate::{capacity, checks, node_status, run_messages, subscribers};
+use crate::run::table_cells::format_non_error_outcomes;
+use crate::run::table_cells::{StatColumn, format_error_summary, latency_table_cell};
+use crate::run::{capacity, checks, messages, node_status, subscribers};
 
 /// Limits the list because GitHub rejects comments of more than 65,536 characters.
 const MAX_LISTED_CHECKS: usize = 70;
@@ -84,7 +84,7 @@ fn health_note(run: &RunView) -> Block {
         HealthVerdict::Healthy if !run.is_simulated() => ColorTone::Good,
         _ => ColorTone::Plain,
     };
-    let (prefix, line) = run_messages::health_label_and_reason(health, run.is_simulated());
+    let (prefix, line) = messages::health_label_and_reason(health, run.is_simulated());
     let rest = |reason: &String| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
     let warnings = health.limits.iter().chain(&health.timing_warnings);
     let mut reasons: Vec<Block> = warnings.map(rest).map(text_block).collect();
@@ -92,7 +92,7 @@ fn health_note(run: &RunView) -> Block {
         .hints
         .iter()
         .map(rest)
-        .chain(run_messages::describe_marked_disturbances(&health.annotations));
+        .chain(messages::describe_marked_disturbances(&health.annotations));
     reasons.extend(hints.map(hint_block));
     reasons.push(Block::Control(PageControl::Remedies));
     Block::Note(StatusNote {

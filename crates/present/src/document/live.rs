@@ -8,8 +8,8 @@ use super::{
 };
 use crate::charts::{self, TimelineMarks};
 use crate::number_format::format_count;
-use crate::view_state::ResultTab;
-use crate::{capacity, event_descriptions, request_errors};
+use crate::page::view_state::ResultTab;
+use crate::run::{capacity, event_descriptions, request_errors};
 
 /// The most recent events are listed first.
 const MAX_LISTED_EVENTS: usize = 20;

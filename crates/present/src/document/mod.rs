@@ -22,10 +22,10 @@ pub use fwit_report::checks::CheckStatus;
 
 pub use self::table::{ColumnHeader, DocumentTable, TableCell, number_column, text_column};
 use crate::charts::OptionalChart;
-use crate::latency_breakdown::LatencyBreakdownBar;
-use crate::node_status::NodeStatusRow;
+use crate::page::view_state::ResultTab;
+use crate::run::latency_breakdown::LatencyBreakdownBar;
+use crate::run::node_status::NodeStatusRow;
 use crate::statistical_methods::StatisticalMethod;
-use crate::view_state::ResultTab;
 
 #[derive(Debug)]
 pub struct Document {
@@ -48,7 +48,8 @@ impl Document {
     }
 
     fn new(title: &str, facts: Vec<String>, started_at: &str, lead: Vec<Block>) -> Document {
-        let has_start = !started_at.is_empty() && crate::import_source::has_start_time(started_at);
+        let has_start =
+            !started_at.is_empty() && crate::run::import_source::has_start_time(started_at);
         Document {
             title: if title.is_empty() { "Without a name" } else { title }.into(),
             facts,

@@ -13,10 +13,10 @@ use super::{
     Block, ChartSync, ColorTone, ColumnHeader, DocumentTable, PageControl, TableCell, charts_block,
     hint_block, number_column, text_block, text_column,
 };
-use crate::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::number_format::{self, format_bytes, format_integer};
-use crate::table_cells::{StatColumn, latency_table_cell, partition_requested_nodes};
-use crate::{request_errors, run_messages, slowest_requests};
+use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
+use crate::run::table_cells::{StatColumn, latency_table_cell, partition_requested_nodes};
+use crate::run::{messages, request_errors, slowest_requests};
 
 const MAX_SLOWEST_ROWS: usize = 20;
 
@@ -105,8 +105,7 @@ pub(super) fn by_operation_blocks(whole: &RunView, filters: RunFilters) -> Vec<B
         table.headers.pop();
     }
     let mut blocks = Vec::from_iter(by_fwit.then_some(Block::Control(PageControl::Measure)));
-    blocks
-        .extend((run.total.issued > 0).then(|| text_block(run_messages::describe_run_totals(run))));
+    blocks.extend((run.total.issued > 0).then(|| text_block(messages::describe_run_totals(run))));
     blocks.push(table.into_block());
     blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few answers."));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));

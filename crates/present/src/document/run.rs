@@ -11,14 +11,16 @@ use super::{
     charts_block, combined_note_block, events, hint_block, latency_groups, lead, new_section,
     number_column, plan_json_block, requests, text_block, text_column,
 };
+use crate::charts::small_multiples;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
-use crate::table_cells::role_and_timing_labels;
-use crate::verdict::run_verdict;
-use crate::view_state::ResultTab;
-use crate::{
-    capacity, checks, contradiction, import_source, latency_breakdown, run_messages,
-    server_metrics, simulated, small_multiples, statistical_methods,
+use crate::page::view_state::ResultTab;
+use crate::run::table_cells::role_and_timing_labels;
+use crate::run::verdict::run_verdict;
+use crate::run::{
+    capacity, checks, contradiction, import_source, latency_breakdown, messages, server_metrics,
+    simulated,
 };
+use crate::statistical_methods;
 
 /// A connection limit of at least this value is shown as unlimited.
 const UNLIMITED_CONNECTIONS: u32 = 1_000_000;
@@ -152,7 +154,7 @@ pub fn lead_only_document(
     measure: Measure,
 ) -> Document {
     let lead = lead_blocks(run, part, measure);
-    Document::new(&run.name, run_messages::run_facts(run), &run.started_at, lead)
+    Document::new(&run.name, messages::run_facts(run), &run.started_at, lead)
 }
 
 /// The first sentence of the document.
@@ -343,6 +345,6 @@ fn plan_blocks(run: &RunView) -> Vec<Block> {
     if run.source.is_some() {
         return Vec::new();
     }
-    let sentence = validate_plan(&run.plan).map(|plan| run_messages::describe_plan(&plan));
+    let sentence = validate_plan(&run.plan).map(|plan| messages::describe_plan(&plan));
     vec![text_block(sentence.unwrap_or_default()), plan_json_block(&run.plan)]
 }

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use fwit_engine::capacity::CapacityOptions;
 use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_model::plan::{

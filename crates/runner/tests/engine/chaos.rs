@@ -3,9 +3,9 @@
 use std::pin::pin;
 
 use futures_util::future::{Either, select};
-use fwit_engine::controls::RunControl;
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::load::controls::RunControl;
 use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan, chaos};
 use fwit_quantities::units::Micros;
 use fwit_report::run::summary;

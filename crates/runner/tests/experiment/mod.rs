@@ -14,8 +14,8 @@ mod period_edges;
 use std::cell::{Cell, RefCell};
 
 use crate::cluster::FakeCluster;
-use fwit_engine::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::live_run::StopHandle;
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_model::plan::preset_plan;
 use fwit_quantities::units::Micros;
 use fwit_report::experiment::format::ExperimentFile;

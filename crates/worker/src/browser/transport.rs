@@ -11,10 +11,12 @@ use super::body_events::HttpBodyEventStream;
 use super::event_stream::{BrowserEventStream, WebSocketEventStream};
 use super::fetch_bridge::{FetchBridge, FetchRequest};
 use super::resource_timing::ResourceTimingCollector;
+use fwit_engine::diagnostics::preflights::{
+    DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits,
+};
 use fwit_engine::environment::{
     TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
-use fwit_engine::preflights::{DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits};
 use fwit_model::plan::{BaseUrl, ClusterConfig};
 use fwit_model::protocol::{EventStreamKind, EventSubscription, HeaderSet, HttpMethod};
 use fwit_model::secret::ApiKeyRedactor;

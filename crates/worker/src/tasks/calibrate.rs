@@ -19,7 +19,7 @@ use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
 use fwit_model::plan::Plan;
 use fwit_model::protocol::ProtocolRequest;
-use fwit_present::browser_overhead;
+use fwit_present::run::browser_overhead;
 use fwit_quantities::units::Micros;
 use fwit_report::run::view::BrowserCalibration;
 use fwit_stats::histogram::new_histogram;

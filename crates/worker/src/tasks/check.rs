@@ -12,7 +12,7 @@ use web_sys::{DedicatedWorkerGlobalScope, RequestCache, RequestInit, RequestMode
 use super::PagePort;
 use crate::browser::clock::BrowserClock;
 use crate::browser::transport::FetchTransport;
-use fwit_engine::check::{AddressProbeResult, NodeConnectionCheck};
+use fwit_engine::diagnostics::connection_check::{AddressProbeResult, NodeConnectionCheck};
 use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, TimingAvailability, Transport, TransportRequest};
 use fwit_model::plan::{BaseUrl, Plan};

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use super::DisturbanceQueue;
 use crate::browser::pressure::CpuPressureObserver;
-use fwit_engine::disturbance_monitor::DisturbanceMonitor;
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
 use fwit_report::run::view::DisturbanceKind;
 

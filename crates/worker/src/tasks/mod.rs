@@ -26,8 +26,8 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
 
-use fwit_engine::controls::RunControl;
 use fwit_engine::live_run::StopHandle;
+use fwit_engine::load::controls::RunControl;
 use fwit_messages::{
     Calibrate, Check, Export, FindAddresses, FromWorker, Identify, ImportProtocol, K6Script, Open,
     OpenedExperiment, OpenedItem, OpenedRun, Paired, Part, Question, Recover, Select, ToWorker,

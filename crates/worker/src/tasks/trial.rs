@@ -3,7 +3,7 @@
 use super::PagePort;
 use crate::browser::clock::BrowserClock;
 use crate::browser::transport::FetchTransport;
-use fwit_engine::trial::{TrialStep, send_trial_requests};
+use fwit_engine::diagnostics::trial::{TrialStep, send_trial_requests};
 
 /// Sends the requests, and returns the responses.
 pub(super) async fn run_protocol_trial(

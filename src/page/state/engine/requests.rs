@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::{AddressSearchCallback, CalibrationCallback, EngineClient, EngineClientInner};
 use crate::browser::document;
-use fwit_engine::check::NodeConnectionCheck;
-use fwit_engine::trial::TrialStep;
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_engine::diagnostics::trial::TrialStep;
 use fwit_messages::{Calibrate, FindAddresses, Try};
 use fwit_model::plan::{Plan, serialization};
-use fwit_present::browser_overhead;
+use fwit_present::run::browser_overhead;
 use fwit_report::run::view::BrowserCalibration;
 
 /// The state of the connection check.

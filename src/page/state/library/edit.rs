@@ -12,7 +12,7 @@ use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
 use crate::page::state::LibraryItem;
 use fwit_messages::OpenedRun;
 use fwit_present::library::LibraryCard;
-use fwit_present::library_edit::LibraryEdit;
+use fwit_present::library::edit::LibraryEdit;
 use fwit_run::labels::UserLabels;
 
 /// Why an item was not changed.

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
-use fwit_engine::preflights::{DEFAULT_PREFLIGHT_AGE, ForecastAssumptions, forecast_preflights};
+use fwit_engine::diagnostics::preflights::{
+    DEFAULT_PREFLIGHT_AGE, ForecastAssumptions, forecast_preflights,
+};
 use fwit_model::plan::serialization;
 use fwit_quantities::units::Micros;
 use serde_json::{Value, json};

@@ -1,0 +1,510 @@
+//! Injects the faults that a plan or the user requests during a run, and undoes them.
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+
+use crate::environment::{
+    Clock, EXTERNAL_FAULT_TIMEOUT, Transport, TransportRequest, with_timeout,
+};
+use crate::load::permits::ConnectionPermit;
+use crate::run_state::SharedRunState;
+use fwit_model::plan::Plan;
+use fwit_model::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
+use fwit_model::protocol::{ProtocolFault, ProtocolRequest};
+use fwit_quantities::units::Micros;
+use fwit_run::faults::FaultResult;
+use fwit_run::timeline::TimelineEventKind;
+use fwit_stats::random::RandomStream;
+
+/// Timeout of the request that injects or undoes a fault.
+const FAULT_REQUEST_TIMEOUT: Micros = Micros(10_000_000);
+/// How long the end of a run waits until its faults are undone.
+const UNDO_TIMEOUT: Micros = Micros(3_000_000);
+/// The same for faults that the protocol does not define: twice [`EXTERNAL_FAULT_TIMEOUT`], because
+/// the injection may still be in progress.
+const EXTERNAL_UNDO_TIMEOUT: Micros = Micros(2 * EXTERNAL_FAULT_TIMEOUT.0 + 1_000_000);
+/// Number of attempts to undo a fault during the load, and the pause between them.
+const MAX_UNDO_ATTEMPTS: u32 = 3;
+const UNDO_RETRY_INTERVAL: Micros = Micros(1_000_000);
+/// How long a fault waits for a leader during an election, and the poll interval.
+const LEADER_WAIT_TIMEOUT: Micros = Micros(5_000_000);
+const LEADER_POLL_INTERVAL: Micros = Micros(50_000);
+/// Maximum number of manual actions that the user is prompted for at a time.
+const MAX_PENDING_PROMPTS: usize = 20;
+/// Maximum number of characters shown of a rejection's body.
+const MAX_REJECTION_CHARS: usize = 80;
+
+/// Maximum number of faults with a separate result.
+const MAX_FAULT_RESULTS: usize = 200;
+
+/// The results of the plan's faults before any of them is due.
+pub(crate) fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
+    let mut results: Vec<FaultResult> = Vec::new();
+    for line in plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. })) {
+        if results.iter().all(|result| result.text != line.text) {
+            let is_random =
+                matches!(line.schedule, ChaosSchedule::Every(_, probability) if probability < 1.0);
+            results.push(FaultResult { text: line.text.clone(), is_random, ..Default::default() });
+        }
+    }
+    results
+}
+
+/// A fault that is in effect, and must be undone before the end of the run.
+#[derive(Debug)]
+pub struct ActiveFault {
+    pub id: u64,
+    pub timeline_index: usize,
+    pub fault: FaultId,
+    pub node: u16,
+    /// The line that it comes from, and when it began.
+    pub line: String,
+    pub began: Micros,
+    /// The node has confirmed the fault, or probably has it.
+    pub is_injected: bool,
+    /// A connection that is reserved for undoing the fault, because a paused node blocks all
+    /// others.
+    pub reserved_permit: Option<ConnectionPermit>,
+    /// The error of the last attempt to undo the fault.
+    pub undo_error: Option<String>,
+}
+
+/// Why injecting or undoing a fault failed.
+#[derive(Debug, thiserror::Error)]
+enum FaultError {
+    /// The node is not in the plan.
+    #[error("it is no node of the plan")]
+    UntrustedLeader,
+    /// There was no response. Contains the reason.
+    #[error("no answer came ({0})")]
+    NoResponse(String),
+    /// A fault that the protocol does not define failed. Contains the reason.
+    #[error("{0}")]
+    External(String),
+    /// The node rejected the request: HTTP status and body text.
+    #[error("refused with HTTP {0}{colon}{1}", colon = if _1.is_empty() { "" } else { ": " })]
+    Rejected(u16, String),
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Injects the plan's faults, each at its time.
+    pub async fn run_planned_faults(&self) {
+        let mut lines: FuturesUnordered<_> =
+            (0..).zip(&self.plan.chaos).map(|(i, line)| self.run_fault_schedule(i, line)).collect();
+        while lines.next().await.is_some() {}
+    }
+
+    async fn run_fault_schedule(&self, number: u64, line: &ChaosRule) {
+        let (start, _, _) = self.windows.get();
+        let mut random = RandomStream::new(self.plan.seed, "chaos", number);
+        match line.schedule {
+            ChaosSchedule::At(target_node) => {
+                self.clock.sleep_until(start + target_node).await;
+                self.execute_action(&line.text, &line.action, &mut random).await;
+            }
+            ChaosSchedule::Every(every, probability) => {
+                for turn in 1.. {
+                    let due = start + Micros(every.0.saturating_mul(turn));
+                    self.clock.sleep_until(due).await;
+                    if random.uniform_unit() < probability {
+                        self.execute_action(&line.text, &line.action, &mut random).await;
+                    }
+                }
+            }
+        }
+    }
+
+    /// The random stream for faults that the user injects.
+    pub(crate) fn manual_fault_rng(&self) -> RandomStream {
+        RandomStream::new(self.plan.seed, "by hand", self.clock.now().0)
+    }
+
+    /// Executes an action, and undoes it when its time is over. `line` is its text.
+    pub(crate) async fn execute_action(
+        &self,
+        line: &str,
+        action: &ChaosAction,
+        random: &mut RandomStream,
+    ) {
+        // No faults are injected after the load.
+        if self.permits.is_closed() {
+            return;
+        }
+        match action {
+            ChaosAction::Prompt(message) => self.prompt_manual_action(message),
+            ChaosAction::RemoveClient(duration) => {
+                let message = format!("a client removed{}", duration_suffix(*duration));
+                let now = self.clock.now();
+                // No more clients can be removed than there are.
+                let max_removed = self.target_load().round() as u32;
+                self.removed_clients.set((self.removed_clients.get() + 1).min(max_removed));
+                self.update_active_clients();
+                let Some(duration) = duration else {
+                    return self.add_timeline_event(TimelineEventKind::Fault, &message);
+                };
+                let timeline_index =
+                    self.timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, now);
+                self.clock.sleep_until(now + *duration).await;
+                self.removed_clients.set(self.removed_clients.get().saturating_sub(1));
+                self.update_active_clients();
+                self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
+            }
+            ChaosAction::Fault { fault, target: target_node, duration } => {
+                self.inject_fault(line, fault, *target_node, *duration, random).await;
+            }
+        }
+    }
+
+    /// Adds to the result of a fault's line.
+    fn record_fault_result(&self, line: &str, update: &FaultResult) {
+        let mut results = self.fault_results.borrow_mut();
+        if results.len() < MAX_FAULT_RESULTS && results.iter().all(|result| result.text != line) {
+            results.push(FaultResult { text: line.into(), ..FaultResult::default() });
+        }
+        // Beyond the limit, the last entry takes all results.
+        let index =
+            results.iter().position(|result| result.text == line).unwrap_or(MAX_FAULT_RESULTS - 1);
+        results.get_mut(index).into_iter().for_each(|result| result.merge(update));
+    }
+
+    pub(crate) fn record_failed_fault(&self, line: &str, error: &str) {
+        let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
+        self.record_fault_result(line, &failed);
+    }
+
+    async fn inject_fault(
+        &self,
+        line: &str,
+        fault: &FaultId,
+        target_node: FaultTarget,
+        duration: Option<Micros>,
+        random: &mut RandomStream,
+    ) {
+        let protocol_fault = match fault {
+            FaultId::Protocol(index) => self.protocol.faults().get(*index),
+            FaultId::External(_) => None,
+        };
+        let (name, has_undo) = match (fault, protocol_fault) {
+            (FaultId::External(name), _) => {
+                (name, self.transport.fault_injector().and_then(|faults| faults.can_undo(name)))
+            }
+            (_, Some(known)) => (&known.name, Some(known.has_undo())),
+            (_, None) => return,
+        };
+        let Some(node) = self.wait_for_fault_target(target_node, random).await else {
+            // If the load has ended in the meantime, the fault was not due any more.
+            if !self.permits.is_closed() {
+                self.record_failed_fault(line, "no leader is known");
+            }
+            return self.add_timeline_event(
+                TimelineEventKind::Fault,
+                &format!("{name}: no leader is known"),
+            );
+        };
+        let message = format!("{name} {}{}", self.node_name(node), duration_suffix(duration));
+        let began = self.clock.now();
+        let index =
+            self.timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, began);
+        let end = |error: Option<&str>| {
+            error.into_iter().for_each(|error| self.record_failed_fault(line, error));
+            self.timeline.borrow_mut().end_entry(index, self.clock.now(), error);
+        };
+        let Some(can_undo) = has_undo else {
+            return end(Some(&chaos::unknown_fault_message(name, &self.protocol)));
+        };
+        let target = match protocol_fault.is_some_and(ProtocolFault::needs_target) {
+            true => match self.fetch_other_node_id(node).await {
+                Some(id) => id,
+                None => return end(Some("no other node reports its id")),
+            },
+            false => String::new(),
+        };
+        // A paused node blocks all connections to an address. So keep one for the request that
+        // undoes the fault.
+        let own_address = match self.topology.borrow().first_address(node) {
+            Some((address, base)) if self.planned_node_url(node).as_deref() == Some(&*base) => {
+                Some(address)
+            }
+            _ => None,
+        };
+        let reserved_permit = match own_address.filter(|_| can_undo && protocol_fault.is_some()) {
+            Some(address) => self.permits.acquire_with_priority(address).await,
+            None => None,
+        };
+        let number = self.next_fault_id.get();
+        self.next_fault_id.set(number + 1);
+        if can_undo {
+            let (fault, line) = (fault.clone(), line.to_owned());
+            let open = ActiveFault {
+                id: number,
+                timeline_index: index,
+                fault,
+                node,
+                line,
+                began,
+                is_injected: false,
+                reserved_permit,
+                undo_error: None,
+            };
+            self.active_faults.borrow_mut().push(open);
+        }
+        let injected = FaultResult { injected: 1, ..FaultResult::default() };
+        match self.inject_or_undo_fault(fault, node, Some(&target)).await {
+            Ok(()) => self.record_fault_result(line, &injected),
+            Err(FaultError::NoResponse(_))
+                if protocol_fault.is_some_and(|f| f.expects_no_response) =>
+            {
+                self.record_fault_result(line, &injected);
+            }
+            // Without a response, or if only a part of it failed, the fault may still have
+            // happened. So it is undone too.
+            Err(reason @ (FaultError::NoResponse(_) | FaultError::External(_))) if can_undo => {
+                self.record_failed_fault(line, &reason.to_string());
+                self.timeline.borrow_mut().append_to_message(index, &reason.to_string());
+            }
+            Err(reason) => {
+                self.active_faults.borrow_mut().retain(|open| open.id != number);
+                return end(Some(&reason.to_string()));
+            }
+        }
+        let mark_injected = |open: &mut ActiveFault| open.is_injected |= open.id == number;
+        self.active_faults.borrow_mut().iter_mut().for_each(mark_injected);
+        let Some(duration) = duration else {
+            // A fault that can be undone lasts until the load ends.
+            if !can_undo {
+                self.record_node_downtime(node, began);
+                end(None);
+            }
+            return;
+        };
+        self.clock.sleep_until(self.clock.now() + duration).await;
+        for _ in 0..MAX_UNDO_ATTEMPTS {
+            if self.undo_fault(number).await {
+                return;
+            }
+            self.clock.sleep_until(self.clock.now() + UNDO_RETRY_INTERVAL).await;
+        }
+    }
+
+    /// Undoes a fault, and returns whether that succeeded. Until then, the fault stays active.
+    async fn undo_fault(&self, number: u64) -> bool {
+        let found = |open: &&ActiveFault| open.id == number;
+        let details =
+            |open: &ActiveFault| (open.timeline_index, open.fault.clone(), open.node, open.began);
+        let open = self.active_faults.borrow().iter().find(found).map(details);
+        let Some((timeline_index, fault, node, began)) = open else { return true };
+        self.record_node_downtime(node, began);
+        // Another action has injected the same fault at this node, and is still active. Undoing
+        // that one undoes both.
+        let same = |o: &ActiveFault| {
+            o.is_injected && o.id != number && (&o.fault, o.node) == (&fault, node)
+        };
+        if self.active_faults.borrow().iter().any(same) {
+            self.active_faults.borrow_mut().retain(|open| open.id != number);
+            self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
+            return true;
+        }
+        if let Err(reason) = self.inject_or_undo_fault(&fault, node, None).await {
+            let mut open = self.active_faults.borrow_mut();
+            let open = open.iter_mut().find(|open| open.id == number);
+            open.into_iter().for_each(|open| open.undo_error = Some(reason.to_string()));
+            return false;
+        }
+        self.active_faults.borrow_mut().retain(|open| open.id != number);
+        self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
+        true
+    }
+
+    /// Undoes all active faults at the end of the load. With `is_last_attempt`, reports those that
+    /// can't be undone.
+    pub(crate) async fn undo_all_faults(&self, is_last_attempt: bool) {
+        let open: Vec<u64> = self.active_faults.borrow().iter().map(|open| open.id).collect();
+        let outside = |open: &ActiveFault| matches!(open.fault, FaultId::External(_));
+        let any_outside = self.active_faults.borrow().iter().any(outside);
+        let timeout = if any_outside { EXTERNAL_UNDO_TIMEOUT } else { UNDO_TIMEOUT };
+        let mut undoing: FuturesUnordered<_> =
+            open.into_iter().map(|n| self.undo_fault(n)).collect();
+        let all = async { while undoing.next().await.is_some() {} };
+        with_timeout(&self.clock, timeout, all).await;
+        if is_last_attempt {
+            for open in self.active_faults.take() {
+                self.excuse_event_losses_at_node(open.node, open.began, Micros::MAX);
+                let error = open.undo_error.clone();
+                self.record_fault_result(
+                    &open.line,
+                    &FaultResult { not_undone: 1, error, ..Default::default() },
+                );
+                let reason =
+                    open.undo_error.map(|reason| format!(": {reason}")).unwrap_or_default();
+                let detail = format!("could not be undone{reason}");
+                self.timeline.borrow_mut().end_entry(
+                    open.timeline_index,
+                    self.clock.now(),
+                    Some(&detail),
+                );
+            }
+        }
+    }
+
+    /// Prompts the user for a manual action, unless the same prompt is already pending.
+    fn prompt_manual_action(&self, message: &str) {
+        let mut prompts = self.manual_actions.borrow_mut();
+        let open = prompts.iter().flatten();
+        let (count, same) =
+            open.fold((0, false), |(n, same), other| (n + 1, same || other == message));
+        if !same && count < MAX_PENDING_PROMPTS {
+            prompts.push(Some(message.to_string()));
+        }
+    }
+
+    /// Injects a fault at a node. `target` is the id of another node, if the fault needs one. With
+    /// `None`, undoes the fault.
+    ///
+    /// # Errors
+    /// If the node rejected the request or did not respond, or a command failed.
+    async fn inject_or_undo_fault(
+        &self,
+        fault: &FaultId,
+        node: u16,
+        target: Option<&str>,
+    ) -> Result<(), FaultError> {
+        match fault {
+            FaultId::Protocol(fault) => {
+                let request = match target {
+                    Some(target) => self.protocol.fault_request(*fault, target),
+                    None => self.protocol.undo_fault_request(*fault),
+                };
+                match request {
+                    Some(request) => self.send_fault_request(node, &request).await,
+                    None => Ok(()),
+                }
+            }
+            FaultId::External(name) => {
+                // The name of a leader that was found elsewhere comes from the cluster.
+                let node = self.plan.cluster.nodes.get(usize::from(node));
+                let node = node.ok_or(FaultError::UntrustedLeader)?;
+                let Some(faults) = self.transport.fault_injector() else { return Ok(()) };
+                faults
+                    .inject_or_undo(name, node, target.is_none())
+                    .await
+                    .map_err(FaultError::External)
+            }
+        }
+    }
+
+    /// The error message for the first fault in the plan that can't be injected with this
+    /// transport.
+    pub(crate) fn unsupported_fault_message(&self) -> Option<String> {
+        let outside = |name: &str| self.transport.fault_injector()?.can_undo(name);
+        self.plan
+            .unsupported_fault_problems(outside)
+            .into_iter()
+            .next()
+            .map(|problem| problem.message)
+    }
+
+    /// Sends the request of a fault to a node's own address.
+    async fn send_fault_request(
+        &self,
+        node: u16,
+        request: &ProtocolRequest<'_>,
+    ) -> Result<(), FaultError> {
+        let Some((address, _)) = self.topology.borrow().first_address(node) else {
+            return Err(FaultError::UntrustedLeader);
+        };
+        let Some(base) = self.planned_node_url(node) else {
+            return Err(FaultError::UntrustedLeader);
+        };
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
+        match with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.transport.send(&call)).await {
+            None => Err(FaultError::NoResponse("in time".into())),
+            Some(Err(error)) => Err(FaultError::NoResponse(error.0)),
+            Some(Ok(reply)) if (200..300).contains(&reply.status) => Ok(()),
+            Some(Ok(reply)) => {
+                let text = reply.text.unwrap_or_default();
+                let text: String = text.trim().chars().take(MAX_REJECTION_CHARS).collect();
+                Err(FaultError::Rejected(reply.status, text))
+            }
+        }
+    }
+
+    /// A node's own URL, if the node is in the plan.
+    fn planned_node_url(&self, node: u16) -> Option<String> {
+        Some(self.plan.cluster.nodes.get(usize::from(node))?.url.to_string())
+    }
+
+    /// The node that a fault applies to. If that depends on the leader, waits for one.
+    async fn wait_for_fault_target(
+        &self,
+        target_node: FaultTarget,
+        random: &mut RandomStream,
+    ) -> Option<u16> {
+        let deadline = self.clock.now() + LEADER_WAIT_TIMEOUT;
+        // No faults are injected after the load.
+        while !self.permits.is_closed() {
+            let node = self.resolve_fault_target(target_node, random);
+            if node.is_some() || self.clock.now() >= deadline {
+                return node;
+            }
+            self.clock.sleep_until(self.clock.now() + LEADER_POLL_INTERVAL).await;
+        }
+        None
+    }
+
+    /// The node that a fault applies to now. `None` if that depends on the leader, and no leader is
+    /// known.
+    fn resolve_fault_target(
+        &self,
+        target_node: FaultTarget,
+        random: &mut RandomStream,
+    ) -> Option<u16> {
+        let nodes = self.plan.cluster.nodes.len() as u16;
+        let leader = || {
+            self.leadership.borrow().current_leader().or_else(|| self.leader_cache.cached_leader())
+        };
+        match target_node {
+            FaultTarget::Node(node) => Some(node),
+            FaultTarget::Any => (nodes > 0).then(|| random.uniform_below(u32::from(nodes)) as u16),
+            FaultTarget::Leader => leader(),
+            FaultTarget::Follower => {
+                let leader = leader()?;
+                let followers: Vec<u16> = (0..nodes).filter(|node| *node != leader).collect();
+                let index = random.uniform_below(followers.len().max(1) as u32) as usize;
+                followers.get(index).copied()
+            }
+        }
+    }
+
+    /// The id of any other node.
+    async fn fetch_other_node_id(&self, node: u16) -> Option<String> {
+        let others = (0..self.plan.cluster.nodes.len() as u16).filter(|other| *other != node);
+        for other in others {
+            let status =
+                with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.fetch_node_status(other))
+                    .await
+                    .flatten();
+            if let Some(id) = status.and_then(|status| status.id) {
+                return Some(id);
+            }
+        }
+        None
+    }
+
+    /// Records that the user has performed a manual action.
+    pub(crate) fn confirm_manual_action(&self, index: usize) {
+        let message = self.manual_actions.borrow_mut().get_mut(index).and_then(Option::take);
+        if let Some(message) = message {
+            self.add_timeline_event(TimelineEventKind::Fault, &message);
+        }
+    }
+}
+
+fn duration_suffix(duration: Option<Micros>) -> String {
+    duration.map(|duration| format!(" for {duration}")).unwrap_or_default()
+}

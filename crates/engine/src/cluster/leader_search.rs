@@ -1,0 +1,305 @@
+//! Finds the leader from the status of the node that redirected a request, or from the status of
+//! all nodes. All clients that need the leader share one search.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::{Poll, Waker};
+
+use futures_util::StreamExt;
+use futures_util::future::{Either, select};
+use futures_util::stream::FuturesUnordered;
+
+use super::leader_cache::LeaderCache;
+use crate::environment::{
+    Clock, TimingAvailability, Transport, TransportRequest, next_or_never, with_timeout,
+};
+use crate::run_state::SharedRunState;
+use fwit_model::protocol::NodeStatus;
+use fwit_quantities::units::Micros;
+
+/// How long a search waits for further statuses after the first one, or three times the first one's
+/// response time if that is longer.
+const STATUS_GRACE_PERIOD: Micros = Micros(1_000_000);
+/// Interval and timeout of the status requests that poll all nodes for their role during a run.
+/// With a high round-trip time, the interval is five times the response time, so that polling uses
+/// at most a fifth of a connection.
+pub const ROLE_POLL_INTERVAL: Micros = Micros(1_000_000);
+const ROLE_POLL_TIMEOUT: Micros = Micros(2_000_000);
+/// Interval at which the leader is updated while requests are redirected to it.
+const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
+
+/// Ends a search and wakes the waiting clients when it is dropped, even if the search was
+/// cancelled.
+struct LeaderSearchGuard<'a> {
+    finder: &'a LeaderCache,
+}
+
+impl Drop for LeaderSearchGuard<'_> {
+    fn drop(&mut self) {
+        self.finder.searching.set(false);
+        self.finder.waiting.take().into_iter().for_each(Waker::wake);
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// The next node for a request that `from` redirected, or rejected because it is not the
+    /// leader. After the first hop, this is the last known leader, unless that is `from`. Otherwise
+    /// it is the result of a search that ended after the hop was `sent`, or of a new search. `None`
+    /// if there is no leader.
+    pub async fn find_leader_after_redirect(
+        &self,
+        from: u16,
+        first_hop: bool,
+        sent: Micros,
+    ) -> Option<u16> {
+        if first_hop
+            && let Some(known) = self.leader_cache.cached_leader().filter(|known| *known != from)
+        {
+            self.leader_cache.redirected_by.set(Some(from));
+            return Some(known);
+        }
+        self.run_or_join_leader_search(sent, Some(from)).await
+    }
+
+    /// The leader, from a search that ended after `since`. `None` if no leader is found.
+    pub async fn find_leader(&self, since: Micros) -> Option<u16> {
+        self.run_or_join_leader_search(since, None).await
+    }
+
+    /// Keeps the leader up to date while requests are redirected to it, because the targets of
+    /// redirects are hidden. Never returns.
+    pub async fn refresh_leader_periodically(&self) {
+        loop {
+            self.clock.sleep_until(self.clock.now() + LEADER_REFRESH_INTERVAL).await;
+            if let Some(node) = self.leader_cache.redirected_by.take() {
+                self.run_or_join_leader_search(self.clock.now(), Some(node)).await;
+            }
+        }
+    }
+
+    /// Polls all nodes for their role, to record which node was the leader when. If the protocol
+    /// has no leader, probes the nodes that clients have abandoned instead. Never returns.
+    pub async fn poll_node_roles(&self) {
+        if !self.protocol.supports_leader_discovery() {
+            return self.probe_unreachable_nodes().await;
+        }
+        let poll_node = |node| async move {
+            let sent = self.clock.now();
+            let response =
+                with_timeout(&self.clock, ROLE_POLL_TIMEOUT, self.fetch_node_status(node)).await;
+            // The request may only have waited for a permit, because the node is busy.
+            let responded_recently =
+                self.leadership.borrow().has_responded_recently(node, self.clock.now());
+            if response.is_none() && !responded_recently {
+                self.record_node_downtime(node, sent);
+                self.record_missing_status(node);
+            }
+            (node, response.flatten().map(|_| self.clock.now().since(sent)))
+        };
+        // The shortest response time of each node, because a single slow response does not mean
+        // that the round-trip time is high.
+        let mut min_latency: BTreeMap<u16, Micros> = BTreeMap::new();
+        let mut requests = FuturesUnordered::new();
+        let mut busy = BTreeSet::new();
+        loop {
+            self.leadership.borrow_mut().polls += 1;
+            // An unresponsive node does not delay the others.
+            let nodes = self.topology.borrow().nodes.len() as u16;
+            for node in (0..nodes).filter(|node| busy.insert(*node)).collect::<Vec<_>>() {
+                requests.push(poll_node(node));
+            }
+            let max_rtt_us =
+                min_latency.values().max().map_or(0, |us| us.0.min(ROLE_POLL_INTERVAL.0));
+            let pause = ROLE_POLL_INTERVAL.max(Micros(5 * max_rtt_us));
+            let mut next = pin!(self.clock.sleep_until(self.clock.now() + pause));
+            while let Either::Left(((node, elapsed), _)) =
+                select(pin!(next_or_never(&mut requests)), next.as_mut()).await
+            {
+                busy.remove(&node);
+                if let Some(elapsed) = elapsed {
+                    let known = min_latency.entry(node).or_insert(elapsed);
+                    *known = elapsed.min(*known);
+                }
+            }
+        }
+    }
+
+    fn record_missing_status(&self, node: u16) {
+        self.leadership.borrow_mut().record_leader_report(node, None, None, self.clock.now());
+    }
+
+    /// Searches for the leader, or waits for the search in progress. A node that redirected is
+    /// asked first.
+    async fn run_or_join_leader_search(
+        &self,
+        since: Micros,
+        redirected: Option<u16>,
+    ) -> Option<u16> {
+        let finder = &self.leader_cache;
+        loop {
+            if let Some((at, found)) = finder.last_result.get()
+                && at >= since
+            {
+                return found;
+            }
+            if !finder.searching.replace(true) {
+                let search = LeaderSearchGuard { finder };
+                finder.search_count.set(finder.search_count.get() + 1);
+                self.trust.borrow_mut().begin_leader_search();
+                let mut found = None;
+                if let Some(node) = redirected {
+                    found = self.fetch_leader_from_node(node).await;
+                }
+                if found.is_none() {
+                    found = self.fetch_all_statuses(true).await;
+                }
+                // If a status names an untrusted leader, a redirect would lead there too.
+                let saw_untrusted_leader = self.trust.borrow().has_seen_untrusted_leader();
+                if let (None, Some(node), false) = (found, redirected, saw_untrusted_leader) {
+                    found = self.find_leader_by_following_redirect(node).await;
+                }
+                finder.last_result.set(Some((self.clock.now(), found)));
+                self.trust.borrow_mut().end_leader_search(found.is_some() || redirected.is_some());
+                drop(search);
+                return found;
+            }
+            let mut registered = false;
+            poll_fn(|cx| {
+                if registered {
+                    return Poll::Ready(());
+                }
+                registered = true;
+                finder.waiting.borrow_mut().push(cx.waker().clone());
+                Poll::Pending
+            })
+            .await;
+        }
+    }
+
+    /// The leader that a node's status names, if the run knows that leader.
+    async fn fetch_leader_from_node(&self, node: u16) -> Option<u16> {
+        let response =
+            with_timeout(&self.clock, self.plan.load.timeout, self.fetch_node_status(node)).await;
+        let status = response.flatten()?;
+        if status.is_leader == Some(true) {
+            return Some(node);
+        }
+        self.topology.borrow().leader_named_in_status(&status).filter(|leader| *leader != node)
+    }
+
+    /// Finds the leader that a node redirects to. It sends a harmless request that follows
+    /// redirects.
+    async fn find_leader_by_following_redirect(&self, node: u16) -> Option<u16> {
+        let request = self.protocol.leader_probe_request()?;
+        let (address, base) = self.topology.borrow().first_address(node)?;
+        let _permit = self.permits.acquire_with_priority(address).await;
+        self.recorder.borrow_mut().record_status_request(node);
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &|_| false,
+            follow_redirects: true,
+        };
+        let sent = self.transport.send(&call);
+        let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
+        let served_by = reply.served_by.as_deref();
+        let leader =
+            self.resolve_redirect_target(&reply.final_url?, &request.path, served_by, node)?;
+        Some(leader).filter(|leader| *leader != node)
+    }
+
+    /// Requests the status of every node, and records the responses. Returns the node that reports
+    /// that it is the leader, or else a leader that a status names. With `stop_at_leader`, does not
+    /// wait for the other nodes. Waits at most for the plan's timeout, and less once some nodes
+    /// have responded.
+    pub async fn fetch_all_statuses(&self, stop_at_leader: bool) -> Option<u16> {
+        let nodes = self.topology.borrow().nodes.len() as u16;
+        let mut requests: FuturesUnordered<_> = (0..nodes)
+            .map(|node| async move { (node, self.fetch_node_status(node).await) })
+            .collect();
+        let (mut leader, mut leader_urls, mut hosts) = (None, Vec::new(), Vec::new());
+        let start = self.clock.now();
+        let mut timeout = self.plan.load.timeout;
+        loop {
+            let limit = self.clock.sleep_until(start + timeout);
+            let (node, status) = match select(requests.next(), pin!(limit)).await {
+                Either::Left((Some(response), _)) => response,
+                Either::Left((None, _)) | Either::Right(_) => break,
+            };
+            let leads = status.as_ref().and_then(|s| s.is_leader);
+            if let Some(entry) = self.leader_claims.borrow_mut().get_mut(usize::from(node)) {
+                *entry = leads;
+            }
+            let Some(status) = status else { continue };
+            let elapsed = self.clock.now().since(start);
+            timeout = timeout.min(elapsed + STATUS_GRACE_PERIOD.max(Micros(3 * elapsed.0)));
+            if leads == Some(true) {
+                leader = leader.or(Some(node));
+                if stop_at_leader {
+                    break;
+                }
+            }
+            match status.leader_url {
+                Some(url) => leader_urls.push((url, node)),
+                None => hosts.extend(status.leader_host),
+            }
+        }
+        // If a status only names an address on another port, its host identifies a node, unless
+        // several nodes are on that host.
+        let by_host = |host: &String| self.topology.borrow().sole_node_on_host(host);
+        leader = leader.or_else(|| hosts.iter().find_map(by_host));
+        leader.or_else(|| {
+            leader_urls.iter().find_map(|(url, from)| self.resolve_leader_url(url, *from))
+        })
+    }
+
+    /// Requests one node's status. The request gets the next free permit, ahead of all waiting
+    /// requests, because they may depend on the result.
+    pub async fn fetch_node_status(&self, node: u16) -> Option<NodeStatus> {
+        let (address, base) = self.topology.borrow().first_address(node)?;
+        let permit = self.permits.acquire_with_priority(address).await;
+        self.recorder.borrow_mut().record_status_request(node);
+        let request = self.protocol.status_request();
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
+        let sent = self.clock.now();
+        let Ok(reply) = self.transport.send(&call).await else {
+            self.record_node_downtime(node, sent);
+            self.record_missing_status(node);
+            return None;
+        };
+        drop(permit);
+        let elapsed = self.clock.now().since(sent);
+        self.max_rtt.set(self.max_rtt.get().max(elapsed));
+        self.recorder.borrow_mut().record_status_response(node, elapsed);
+        self.any_node_responded.set(true);
+        match reply.network_timing {
+            TimingAvailability::Pending(ticket) => {
+                self.status_tickets.borrow_mut().insert(ticket, node);
+            }
+            TimingAvailability::Known(timing) => {
+                self.recorder.borrow_mut().record_connection_info(node, &timing)
+            }
+            TimingAvailability::Absent => {}
+        }
+        let status = reply.text.as_deref().and_then(|text| self.protocol.parse_node_status(text));
+        if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
+            self.leader_cache.leader_ever_reported.set(true);
+        }
+        self.topology.borrow_mut().mark_responded(node);
+        let leader = status.as_ref().and_then(|status| match status.is_leader {
+            Some(leads) => leads.then_some(node),
+            None => self.topology.borrow().leader_named_in_status(status),
+        });
+        let term = status.as_ref().and_then(|status| status.term);
+        self.leadership.borrow_mut().record_leader_report(node, leader, term, self.clock.now());
+        status
+    }
+}

@@ -1,0 +1,667 @@
+//! The writes of a run to each key, and the results of its reads, for the checks during and after
+//! the load.
+//!
+//! Values are stored as 64-bit hashes. All stored data is limited.
+
+use std::collections::BTreeMap;
+use std::collections::hash_map::DefaultHasher;
+use std::hash::{Hash, Hasher};
+
+use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationKind};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+
+use super::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
+use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement};
+use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
+use super::value_locator::ValueLocator;
+use crate::load::request_generator::pool_for_key_use;
+use fwit_run::verification::ViolationKind;
+
+/// Maximum number of keys that are tracked and read back.
+const MAX_TRACKED_KEYS: usize = 100_000;
+/// Maximum number of tracked writes, for all keys together: about 32 MB.
+const MAX_TRACKED_WRITES: usize = 1_000_000;
+/// Maximum number of keys that are read back although no value was stored in them.
+const MAX_UNSTORED_KEYS: usize = 1_000;
+
+/// Inherited writes have the start time zero, and all others a later one.
+const MIN_OWN_WRITE_START: Micros = Micros(1);
+
+pub fn hash_value(value: &str) -> u64 {
+    // This hasher has fixed keys, so the hashes are the same in each run.
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+/// The result of a read, or `None` without a valid response.
+pub fn read_result_from_outcome(
+    outcome: RequestOutcome,
+    value: Option<&str>,
+) -> Option<ObservedValue> {
+    match (outcome, value) {
+        (RequestOutcome::Ok, Some(value)) => Some(ObservedValue::Value(hash_value(value))),
+        (RequestOutcome::Ok, None) => Some(ObservedValue::Present),
+        (RequestOutcome::NotFound, _) => Some(ObservedValue::Absent),
+        _ => None,
+    }
+}
+
+/// What a run wrote and read.
+#[derive(Debug, Default)]
+pub struct OperationHistory {
+    pub(crate) is_enabled: bool,
+    values: BTreeMap<String, KeyWriteHistory>,
+    blobs: BTreeMap<String, KeyWriteHistory>,
+    counters: BTreeMap<String, CounterHistory>,
+    /// The number of tracked writes, and the number of the next write.
+    tracked_writes: usize,
+    next_write_number: u32,
+    /// Reads under load whose value was compared with the writes.
+    pub values_compared: u64,
+    /// Acknowledged writes to keys beyond [`MAX_TRACKED_KEYS`].
+    pub(crate) untracked_writes: u64,
+    reads: BTreeMap<(u8, u16), ReadCheckCounts>,
+    /// Checks whether each key is linearizable.
+    pub linearizability: LinearizabilityChecker,
+    /// Where in a response the value is located.
+    pub value_locations: ValueLocator,
+    /// Whether reading the value of a rejected write is a violation. It is if values are unique,
+    /// and no browser may have sent the write twice.
+    rejections_are_final: bool,
+    /// The violations that were found.
+    pub findings: ConsistencyFindings,
+}
+
+/// A counter's value before the load, and this run's increments.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CounterHistory {
+    /// Its value before the load, if it could be read.
+    pub before: Option<i64>,
+    /// Acknowledged increments.
+    pub acknowledged: u64,
+    /// Increments whose outcome is unknown.
+    pub unacknowledged: u64,
+    /// Increments with an unknown outcome from the previous period of an experiment.
+    pub inherited: u64,
+}
+
+/// Writes without a clear result. The cluster may apply them at any later time.
+#[derive(Clone, Debug, Default)]
+pub struct PendingWrites {
+    /// The key, and the hash of the value; `None` for a delete.
+    writes: Vec<(KeyPool, String, Option<u64>)>,
+    increments: Vec<(String, u64)>,
+}
+
+/// A write in progress.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct WriteInProgress {
+    number: u32,
+    /// The hash of its value. `None` for deletes and counters.
+    value: Option<u64>,
+}
+
+/// The details of a read that a finding reports.
+#[derive(Clone, Copy, Debug)]
+pub struct ReadContext<'a> {
+    /// Index of its operation.
+    pub op: u8,
+    /// The node that responded.
+    pub node: u16,
+    /// Whether that node was the leader.
+    pub is_leader: bool,
+    /// Whether the leader may still be applying the writes of the previous one.
+    pub is_new_leader: bool,
+    pub client: u32,
+    pub key: &'a str,
+    /// When it began.
+    pub began: Micros,
+    /// When its response arrived.
+    pub ended: Micros,
+    /// When it began, µs since the start of the load.
+    pub at_us: u64,
+}
+
+impl OperationHistory {
+    /// Creates a history, which only stores data if `is_enabled`. `resends` means that writes may
+    /// be sent twice, as browsers do. `value_bytes` is the length of the values.
+    pub fn new(is_enabled: bool, resends: bool, value_bytes: u32) -> OperationHistory {
+        OperationHistory {
+            is_enabled,
+            linearizability: LinearizabilityChecker::new(resends),
+            rejections_are_final: !resends && value_bytes >= MIN_UNIQUE_VALUE_BYTES,
+            ..OperationHistory::default()
+        }
+    }
+
+    /// Whether reads are checked.
+    pub fn is_enabled(&self) -> bool {
+        self.is_enabled
+    }
+
+    fn pool_registers_mut(
+        &mut self,
+        pool: KeyPool,
+    ) -> Option<&mut BTreeMap<String, KeyWriteHistory>> {
+        match pool {
+            KeyPool::None => None,
+            KeyPool::Values => Some(&mut self.values),
+            KeyPool::Blobs => Some(&mut self.blobs),
+        }
+    }
+
+    /// Records that a write is being sent. `None` if it is not tracked.
+    pub fn record_write_start(
+        &mut self,
+        operation: &Operation,
+        key: &str,
+        value: &str,
+        write: TimedOperation,
+    ) -> Option<WriteInProgress> {
+        if !self.is_enabled || operation.kind != OperationKind::Write {
+            return None;
+        }
+        let (number, at) = (self.next_write_number, write.began);
+        if operation.key == KeySelection::Counter {
+            self.counters.entry(key.to_string()).or_default().unacknowledged += 1;
+            return Some(WriteInProgress { number, value: None });
+        }
+        let pool = pool_for_key_use(operation.key)?;
+        let deletes = matches!(operation.key, KeySelection::Forget(_));
+        let value = (!deletes).then(|| hash_value(value));
+        self.next_write_number = self.next_write_number.wrapping_add(1);
+        if let (KeyPool::Values, Some(value)) = (pool, value) {
+            self.linearizability.record_write_start(key, value, write);
+        }
+        let has_capacity = self.values.len() + self.blobs.len() < MAX_TRACKED_KEYS;
+        let full = self.tracked_writes >= MAX_TRACKED_WRITES;
+        let registers = self.pool_registers_mut(pool)?;
+        let register = match registers.get_mut(key) {
+            Some(register) => register,
+            None if has_capacity => registers.entry(key.to_string()).or_default(),
+            None => return None,
+        };
+        let forgotten = if full { register.forget_replaced_writes(at, usize::MAX) } else { 0 };
+        let delta = register.record_write_start(number, write.op, value, at);
+        self.tracked_writes = (self.tracked_writes - forgotten).saturating_add_signed(delta);
+        Some(WriteInProgress { number, value })
+    }
+
+    /// Records that a write has ended. A write without a response may take effect later.
+    pub fn record_write_end(
+        &mut self,
+        operation: &Operation,
+        key: &str,
+        started_write: Option<WriteInProgress>,
+        outcome: RequestOutcome,
+        node: u16,
+        at: Micros,
+    ) {
+        if !self.is_enabled || operation.kind != OperationKind::Write {
+            return;
+        }
+        // After a delete that found nothing, the key does not exist either. This also happens when
+        // a browser sends a delete twice.
+        let gone =
+            outcome == RequestOutcome::NotFound && matches!(operation.key, KeySelection::Forget(_));
+        let is_acknowledged = outcome == RequestOutcome::Ok || gone;
+        let is_outcome_unknown = matches!(
+            outcome,
+            RequestOutcome::Unavailable
+                | RequestOutcome::Network
+                | RequestOutcome::Timeout
+                | RequestOutcome::Aborted
+                | RequestOutcome::WrongAnswer
+        );
+        if operation.key == KeySelection::Counter {
+            if let Some(counter) = self.counters.get_mut(key).filter(|_| !is_outcome_unknown) {
+                counter.unacknowledged = counter.unacknowledged.saturating_sub(1);
+                counter.acknowledged += u64::from(is_acknowledged);
+            }
+            return;
+        }
+        let pool = pool_for_key_use(operation.key).unwrap_or(KeyPool::None);
+        if let (KeyPool::Values, true, Some(value)) =
+            (pool, is_acknowledged, started_write.and_then(|b| b.value))
+        {
+            self.linearizability.record_write_acknowledged(key, value, at);
+        }
+        let Some(WriteInProgress { number, .. }) = started_write else {
+            self.untracked_writes += u64::from(is_acknowledged && pool != KeyPool::None);
+            return;
+        };
+        let Some(register) =
+            self.pool_registers_mut(pool).and_then(|registers| registers.get_mut(key))
+        else {
+            return;
+        };
+        if is_acknowledged {
+            register.record_acknowledged(number, node, at);
+        } else if !is_outcome_unknown {
+            self.tracked_writes -= register.record_rejected(number);
+        }
+    }
+
+    /// Checks the response to a read during the load.
+    pub fn check_read(
+        &mut self,
+        operation: &Operation,
+        read: ReadContext<'_>,
+        found: ObservedValue,
+    ) {
+        let (KeySelection::Any(pool) | KeySelection::Known(pool)) = operation.key else { return };
+        if !self.is_enabled || operation.kind != OperationKind::Read {
+            return;
+        }
+        let register = self.pool_registers_mut(pool).and_then(|registers| registers.get(read.key));
+        let verdict = register.map(|register| register.classify_read(found, read.began));
+        let is_allowed_stale = read.is_new_leader && matches!(verdict, Some(ReadVerdict::Stale(_)));
+        if let (KeyPool::Values, ObservedValue::Value(value)) = (pool, found) {
+            let guarantee = match (operation.linearizable, read.is_leader && !is_allowed_stale) {
+                (true, _) => ReadGuarantee::Linearizable,
+                (false, true) => ReadGuarantee::LinearizableIfLeader,
+                (false, false) => ReadGuarantee::None,
+            };
+            let event = TimedOperation::new(false, read.op, read.node, read.client, read.began);
+            self.linearizability.record_read(
+                read.key,
+                value,
+                event.with_end(read.ended),
+                guarantee,
+            );
+        }
+        let rejections_are_final = self.rejections_are_final;
+        let register = self.pool_registers_mut(pool).and_then(|registers| registers.get(read.key));
+        // Nothing is known about a key that this run has not written.
+        let (Some(register), Some(verdict)) = (register, verdict) else { return };
+        let must_be_fresh = operation.linearizable || read.is_leader && !read.is_new_leader;
+        let is_foreign = matches!(verdict, ReadVerdict::Foreign(_));
+        let verdict = match verdict {
+            ReadVerdict::Rejected if !rejections_are_final => ReadVerdict::Allowed,
+            // Such a read may return what was there before the run.
+            ReadVerdict::Foreign(by) if !must_be_fresh => ReadVerdict::Stale(by),
+            verdict => verdict,
+        };
+        let is_comparison = match verdict {
+            ReadVerdict::Allowed => found != ObservedValue::Present && register.has_stored_value(),
+            ReadVerdict::Rejected => true,
+            _ => register.has_acknowledged_write(),
+        };
+        if !is_comparison {
+            return;
+        }
+        let acknowledged = match verdict {
+            ReadVerdict::Stale(_) | ReadVerdict::Foreign(_) => {
+                register.last_acknowledged(read.began)
+            }
+            _ => None,
+        };
+        let tally = self.reads.entry((read.op, read.node)).or_default();
+        if verdict != ReadVerdict::Forgotten {
+            tally.checked += 1;
+            self.values_compared += u64::from(matches!(found, ObservedValue::Value(_)));
+        }
+        let (violation, stale_us, description) = match verdict {
+            ReadVerdict::Allowed => return,
+            ReadVerdict::Forgotten => {
+                tally.not_checked += 1;
+                return;
+            }
+            ReadVerdict::Stale(by) => {
+                tally.stale += 1;
+                tally.stale_violations += u64::from(must_be_fresh);
+                tally.stale_foreign += u64::from(is_foreign);
+                tally.stale_sum_us += by.0;
+                tally.stale_max_us = tally.stale_max_us.max(by.0);
+                let found =
+                    if found == ObservedValue::Absent { "nothing" } else { "an older value" };
+                let description =
+                    format!("found {found}, replaced at least {by} before the read began");
+                (ViolationKind::StaleRead, Some(by.0), description)
+            }
+            ReadVerdict::Foreign(_) => {
+                tally.foreign += 1;
+                (
+                    ViolationKind::ForeignRead,
+                    None,
+                    "found a value that this run did not write".into(),
+                )
+            }
+            ReadVerdict::Rejected => {
+                tally.rejected += 1;
+                (ViolationKind::RefusedRead, None, "found a value whose write was refused".into())
+            }
+        };
+        self.findings.add_finding(ConsistencyFinding {
+            violation,
+            key: read.key.to_string(),
+            op: read.op,
+            node: read.node,
+            client: Some(read.client),
+            at_us: read.at_us,
+            stale_us,
+            description,
+            acknowledged,
+            is_allowed: violation == ViolationKind::StaleRead && !must_be_fresh,
+        });
+    }
+
+    /// Reads during the load, by operation and node.
+    pub fn read_counts(&self) -> impl Iterator<Item = ((u8, u16), ReadCheckCounts)> {
+        self.reads.iter().map(|(key, reads)| (*key, *reads))
+    }
+
+    /// How many keys and counters will be read back.
+    pub fn read_back_counts(&self) -> (u64, u64) {
+        let known = self.iter_key_histories().filter(|(.., register)| register.has_stored_value());
+        (known.count() as u64, self.iter_incremented_counters().count() as u64)
+    }
+
+    fn iter_key_histories(&self) -> impl Iterator<Item = (KeyPool, &String, &KeyWriteHistory)> {
+        let values = self.values.iter().map(|(key, register)| (KeyPool::Values, key, register));
+        values.chain(self.blobs.iter().map(|(key, register)| (KeyPool::Blobs, key, register)))
+    }
+
+    /// The keys in which a value was stored. It may have been deleted later.
+    pub(crate) fn stored_keys(&self) -> Vec<(KeyPool, String)> {
+        let stored = self.iter_key_histories().filter(|(.., register)| register.has_stored_value());
+        stored.map(|(pool, key, _)| (pool, key.clone())).collect()
+    }
+
+    /// Some keys that were only deleted, or whose writes were all rejected. They can reveal a
+    /// violation, but are no evidence that writes are durable.
+    pub(crate) fn unstored_keys(&self) -> Vec<(KeyPool, String)> {
+        let can_be_wrong = |r: &KeyWriteHistory| {
+            r.has_acknowledged_write() || self.rejections_are_final && r.has_rejected_write()
+        };
+        let unstored =
+            self.iter_key_histories().filter(|(.., r)| !r.has_stored_value() && can_be_wrong(r));
+        unstored.take(MAX_UNSTORED_KEYS).map(|(pool, key, _)| (pool, key.clone())).collect()
+    }
+
+    /// The last acknowledged write or delete of a key.
+    pub(crate) fn last_acknowledged(
+        &self,
+        pool: KeyPool,
+        key: &str,
+    ) -> Option<WriteAcknowledgement> {
+        let registers = if pool == KeyPool::Blobs { &self.blobs } else { &self.values };
+        registers.get(key)?.last_acknowledged(Micros::MAX)
+    }
+
+    /// The writes of this run whose outcome is unknown, without those that it inherited.
+    pub fn pending_writes(&self) -> PendingWrites {
+        let of_key = |(pool, key, register): (KeyPool, &String, &KeyWriteHistory)| {
+            let values = register.unacknowledged_values(MIN_OWN_WRITE_START);
+            values.map(|value| (pool, key.clone(), value)).collect::<Vec<_>>()
+        };
+        let open = self.counters.iter().filter(|(_, counter)| counter.unacknowledged > 0);
+        PendingWrites {
+            writes: self.iter_key_histories().flat_map(of_key).collect(),
+            increments: open.map(|(key, counter)| (key.clone(), counter.unacknowledged)).collect(),
+        }
+    }
+
+    /// Takes over writes of an earlier period, which may still take effect in this one.
+    pub fn inherit_pending_writes(&mut self, pending: PendingWrites) {
+        for (pool, key, value) in pending.writes {
+            let number = self.next_write_number;
+            self.next_write_number = self.next_write_number.wrapping_add(1);
+            if let Some(registers) = self.pool_registers_mut(pool) {
+                let delta = registers.entry(key).or_default().record_write_start(
+                    number,
+                    0,
+                    value,
+                    Micros::ZERO,
+                );
+                self.tracked_writes = self.tracked_writes.saturating_add_signed(delta);
+            }
+        }
+        for (key, count) in pending.increments {
+            self.counters.entry(key).or_default().inherited = count;
+        }
+    }
+
+    /// Whether a value that was found after the load is allowed.
+    pub(crate) fn classify_final_value(
+        &self,
+        pool: KeyPool,
+        key: &str,
+        found: ObservedValue,
+    ) -> ReadVerdict {
+        let registers = if pool == KeyPool::Blobs { &self.blobs } else { &self.values };
+        match registers.get(key).map(|register| register.classify_read(found, Micros(u64::MAX))) {
+            Some(ReadVerdict::Rejected) if !self.rejections_are_final => ReadVerdict::Allowed,
+            verdict => verdict.unwrap_or(ReadVerdict::Allowed),
+        }
+    }
+
+    /// Stores a counter's value before the load.
+    pub(crate) fn set_initial_counter_value(&mut self, key: &str, value: i64) {
+        self.counters.entry(key.to_string()).or_default().before = Some(value);
+    }
+
+    /// The counters that this run incremented.
+    pub(crate) fn incremented_counters(&self) -> Vec<(String, CounterHistory)> {
+        self.iter_incremented_counters().map(|(key, counter)| (key.clone(), *counter)).collect()
+    }
+
+    fn iter_incremented_counters(&self) -> impl Iterator<Item = (&String, &CounterHistory)> {
+        self.counters.iter().filter(|(_, c)| c.acknowledged + c.unacknowledged > 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_model::protocol::built_in_protocol;
+
+    struct HistoryFixture {
+        history: OperationHistory,
+        insi: std::sync::Arc<fwit_model::protocol::Protocol>,
+        at: u64,
+    }
+
+    impl HistoryFixture {
+        fn new() -> HistoryFixture {
+            HistoryFixture {
+                history: OperationHistory::new(true, true, 18),
+                insi: built_in_protocol("insi").unwrap(),
+                at: 0,
+            }
+        }
+
+        fn operation_named(&self, name: &str) -> Operation {
+            self.insi.operations().iter().find(|o| o.name == name).unwrap().clone()
+        }
+
+        fn record_write(&mut self, name: &str, key: &str, value: &str, outcome: RequestOutcome) {
+            let op = self.operation_named(name);
+            let write = TimedOperation::new(true, 0, 0, 3, Micros(self.at));
+            let started_write = self.history.record_write_start(&op, key, value, write);
+            self.history.record_write_end(&op, key, started_write, outcome, 0, Micros(self.at + 5));
+            self.at += 10;
+        }
+
+        fn read_from_leader(&mut self, key: &str, found: ObservedValue) {
+            self.read_from_node(true, key, found);
+        }
+
+        fn read_from_node(&mut self, leads: bool, key: &str, found: ObservedValue) {
+            let op = self.operation_named("get");
+            let (began, at_us) = (Micros(self.at), self.at);
+            let ended = Micros(self.at + 1);
+            let read = ReadContext {
+                op: 1,
+                node: 2,
+                is_leader: leads,
+                is_new_leader: false,
+                client: 3,
+                key,
+                began,
+                ended,
+                at_us,
+            };
+            self.history.check_read(&op, read, found);
+            self.at += 10;
+        }
+
+        fn classify_final_value(&self, key: &str, found: ObservedValue) -> ReadVerdict {
+            self.history.classify_final_value(KeyPool::Values, key, found)
+        }
+    }
+
+    #[test]
+    fn counts_fresh_stale_and_foreign_reads() {
+        let mut s = HistoryFixture::new();
+        s.read_from_leader("k", ObservedValue::Absent);
+        s.record_write("set", "k", "one", RequestOutcome::Ok);
+        s.record_write("set", "k", "two", RequestOutcome::Ok);
+        s.read_from_leader("k", ObservedValue::Value(hash_value("two")));
+        s.read_from_leader("k", ObservedValue::Value(hash_value("one")));
+        s.read_from_leader("k", ObservedValue::Value(hash_value("another's")));
+        s.read_from_leader("other", ObservedValue::Absent);
+        let reads = ReadCheckCounts {
+            checked: 3,
+            stale: 1,
+            stale_violations: 1,
+            stale_foreign: 0,
+            foreign: 1,
+            rejected: 0,
+            stale_sum_us: 15,
+            stale_max_us: 15,
+            not_checked: 0,
+        };
+        assert_eq!(s.history.read_counts().collect::<Vec<_>>(), [((1, 2), reads)]);
+        let found: Vec<_> =
+            s.history.findings.as_slice().iter().map(|f| (f.violation, f.at_us)).collect();
+        assert_eq!(found, [(ViolationKind::StaleRead, 40), (ViolationKind::ForeignRead, 50)]);
+    }
+
+    #[test]
+    fn a_follower_may_return_a_value_from_before_the_run() {
+        let mut s = HistoryFixture::new();
+        s.record_write("set", "k", "one", RequestOutcome::Ok);
+        s.read_from_node(false, "k", ObservedValue::Value(hash_value("from an earlier run")));
+        let (_, reads) = s.history.read_counts().next().unwrap();
+        assert_eq!((reads.stale, reads.stale_violations, reads.foreign), (1, 0, 0));
+        s.read_from_node(true, "k", ObservedValue::Value(hash_value("from an earlier run")));
+        let (_, reads) = s.history.read_counts().next().unwrap();
+        assert_eq!((reads.stale, reads.stale_violations, reads.foreign), (1, 0, 1));
+        let after =
+            s.classify_final_value("k", ObservedValue::Value(hash_value("from an earlier run")));
+        assert!(matches!(after, ReadVerdict::Foreign(_)), "{after:?}");
+    }
+
+    #[test]
+    fn reading_a_rejected_value_is_a_violation_without_resends() {
+        let scenario = |resends, bytes| {
+            let mut s = HistoryFixture {
+                history: OperationHistory::new(true, resends, bytes),
+                ..HistoryFixture::new()
+            };
+            s.record_write("set", "k", "one", RequestOutcome::Rejected);
+            s.read_from_node(false, "k", ObservedValue::Value(hash_value("one")));
+            let refused = s.history.read_counts().map(|(_, reads)| reads.rejected).sum::<u64>();
+            (
+                refused,
+                s.classify_final_value("k", ObservedValue::Value(hash_value("one"))),
+                s.history.unstored_keys().len(),
+            )
+        };
+        assert_eq!(scenario(false, 18), (1, ReadVerdict::Rejected, 1));
+        assert_eq!(
+            scenario(true, 18),
+            (0, ReadVerdict::Allowed, 0),
+            "a browser may have sent it twice"
+        );
+        assert_eq!(scenario(false, 2), (0, ReadVerdict::Allowed, 0), "such short values repeat");
+    }
+
+    #[test]
+    fn presence_only_read_is_not_a_value_comparison() {
+        let mut s = HistoryFixture::new();
+        s.record_write("set", "k", "one", RequestOutcome::Ok);
+        s.read_from_leader("k", ObservedValue::Present);
+        assert!(s.history.read_counts().next().is_none());
+        s.record_write("delete", "k", "", RequestOutcome::Ok);
+        s.read_from_leader("k", ObservedValue::Present);
+        assert_eq!(s.history.read_counts().map(|(_, reads)| reads.stale).sum::<u64>(), 1);
+    }
+
+    #[test]
+    fn rejected_and_timed_out_writes_may_have_taken_effect() {
+        let mut s = HistoryFixture::new();
+        s.record_write("set", "k", "one", RequestOutcome::Ok);
+        s.record_write("set", "k", "two", RequestOutcome::RateLimited);
+        assert_eq!(
+            s.classify_final_value("k", ObservedValue::Value(hash_value("one"))),
+            ReadVerdict::Allowed
+        );
+        // A browser may have sent it twice, and only the second attempt was rejected.
+        assert_eq!(
+            s.classify_final_value("k", ObservedValue::Value(hash_value("two"))),
+            ReadVerdict::Allowed
+        );
+        s.record_write("delete", "k", "", RequestOutcome::Timeout);
+        assert_eq!(s.classify_final_value("k", ObservedValue::Absent), ReadVerdict::Allowed);
+        assert_eq!(s.history.tracked_writes, 2);
+        assert_eq!(s.history.stored_keys(), [(KeyPool::Values, "k".to_string())]);
+    }
+
+    #[test]
+    fn counts_acknowledged_and_unknown_increments() {
+        let mut s = HistoryFixture::new();
+        s.history.set_initial_counter_value("c", 7);
+        for outcome in [
+            RequestOutcome::Ok,
+            RequestOutcome::Ok,
+            RequestOutcome::Network,
+            RequestOutcome::Rejected,
+        ] {
+            s.record_write("bump", "c", "", outcome);
+        }
+        let counter =
+            CounterHistory { before: Some(7), acknowledged: 2, unacknowledged: 1, inherited: 0 };
+        assert_eq!(s.history.incremented_counters(), [("c".to_string(), counter)]);
+    }
+
+    #[test]
+    fn unchecked_writes_are_not_tracked() {
+        let mut s = HistoryFixture {
+            history: OperationHistory::new(false, true, 18),
+            ..HistoryFixture::new()
+        };
+        s.record_write("set", "k", "one", RequestOutcome::Ok);
+        s.read_from_leader("k", ObservedValue::Absent);
+        assert!(s.history.stored_keys().is_empty() && s.history.read_counts().next().is_none());
+        let mut s = HistoryFixture::new();
+        s.record_write("cache_set", "k", "one", RequestOutcome::Ok);
+        assert!(s.history.stored_keys().is_empty() && s.history.untracked_writes == 0);
+    }
+
+    #[test]
+    fn absent_read_of_never_stored_key_is_not_counted() {
+        let mut s = HistoryFixture::new();
+        s.record_write("delete", "k", "", RequestOutcome::NotFound);
+        s.read_from_leader("k", ObservedValue::Absent);
+        assert!(s.history.read_counts().next().is_none() && s.history.stored_keys().is_empty());
+        assert_eq!((s.history.values_compared, s.history.unstored_keys().len()), (0, 1));
+    }
+
+    #[test]
+    fn a_write_of_the_previous_period_may_take_effect_in_this_one() {
+        let mut first = HistoryFixture { at: 10, ..HistoryFixture::new() };
+        first.record_write("set", "k", "late", RequestOutcome::Timeout);
+        let mut second = HistoryFixture { at: 100, ..HistoryFixture::new() };
+        second.record_write("set", "k", "new", RequestOutcome::Ok);
+        let late = ObservedValue::Value(hash_value("late"));
+        assert!(matches!(second.classify_final_value("k", late), ReadVerdict::Foreign(_)));
+        second.history.inherit_pending_writes(first.history.pending_writes());
+        assert_eq!(second.classify_final_value("k", late), ReadVerdict::Allowed);
+        assert!(second.history.pending_writes().writes.is_empty());
+    }
+}

@@ -1,0 +1,87 @@
+//! Passes the result of a request to the history, for the checks.
+
+use super::history::{ReadContext, WriteInProgress, read_result_from_outcome};
+use crate::environment::{Clock, Transport, TransportResponse};
+use crate::load::request_generator::{GeneratedRequest, pool_for_key_use};
+use crate::run_state::SharedRunState;
+use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_model::protocol::{KeyPool, KeySelection, OperationKind};
+use fwit_quantities::sample::{RequestOutcome, RequestSample};
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Whether the check needs the texts of an operation's responses, because they have the value.
+    pub(crate) fn needs_response_value(&self, op: usize) -> bool {
+        let history = self.history.borrow();
+        let is_searching = || {
+            self.must_discover_value_location(op) && history.value_locations.needs_response_text(op)
+        };
+        history.is_enabled() && (self.protocol.response_has_value(op) || is_searching())
+    }
+
+    /// Whether an operation reads keys, and the protocol does not say where its responses have the
+    /// value.
+    pub(crate) fn must_discover_value_location(&self, op: usize) -> bool {
+        let reads = self.protocol.operations().get(op).is_some_and(|operation| {
+            let pool = pool_for_key_use(operation.key).unwrap_or(KeyPool::None);
+            operation.kind == OperationKind::Read && pool != KeyPool::None
+        });
+        reads
+            && !self.protocol.response_has_value(op)
+            && self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
+    }
+
+    /// The value in a successful response to a read of a key.
+    pub(crate) fn extract_value(&self, op: usize, key: &str, text: &str) -> Option<String> {
+        if self.must_discover_value_location(op) {
+            return self.history.borrow_mut().value_locations.extract_value(op, key, text);
+        }
+        self.protocol.extract_value(op, text)
+    }
+
+    /// Records a request that has ended, with its outcome and the node.
+    pub(crate) fn record_in_history(
+        &self,
+        sample: &RequestSample,
+        chosen: &GeneratedRequest,
+        started_write: Option<WriteInProgress>,
+        reply: Option<&TransportResponse>,
+        (outcome, node): (RequestOutcome, u16),
+    ) {
+        let Some(operation) = self.protocol.operations().get(chosen.op) else { return };
+        if !self.history.borrow().is_enabled() {
+            return;
+        }
+        let text = reply.and_then(|r| r.text.as_deref()).filter(|_| outcome == RequestOutcome::Ok);
+        let value = text.and_then(|text| self.extract_value(chosen.op, &chosen.key, text));
+        let mut history = self.history.borrow_mut();
+        if operation.kind == OperationKind::Write && operation.key != KeySelection::Counter {
+            match outcome {
+                RequestOutcome::Ok => {
+                    history.value_locations.record_write(&chosen.key, &chosen.value)
+                }
+                _ => history.value_locations.forget_key(&chosen.key),
+            }
+        }
+        // These responses are not real rejections: the write may have happened.
+        let is_outcome_unknown = reply.is_some_and(|r| r.too_long || r.status == 408);
+        let ended = if is_outcome_unknown { RequestOutcome::Timeout } else { outcome };
+        history.record_write_end(operation, &chosen.key, started_write, ended, node, sample.done);
+        let found = reply.and_then(|_| read_result_from_outcome(outcome, value.as_deref()));
+        let (start, _, _) = self.windows.get();
+        let leader = self.leadership.borrow().established_leader();
+        let read = ReadContext {
+            op: sample.op,
+            node,
+            is_leader: self.leadership.borrow().current_leader() == Some(node),
+            is_new_leader: leader.is_some_and(|(_, established)| sample.issued < established),
+            client: sample.client,
+            key: &chosen.key,
+            began: sample.issued,
+            ended: sample.done,
+            at_us: sample.issued.since(start).0,
+        };
+        if let Some(found) = found {
+            history.check_read(operation, read, found);
+        }
+    }
+}

@@ -1,0 +1,602 @@
+//! Verification after the load: reads back every key that the run wrote, and every counter. It
+//! reads from the leader, because other nodes may not have the last writes yet. If the protocol has
+//! no leader, it reads from every reachable node. It uses the same connections as the load.
+//! Counters are also read before the load.
+
+use std::future::Future;
+use std::pin::pin;
+
+use futures_util::future::{Either, join_all, select};
+use futures_util::stream::{self, StreamExt};
+
+use super::history::{CounterHistory, read_result_from_outcome};
+use super::register::{ObservedValue, ReadVerdict};
+use super::results::{ConsistencyFinding, ReadBackResult};
+use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
+use crate::load::error_message::failure_message;
+use crate::load::request_generator::{MAX_COUNTERS, counter_key};
+use crate::run_state::SharedRunState;
+use fwit_model::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+use fwit_run::verification::{UncheckedCount, UncheckedReason, ViolationKind};
+
+/// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
+const MIN_CONCURRENCY: usize = 2;
+const MAX_CONCURRENCY: usize = 64;
+/// After failed reads, the concurrency is divided by this.
+const BACKOFF_FACTOR: usize = 4;
+/// An item is unreadable after this many failed reads, and all are after as many rounds without a
+/// response.
+const MAX_ATTEMPTS: u32 = 4;
+/// A wrong item is read again at least this often before it is a finding.
+const MIN_REREADS: u32 = 2;
+/// How many times the leader is searched for, and the pause between the searches.
+const MAX_LEADER_SEARCHES: u32 = 20;
+const LEADER_SEARCH_INTERVAL: Micros = Micros(250_000);
+/// How long after the load a wrong result may still become right. A leader may get the last writes
+/// a moment late, and replicas without a leader much later.
+const SETTLE_TIME: Micros = Micros(2_000_000);
+const SETTLE_TIME_WITHOUT_LEADER: Micros = Micros(30_000_000);
+/// The pause between two rounds.
+const ROUND_INTERVAL: Micros = Micros(1_000_000);
+const READ_BACK_TIMEOUT: Micros = Micros(120_000_000);
+/// How many responses are read to find out where the value is located in them.
+const MAX_LOCATION_PROBES: usize = 8;
+
+enum ReadBackItem {
+    Key(KeyPool, String),
+    /// A key in which no value was stored. Only a violation is reported.
+    Unstored(KeyPool, String),
+    Counter(String, CounterHistory),
+}
+
+impl ReadBackItem {
+    fn pool_and_key(&self) -> (KeyPool, &str) {
+        match self {
+            ReadBackItem::Key(pool, key) | ReadBackItem::Unstored(pool, key) => (*pool, key),
+            ReadBackItem::Counter(key, _) => (KeyPool::Values, key),
+        }
+    }
+}
+
+/// The progress of an item's check.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ReadBackItemState {
+    Unread,
+    /// This many reads have failed.
+    Failed(u32),
+    /// This many reads were wrong, but it may still become right.
+    Unsettled(u32),
+    Done,
+}
+
+impl ReadBackItemState {
+    fn needs_read(self) -> bool {
+        !matches!(self, ReadBackItemState::Done | ReadBackItemState::Failed(MAX_ATTEMPTS..))
+    }
+}
+
+/// The read-back in progress. It stays valid if the check is cancelled.
+#[derive(Default)]
+struct ReadBackProgress {
+    result: ReadBackResult,
+    /// One per item.
+    states: Vec<ReadBackItemState>,
+    last_error: Option<String>,
+}
+
+/// What a node returned, and the value's text if the response has it.
+type KeyReadResult = (ObservedValue, Option<String>);
+
+/// The result for an item.
+enum ItemVerdict {
+    /// It matches the acknowledged writes.
+    Correct(ObservedValue),
+    Unknown(UncheckedReason),
+    /// This node has something else.
+    Wrong(u16, ViolationKind, String),
+    /// A counter is wrong by this many increments: missing if negative.
+    CounterMismatch(u16, i64, String),
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Reads the counters before the load, if they will be checked.
+    pub async fn read_initial_counters(&self) {
+        let mut mix = self.plan.operations_in_mix();
+        let increments =
+            mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
+        if !increments || !self.history.borrow().is_enabled() {
+            return;
+        }
+        let node = if self.protocol.supports_leader_discovery() {
+            self.leader_cache.cached_leader()
+        } else {
+            self.find_reachable_nodes().await.first().copied()
+        };
+        let Some(node) = node else { return };
+        let numbers = 0..self.plan.keys.space.min(MAX_COUNTERS);
+        let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
+        let mut concurrency = (self.plan.load.clients as usize).clamp(1, MAX_CONCURRENCY);
+        for _ in 0..MAX_ATTEMPTS {
+            let count = keys.len();
+            let reads = stream::iter(std::mem::take(&mut keys))
+                .map(|key| async move { (self.read_key(node, KeyPool::Values, &key).await, key) });
+            let mut reads = pin!(reads.buffer_unordered(concurrency));
+            while let Some((read, key)) = reads.next().await {
+                match read.map(|(found, text)| parse_counter_value(found, text.as_deref())) {
+                    Ok(Some(value)) => {
+                        self.history.borrow_mut().set_initial_counter_value(&key, value)
+                    }
+                    Ok(None) => {}
+                    Err(_) => keys.push(key),
+                }
+            }
+            if keys.len() == count {
+                return;
+            }
+            concurrency = concurrency.div_ceil(BACKOFF_FACTOR);
+        }
+    }
+
+    /// Reads back what the run wrote, at most until `stop` resolves. `None` if the plan does not
+    /// request the check.
+    pub async fn verify_writes(&self, stop: impl Future<Output = ()>) -> Option<ReadBackResult> {
+        if !self.history.borrow().is_enabled() {
+            return None;
+        }
+        let mut progress = ReadBackProgress::default();
+        let items = self.collect_read_back_items(&mut progress.result);
+        progress.states = vec![ReadBackItemState::Unread; items.len()];
+        let limit = async {
+            let time_limit = self.clock.sleep_until(self.clock.now() + READ_BACK_TIMEOUT);
+            match select(pin!(time_limit), pin!(stop)).await {
+                Either::Left(_) => UncheckedReason::TimeLimit,
+                Either::Right(_) => UncheckedReason::Stopped,
+            }
+        };
+        let mut limit = pin!(limit);
+        let nodes = match select(pin!(self.find_read_back_nodes()), limit.as_mut()).await {
+            Either::Left((nodes, _)) => Ok(nodes),
+            Either::Right((reason, _)) => Err(reason),
+        };
+        self.history
+            .borrow_mut()
+            .linearizability
+            .check_all_keys(self.leadership.borrow().leader_and_start_time());
+        let end = match nodes {
+            Ok(nodes) => {
+                let rounds = pin!(self.read_in_rounds(nodes, &items, &mut progress));
+                select(rounds, limit).await.factor_first().0
+            }
+            Err(reason) => reason,
+        };
+        Some(progress.into_read_back(&items, end))
+    }
+
+    /// Reads all items, and then again those that were wrong or unreadable. Returns why any items
+    /// were never read.
+    async fn read_in_rounds(
+        &self,
+        mut nodes: Vec<u16>,
+        items: &[ReadBackItem],
+        progress: &mut ReadBackProgress,
+    ) -> UncheckedReason {
+        let settle_time = if nodes.len() > 1 { SETTLE_TIME_WITHOUT_LEADER } else { SETTLE_TIME };
+        let settled_at = self.clock.now() + settle_time;
+        let (_, _, load_end) = self.recorder.borrow().window_bounds();
+        let (in_flight, _) = self.recorder.borrow().mean_in_flight_and_waiting(load_end);
+        let mut concurrency = (in_flight.ceil() as usize).clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
+        let mut silent_rounds = 0;
+        if let Some(node) = nodes.first() {
+            self.discover_value_location(*node).await;
+        }
+        while !nodes.is_empty() {
+            let round = self.read_round(&nodes, items, progress, concurrency, settled_at).await;
+            silent_rounds = if round.responses == 0 { silent_rounds + 1 } else { 0 };
+            if silent_rounds >= MAX_ATTEMPTS || !progress.states.iter().any(|s| s.needs_read()) {
+                return UncheckedReason::Unreadable;
+            }
+            self.clock.sleep_until(self.clock.now() + ROUND_INTERVAL).await;
+            if round.failures > 0 {
+                // The nodes may be overloaded, or the leader may have changed.
+                concurrency = concurrency.div_ceil(BACKOFF_FACTOR);
+                nodes = self.find_read_back_nodes().await;
+            }
+        }
+        match self.protocol.supports_leader_discovery() {
+            true => UncheckedReason::NoLeader,
+            false => UncheckedReason::Unreadable,
+        }
+    }
+
+    /// Reads each item that has no result yet. Ends early if the nodes stop responding.
+    async fn read_round(
+        &self,
+        nodes: &[u16],
+        items: &[ReadBackItem],
+        progress: &mut ReadBackProgress,
+        concurrency: usize,
+        settled_at: Micros,
+    ) -> ReadRoundCounts {
+        let remaining = (0..items.len()).filter(|i| progress.states[*i].needs_read());
+        let reads = stream::iter(remaining.collect::<Vec<_>>()).map(|i| async move {
+            (i, self.clock.now(), self.verify_item(nodes, &items[i]).await)
+        });
+        let mut reads = pin!(reads.buffer_unordered(concurrency));
+        let (mut round, mut last_response) = (ReadRoundCounts::default(), self.clock.now());
+        while let Some((i, began, read)) = reads.next().await {
+            let state = &mut progress.states[i];
+            let (verdict, node_count) = match read {
+                Ok(read) => read,
+                Err(error) => {
+                    let before =
+                        if let ReadBackItemState::Failed(count) = *state { count } else { 0 };
+                    *state = ReadBackItemState::Failed(before + 1);
+                    (round.failures, progress.last_error) = (round.failures + 1, Some(error));
+                    if self.clock.now().since(last_response) >= self.plan.load.timeout {
+                        break;
+                    }
+                    continue;
+                }
+            };
+            (round.responses, last_response) = (round.responses + 1, self.clock.now());
+            let wrong_reads =
+                if let ReadBackItemState::Unsettled(count) = *state { count } else { 0 };
+            if verdict.is_wrong() && (began < settled_at || wrong_reads < MIN_REREADS) {
+                *state = ReadBackItemState::Unsettled(wrong_reads + 1);
+                continue;
+            }
+            *state = ReadBackItemState::Done;
+            let result = &mut progress.result;
+            if let (ReadBackItem::Key(..), ItemVerdict::Correct(_)) = (&items[i], &verdict) {
+                result.late += u64::from(wrong_reads > 0);
+                result.compared_across_nodes += u64::from(node_count > 1);
+            }
+            self.record_item_verdict(result, &items[i], verdict);
+        }
+        round
+    }
+
+    /// The items to read back. Adds those that can't be checked to the result.
+    fn collect_read_back_items(&self, result: &mut ReadBackResult) -> Vec<ReadBackItem> {
+        let history = self.history.borrow();
+        UncheckedCount::new(UncheckedReason::KeyLimit, history.untracked_writes)
+            .merge_into(&mut result.unchecked);
+        let keys =
+            history.stored_keys().into_iter().map(|(pool, key)| ReadBackItem::Key(pool, key));
+        let counters = history
+            .incremented_counters()
+            .into_iter()
+            .map(|(key, c)| ReadBackItem::Counter(key, c));
+        let unstored =
+            history.unstored_keys().into_iter().map(|(p, key)| ReadBackItem::Unstored(p, key));
+        let mut items: Vec<ReadBackItem> = keys.chain(counters).chain(unstored).collect();
+        items.retain(|item| {
+            let reason = match item {
+                _ if self.protocol.read_back_operation_index(item.pool_and_key().0).is_none() => {
+                    UncheckedReason::NoReadOperation
+                }
+                ReadBackItem::Counter(_, CounterHistory { before: None, .. }) => {
+                    UncheckedReason::NotReadBefore
+                }
+                _ => return true,
+            };
+            result.add_unchecked(item, UncheckedCount::new(reason, 1));
+            false
+        });
+        items
+    }
+
+    /// The leader, or every reachable node if the protocol has no leader.
+    async fn find_read_back_nodes(&self) -> Vec<u16> {
+        if !self.protocol.supports_leader_discovery() {
+            return self.find_reachable_nodes().await;
+        }
+        for _ in 0..MAX_LEADER_SEARCHES {
+            if let Some(leader) = self.find_leader(self.clock.now()).await {
+                return vec![leader];
+            }
+            self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
+        }
+        Vec::new()
+    }
+
+    /// The nodes that respond to a status request.
+    pub(crate) async fn find_reachable_nodes(&self) -> Vec<u16> {
+        let nodes = 0..self.topology.borrow().nodes.len() as u16;
+        let reachable =
+            join_all(nodes.map(|node| async move { (node, self.is_node_reachable(node).await) }));
+        reachable
+            .await
+            .into_iter()
+            .filter(|(_, reachable)| *reachable)
+            .map(|(node, _)| node)
+            .collect()
+    }
+
+    /// Reads some keys one by one, if the location of the value in responses is not known yet.
+    async fn discover_value_location(&self, node: u16) {
+        let op = self.protocol.read_back_operation_index(KeyPool::Values);
+        let Some(op) = op.filter(|op| self.must_discover_value_location(*op)) else { return };
+        let keys: Vec<String> = self
+            .history
+            .borrow()
+            .value_locations
+            .known_keys()
+            .take(MAX_LOCATION_PROBES)
+            .cloned()
+            .collect();
+        for key in keys {
+            let is_known = self.history.borrow().value_locations.has_location(op);
+            if is_known || self.read_key(node, KeyPool::Values, &key).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Compares an item with the acknowledged writes, at all these nodes. Also returns how many of
+    /// them responded.
+    ///
+    /// # Errors
+    /// When none of them returned a valid response.
+    async fn verify_item(
+        &self,
+        nodes: &[u16],
+        item: &ReadBackItem,
+    ) -> Result<(ItemVerdict, usize), String> {
+        let (pool, key) = item.pool_and_key();
+        let reads = join_all(nodes.iter().map(|node| self.read_key(*node, pool, key))).await;
+        let (mut responses, mut error) = (Vec::new(), String::new());
+        for (node, read) in nodes.iter().zip(reads) {
+            match read {
+                Ok((found, text)) => responses.push((*node, found, text)),
+                Err(message) => error = message,
+            }
+        }
+        let results = responses.iter().map(|(node, found, text)| match item {
+            ReadBackItem::Key(..) | ReadBackItem::Unstored(..) => {
+                self.evaluate_key(*node, pool, key, *found)
+            }
+            ReadBackItem::Counter(_, counter) => {
+                evaluate_counter(*node, *counter, *found, text.as_deref())
+            }
+        });
+        // The most serious result counts: a wrong one, then one that can't be evaluated.
+        let worst = results.max_by_key(|verdict| match verdict {
+            ItemVerdict::Correct(_) => 0,
+            ItemVerdict::Unknown(_) => 1,
+            ItemVerdict::Wrong(..) | ItemVerdict::CounterMismatch(..) => 2,
+        });
+        let (Some(worst), Some((node, first, _))) = (worst, responses.first()) else {
+            return Err(error);
+        };
+        let verdict =
+            match (&worst, responses.iter().find(|(_, found, _)| values_differ(*found, *first))) {
+                (ItemVerdict::Correct(_), Some((other, ..))) => {
+                    let (a, b) = (self.node_name(*node), self.node_name(*other));
+                    let message = format!("{a} and {b} still have different values");
+                    ItemVerdict::Wrong(*other, ViolationKind::Differs, message)
+                }
+                _ => worst,
+            };
+        Ok((verdict, responses.len()))
+    }
+
+    fn evaluate_key(
+        &self,
+        node: u16,
+        pool: KeyPool,
+        key: &str,
+        found: ObservedValue,
+    ) -> ItemVerdict {
+        let (violation, description) =
+            match (self.history.borrow().classify_final_value(pool, key, found), found) {
+                (ReadVerdict::Allowed, _) => return ItemVerdict::Correct(found),
+                (ReadVerdict::Forgotten, _) => {
+                    return ItemVerdict::Unknown(UncheckedReason::HistoryLimit);
+                }
+                (ReadVerdict::Stale(_), ObservedValue::Absent) => {
+                    (ViolationKind::Missing, "the key is absent")
+                }
+                (ReadVerdict::Stale(_), _) => {
+                    (ViolationKind::Outdated, "the key has an older value")
+                }
+                (ReadVerdict::Foreign(_), _) => {
+                    (ViolationKind::Foreign, "the key has a value that this run did not write")
+                }
+                (ReadVerdict::Rejected, _) => {
+                    (ViolationKind::Refused, "the key has a value whose write was refused")
+                }
+            };
+        ItemVerdict::Wrong(node, violation, description.to_string())
+    }
+
+    /// Adds the final result of an item.
+    fn record_item_verdict(
+        &self,
+        result: &mut ReadBackResult,
+        item: &ReadBackItem,
+        verdict: ItemVerdict,
+    ) {
+        let (node, violation, description) = match verdict {
+            ItemVerdict::Correct(found) => {
+                match item {
+                    ReadBackItem::Key(..) => {
+                        result.present += 1;
+                        result.not_compared += u64::from(found == ObservedValue::Present);
+                        result.values_compared +=
+                            u64::from(matches!(found, ObservedValue::Value(_)));
+                    }
+                    ReadBackItem::Counter(..) => result.counters_right += 1,
+                    ReadBackItem::Unstored(..) => {}
+                }
+                return;
+            }
+            ItemVerdict::Unknown(reason) => {
+                return result.add_unchecked(item, UncheckedCount::new(reason, 1));
+            }
+            ItemVerdict::Wrong(node, violation, description) => {
+                *match violation {
+                    ViolationKind::Missing => &mut result.missing,
+                    ViolationKind::Outdated => &mut result.outdated,
+                    ViolationKind::Refused => &mut result.rejected,
+                    ViolationKind::Differs => &mut result.differs,
+                    _ => &mut result.foreign,
+                } += 1;
+                (node, violation, description)
+            }
+            ItemVerdict::CounterMismatch(node, difference, description) if difference < 0 => {
+                result.counters_low += 1;
+                result.increments_lost += difference.unsigned_abs();
+                (node, ViolationKind::CounterLow, description)
+            }
+            ItemVerdict::CounterMismatch(node, difference, description) => {
+                result.counters_high += 1;
+                result.increments_extra += difference.unsigned_abs();
+                (node, ViolationKind::CounterHigh, description)
+            }
+        };
+        let (start, _, _) = self.windows.get();
+        let (pool, key) = item.pool_and_key();
+        let mut history = self.history.borrow_mut();
+        let acknowledged = match violation {
+            ViolationKind::Refused => None,
+            _ => history.last_acknowledged(pool, key),
+        };
+        history.findings.add_finding(ConsistencyFinding {
+            violation,
+            key: key.to_string(),
+            op: self.protocol.read_back_operation_index(pool).unwrap_or_default() as u8,
+            node,
+            client: None,
+            at_us: self.clock.now().since(start).0,
+            stale_us: None,
+            description,
+            acknowledged,
+            is_allowed: false,
+        });
+    }
+
+    /// Reads a key at a node.
+    ///
+    /// # Errors
+    /// When there is no valid response.
+    async fn read_key(&self, node: u16, pool: KeyPool, key: &str) -> Result<KeyReadResult, String> {
+        let address = self.topology.borrow().first_address(node);
+        let (Some(op), Some((address, base))) =
+            (self.protocol.read_back_operation_index(pool), address)
+        else {
+            return Err(UncheckedReason::NoReadOperation.description().into());
+        };
+        let request =
+            self.protocol.build_request(op, &OperationArgs { key, ..OperationArgs::default() });
+        let _permit = self.permits.acquire_for_next_hop(address).await;
+        let wants_text =
+            |status| self.protocol.needs_body_text(op, status) || self.needs_response_value(op);
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &wants_text,
+            follow_redirects: false,
+        };
+        let sent = with_timeout(&self.clock, self.plan.load.timeout, self.transport.send(&call));
+        let response = sent.await.transpose();
+        if let Ok(Some(reply)) = &response {
+            let outcome = reply.outcome(&self.protocol, op);
+            let text = reply.text.as_deref().filter(|_| outcome == RequestOutcome::Ok);
+            let value = text.and_then(|text| self.extract_value(op, key, text));
+            if let Some(found) = read_result_from_outcome(outcome, value.as_deref()) {
+                return Ok((found, value));
+            }
+        }
+        Err(failure_message(&response))
+    }
+}
+
+/// The reads of one round.
+#[derive(Default)]
+struct ReadRoundCounts {
+    responses: u64,
+    failures: u64,
+}
+
+impl ReadBackProgress {
+    /// The final result, in which unfinished items are unchecked. `end` is why the check has ended.
+    fn into_read_back(mut self, items: &[ReadBackItem], end: UncheckedReason) -> ReadBackResult {
+        for (item, state) in items.iter().zip(&self.states) {
+            let reason = match state {
+                ReadBackItemState::Done => continue,
+                ReadBackItemState::Failed(_) => UncheckedReason::Unreadable,
+                ReadBackItemState::Unsettled(_) => UncheckedReason::Unconfirmed,
+                ReadBackItemState::Unread => end,
+            };
+            let mut unchecked = UncheckedCount::new(reason, 1);
+            if let (UncheckedReason::Unreadable, Some(error)) = (reason, &self.last_error) {
+                unchecked.why = format!("{}, last with “{error}”", unchecked.why);
+            }
+            self.result.add_unchecked(item, unchecked);
+        }
+        self.result
+    }
+}
+
+impl ReadBackResult {
+    fn add_unchecked(&mut self, item: &ReadBackItem, unchecked: UncheckedCount) {
+        match item {
+            ReadBackItem::Key(..) => unchecked.merge_into(&mut self.unchecked),
+            ReadBackItem::Counter(..) => unchecked.merge_into(&mut self.counters_unchecked),
+            ReadBackItem::Unstored(..) => {}
+        }
+    }
+}
+
+impl ItemVerdict {
+    fn is_wrong(&self) -> bool {
+        matches!(self, ItemVerdict::Wrong(..) | ItemVerdict::CounterMismatch(..))
+    }
+}
+
+/// Whether two nodes have different values.
+fn values_differ(a: ObservedValue, b: ObservedValue) -> bool {
+    match (a, b) {
+        (ObservedValue::Value(a), ObservedValue::Value(b)) => a != b,
+        (a, b) => (a == ObservedValue::Absent) != (b == ObservedValue::Absent),
+    }
+}
+
+/// Compares a counter with the increments of the run.
+fn evaluate_counter(
+    node: u16,
+    counter: CounterHistory,
+    found: ObservedValue,
+    text: Option<&str>,
+) -> ItemVerdict {
+    let (Some(before), Some(now)) = (counter.before, parse_counter_value(found, text)) else {
+        return ItemVerdict::Unknown(UncheckedReason::NotANumber);
+    };
+    let increase = now.saturating_sub(before);
+    let min_increase = i64::try_from(counter.acknowledged).unwrap_or(i64::MAX);
+    let uncertain = counter.unacknowledged.saturating_add(counter.inherited);
+    let max_increase = min_increase.saturating_add(i64::try_from(uncertain).unwrap_or(i64::MAX));
+    let difference = increase - increase.clamp(min_increase, max_increase);
+    if difference == 0 {
+        return ItemVerdict::Correct(found);
+    }
+    let unacknowledged_note = if counter.unacknowledged > 0 {
+        format!(", {} more were sent without an answer", counter.unacknowledged)
+    } else {
+        String::new()
+    };
+    let description = format!(
+        "rose by {increase}; {} increments were acknowledged{unacknowledged_note}",
+        counter.acknowledged
+    );
+    ItemVerdict::CounterMismatch(node, difference, description)
+}
+
+/// The value of a counter, or 0 if it does not exist yet.
+fn parse_counter_value(found: ObservedValue, text: Option<&str>) -> Option<i64> {
+    if found == ObservedValue::Absent { Some(0) } else { text?.trim().parse().ok() }
+}

@@ -1,0 +1,191 @@
+//! A subscriber: listens to the run's events at one node, and reopens its stream when it is
+//! interrupted.
+
+use std::rc::Rc;
+
+use crate::environment::{Clock, EventStream, StreamItem, Transport};
+use crate::load::error_message::extract_stream_error;
+use crate::run_state::SharedRunState;
+use fwit_model::protocol::{EventStreamKind, StreamPosition};
+use fwit_quantities::units::Micros;
+
+/// Pause before a broken stream is opened again.
+const RECONNECT_DELAY: Micros = Micros(500_000);
+/// Shortest interval between long polls whose responses have nothing new. This limits the load on
+/// nodes that answer immediately.
+const MIN_IDLE_POLL_INTERVAL: Micros = Micros(1_000_000);
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// The node that a subscriber listens at.
+    pub fn subscriber_node(&self, subscriber: usize) -> usize {
+        subscriber % self.plan.cluster.nodes.len().max(1)
+    }
+
+    /// Records that a node was paused or did not respond from `since` until now, so its subscribers
+    /// may have missed events.
+    pub(crate) fn record_node_downtime(&self, node: u16, since: Micros) {
+        self.excuse_event_losses_at_node(node, since, self.clock.now());
+    }
+
+    pub(crate) fn excuse_event_losses_at_node(&self, node: u16, from: Micros, until: Micros) {
+        for subscriber in 0..self.plan.subscribers as usize {
+            if self.subscriber_node(subscriber) == usize::from(node) {
+                self.ledger.borrow_mut().excuse_losses(subscriber, from, until);
+            }
+        }
+    }
+
+    /// Excuses the subscribers of nodes that do not respond after the load. Their streams may look
+    /// open, and it is not known since when these nodes are down.
+    pub(crate) async fn excuse_losses_at_unreachable_nodes(&self) {
+        let responding = self.find_reachable_nodes().await;
+        for node in (0..self.plan.cluster.nodes.len() as u16).filter(|n| !responding.contains(n)) {
+            self.record_node_downtime(node, Micros::ZERO);
+        }
+    }
+}
+
+/// Listens until it is dropped. Subscribers are distributed over the nodes in turn.
+pub async fn run_subscriber<T: Transport, C: Clock>(
+    shared: Rc<SharedRunState<T, C>>,
+    subscriber: usize,
+    api_key: Option<String>,
+) {
+    let Some(stream) = shared.protocol.subscription(&shared.topic, api_key.as_deref()) else {
+        return;
+    };
+    // The stream's URL can contain the API key, so only the plan's own nodes are used.
+    let nodes = &shared.plan.cluster.nodes;
+    let node_index = shared.subscriber_node(subscriber);
+    let Some(node) = nodes.get(node_index) else { return };
+    let addresses = shared.topology.borrow().nodes.get(node_index).map(|n| n.addresses.clone());
+    let address = addresses.filter(|_| shared.protocol.stream_occupies_connection());
+    let address = address.and_then(|l| l.get(subscriber / nodes.len() % l.len().max(1)).copied());
+    let mut position = None;
+    loop {
+        // A stream that is not a WebSocket uses one of the address's connections while it is open.
+        let mut url = node.url.clone();
+        let mut permit = None;
+        if let Some(address) = address {
+            permit = Some(shared.permits.acquire_with_priority(address).await);
+            url.clone_from(&shared.topology.borrow().addresses[address].url);
+        }
+        let is_long_poll = stream.kind == EventStreamKind::Poll;
+        let mut reader = SubscriptionReader {
+            shared: &shared,
+            subscriber,
+            is_long_poll,
+            position,
+            has_progress: false,
+            error: None,
+        };
+        let reason = loop {
+            let after = reader.position.as_ref().and_then(|p| {
+                shared.protocol.resumed_subscription(&shared.topic, api_key.as_deref(), p)
+            });
+            let requested_at = shared.clock.now();
+            let events = shared.transport.subscribe(&url, after.as_ref().unwrap_or(&stream));
+            match reader.read_until_end(requested_at, events).await {
+                StreamEnd::Interrupted(reason) => match reader.error.take() {
+                    Some(error) => break format!("{reason}, after the error “{error}”"),
+                    None => break reason,
+                },
+                StreamEnd::PollCompleted if std::mem::take(&mut reader.has_progress) => {}
+                StreamEnd::PollCompleted => {
+                    shared.clock.sleep_until(requested_at + MIN_IDLE_POLL_INTERVAL).await
+                }
+            }
+        };
+        position = reader.position;
+        drop(permit);
+        shared.ledger.borrow_mut().record_stream_error(subscriber, reason, shared.clock.now());
+        shared.clock.sleep_until(shared.clock.now() + RECONNECT_DELAY).await;
+    }
+}
+
+/// How an open stream ended.
+enum StreamEnd {
+    /// It was interrupted. Contains the reason.
+    Interrupted(String),
+    /// A long poll got its response.
+    PollCompleted,
+}
+
+/// Reads a subscriber's stream, and tracks what it has received.
+struct SubscriptionReader<'a, T: Transport, C: Clock> {
+    shared: &'a SharedRunState<T, C>,
+    subscriber: usize,
+    is_long_poll: bool,
+    /// The position in its stream, if it can continue from there.
+    position: Option<StreamPosition>,
+    /// Whether there was a new event or position.
+    has_progress: bool,
+    /// The error that the node reported in its last message.
+    error: Option<String>,
+}
+
+impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
+    async fn read_until_end(&mut self, requested_at: Micros, mut events: T::Events) -> StreamEnd {
+        let shared = self.shared;
+        let resumes = self.position.is_some();
+        loop {
+            match events.next().await {
+                Ok(StreamItem::Open) => {
+                    let now = shared.clock.now();
+                    // A poll listens from the time at which it was sent, because its response only
+                    // comes with new events.
+                    let up = if self.is_long_poll { requested_at } else { now };
+                    shared.ledger.borrow_mut().record_stream_opened(
+                        self.subscriber,
+                        up,
+                        now,
+                        resumes,
+                    );
+                }
+                Ok(StreamItem::Message(text, at)) => {
+                    let position =
+                        shared.protocol.next_resume_position(self.position.clone(), &text);
+                    self.update_position(position);
+                    self.handle_message(&text, at);
+                }
+                Ok(StreamItem::Position(text)) if shared.protocol.has_out_of_band_position() => {
+                    self.update_position(StreamPosition::new(&text).or(self.position.clone()));
+                }
+                Ok(StreamItem::Position(_)) => {}
+                Ok(StreamItem::PollCompleted) => {
+                    if self.position.is_none() {
+                        // The next poll can't ask for the events since this one.
+                        let now = shared.clock.now();
+                        let until = now + MIN_IDLE_POLL_INTERVAL + shared.plan.load.timeout;
+                        shared.ledger.borrow_mut().excuse_losses(
+                            self.subscriber,
+                            requested_at,
+                            until,
+                        );
+                    }
+                    return StreamEnd::PollCompleted;
+                }
+                Err(reason) => return StreamEnd::Interrupted(reason.0),
+            }
+        }
+    }
+
+    fn update_position(&mut self, position: Option<StreamPosition>) {
+        self.has_progress |= position != self.position;
+        self.position = position;
+    }
+
+    fn handle_message(&mut self, text: &str, at: Micros) {
+        let shared = self.shared;
+        let events = shared.protocol.extract_published_events(text);
+        self.error = if events.is_empty() { extract_stream_error(text) } else { None };
+        for event in events.iter().filter(|e| e.run == shared.run_id) {
+            let sent = Micros(event.sent_us);
+            let mut ledger = shared.ledger.borrow_mut();
+            // A duplicate is not progress. A node that repeats events responds to polls
+            // immediately.
+            self.has_progress |=
+                ledger.record_received(self.subscriber, event.publisher, event.seq, sent, at);
+        }
+    }
+}

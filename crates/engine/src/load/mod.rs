@@ -1,0 +1,11 @@
+//! Generates the load: the clients, their requests and schedule, and the limits on concurrency.
+
+pub mod arrivals;
+pub mod capacity;
+pub mod client;
+pub mod controls;
+pub mod error_message;
+pub(crate) mod guards;
+pub mod parking;
+pub mod permits;
+pub mod request_generator;

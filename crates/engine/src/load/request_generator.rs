@@ -1,0 +1,461 @@
+//! Chooses a client's next operation, key and value. The same plan and seed give the same
+//! operations and keys. Each purpose has its own random stream, so that the cluster's responses
+//! don't change the other choices.
+
+use std::collections::HashMap;
+
+use crate::consistency::history::hash_value;
+use fwit_model::plan::{KeyConfig, LoadModel, Plan};
+use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
+use fwit_quantities::units::{Micros, append_integer};
+use fwit_stats::random::RandomStream;
+
+/// Maximum number of counters that the clients of a plan share.
+pub const MAX_COUNTERS: u32 = 100;
+const COUNTER_KEY_PREFIX: &str = "stress-counter-";
+
+pub fn counter_key(number: u32) -> String {
+    format!("{COUNTER_KEY_PREFIX}{number}")
+}
+
+/// One client's random choices, and the keys that it remembers.
+#[derive(Debug)]
+pub struct RequestGenerator {
+    client: u32,
+    run_id: String,
+    keys: KeyConfig,
+    /// Cumulative sums of the weights.
+    cumulative_weights: Vec<u32>,
+    operation_rng: RandomStream,
+    key_rng: RandomStream,
+    value_rng: RandomStream,
+    think_time_rng: RandomStream,
+    think: Micros,
+    jitter: Micros,
+    value_keys: RememberedKeys,
+    blob_keys: RememberedKeys,
+    fresh_key_count: u32,
+    published_count: u64,
+}
+
+/// Keys that a client wrote and can read. When it is full, the oldest is replaced first.
+#[derive(Debug, Default)]
+struct RememberedKeys {
+    keys: Vec<u32>,
+    /// The last known version of each key, if the protocol has versions.
+    versions: HashMap<u32, String>,
+    /// The index of the oldest key, once the pool is full.
+    oldest: usize,
+}
+
+/// The parameters of one request. [`RequestGenerator::pick_operation`] and
+/// [`RequestGenerator::fill_key_and_value`] fill it, and it is reused for the next request.
+#[derive(Debug, Default)]
+pub struct GeneratedRequest {
+    /// Index of the operation.
+    pub op: usize,
+    pub key: String,
+    pub value: String,
+    /// The remembered version of the key, or `0`.
+    pub version: String,
+    /// Sequence number, if the operation publishes an event.
+    pub event: Option<u64>,
+    key_number: u32,
+}
+
+impl GeneratedRequest {
+    /// Key, value and version in the form that a protocol takes.
+    pub fn as_choice(&self) -> OperationArgs<'_> {
+        OperationArgs { key: &self.key, value: &self.value, version: &self.version }
+    }
+}
+
+impl RequestGenerator {
+    /// Creates the generator for one client of a run.
+    pub fn new(plan: &Plan, client: u32, run: &str) -> RequestGenerator {
+        let stream = |label| RandomStream::new(plan.seed, label, u64::from(client));
+        let (think, jitter) = match plan.load.model {
+            LoadModel::Closed { think, jitter } => (think, jitter),
+            LoadModel::Open { .. } => (Micros::ZERO, Micros::ZERO),
+        };
+        let sums = plan.mix.iter().scan(0_u32, |sum, (_, weight)| {
+            *sum = sum.saturating_add(*weight);
+            Some(*sum)
+        });
+        RequestGenerator {
+            client,
+            run_id: run.to_string(),
+            keys: plan.keys,
+            cumulative_weights: sums.collect(),
+            operation_rng: stream("operation"),
+            key_rng: stream("key"),
+            // Each run writes its own values, so that they differ from those of earlier runs.
+            value_rng: RandomStream::new(plan.seed ^ hash_value(run), "value", u64::from(client)),
+            think_time_rng: stream("think"),
+            think,
+            jitter,
+            value_keys: RememberedKeys::default(),
+            blob_keys: RememberedKeys::default(),
+            fresh_key_count: 0,
+            published_count: 0,
+        }
+    }
+
+    /// A random think time: the minimum, plus up to the jitter.
+    pub fn next_think_time(&mut self) -> Micros {
+        let spread = (self.think_time_rng.uniform_unit() * self.jitter.0 as f64) as u64;
+        self.think + Micros(spread)
+    }
+
+    /// The delay of the client's first request: a random fraction of a cycle (think time plus round
+    /// trip, if known). Otherwise the clients would run in lockstep, and in a short window all of
+    /// them could complete one request more, or one less.
+    pub fn initial_delay(&mut self, round_trip: Micros) -> Micros {
+        Micros(
+            (self.think_time_rng.uniform_unit() * (self.think + self.jitter + round_trip).0 as f64)
+                as u64,
+        )
+    }
+
+    /// The index of the next operation. It is chosen when the request is due.
+    pub fn pick_operation(&mut self, operations: &[Operation]) -> usize {
+        let total = self.cumulative_weights.last().copied().unwrap_or_default();
+        let roll = self.operation_rng.uniform_below(total);
+        self.cumulative_weights
+            .partition_point(|sum| *sum <= roll)
+            .min(operations.len().saturating_sub(1))
+    }
+
+    /// Chooses key and value of the picked operation, when it is sent. Events contain `now`, so
+    /// that their delivery can be timed.
+    pub fn fill_key_and_value(
+        &mut self,
+        operations: &[Operation],
+        topic: &str,
+        now: Micros,
+        out: &mut GeneratedRequest,
+    ) {
+        out.event = None;
+        out.key.clear();
+        out.value.clear();
+        out.version.clear();
+        // Every operation draws once for the key, so that the pools don't affect later draws.
+        let pick = self.key_rng.next_u64();
+        let random_key = (pick % u64::from(self.keys.space)) as u32;
+        let operation = operations.get(out.op);
+        let key_use = operation.map_or(KeySelection::Counter, |o| o.key);
+        let mut forgotten = None;
+        out.key_number = match key_use {
+            KeySelection::Known(pool) => {
+                self.key_pool_mut(pool).and_then(|p| p.random_key(pick)).unwrap_or(random_key)
+            }
+            KeySelection::Forget(pool) => {
+                let taken = self.key_pool_mut(pool).and_then(|p| p.remove_random_key(pick));
+                taken.map_or(random_key, |(key, version)| {
+                    forgotten = version;
+                    key
+                })
+            }
+            KeySelection::Fresh(_) => {
+                self.fresh_key_count += 1;
+                self.fresh_key_count
+            }
+            KeySelection::Any(_) | KeySelection::Counter | KeySelection::Topic => random_key,
+        };
+        let number = u64::from(out.key_number);
+        let first = u64::from(self.keys.first);
+        let mut write_key = |pieces: &[&str], number| {
+            pieces.iter().for_each(|piece| out.key.push_str(piece));
+            append_integer(&mut out.key, number);
+        };
+        match key_use {
+            KeySelection::Any(_)
+            | KeySelection::Known(KeyPool::Values | KeyPool::None)
+            | KeySelection::Forget(KeyPool::Values | KeyPool::None) => {
+                write_key(&["stress-key-"], first + number);
+            }
+            KeySelection::Fresh(_)
+            | KeySelection::Known(KeyPool::Blobs)
+            | KeySelection::Forget(KeyPool::Blobs) => {
+                write_key(&["stress-blob-", &self.run_id, "-"], u64::from(self.client));
+                out.key.push('-');
+                append_integer(&mut out.key, number);
+            }
+            KeySelection::Counter => {
+                write_key(&[COUNTER_KEY_PREFIX], first + number % u64::from(MAX_COUNTERS))
+            }
+            KeySelection::Topic => out.key.push_str(topic),
+        }
+        match key_use {
+            KeySelection::Topic => {
+                self.published_count += 1;
+                out.event = Some(self.published_count);
+                out.value.push_str("{\"run\":\"");
+                out.value.push_str(&self.run_id);
+                let numbers = [
+                    ("\",\"publisher\":", u64::from(self.client)),
+                    (",\"seq\":", self.published_count),
+                    (",\"sent_us\":", now.0),
+                ];
+                for (name, number) in numbers {
+                    out.value.push_str(name);
+                    append_integer(&mut out.value, number);
+                }
+                out.value.push('}');
+            }
+            _ if operation.is_some_and(|o| o.takes_value) => {
+                self.append_random_value(&mut out.value)
+            }
+            _ => {}
+        }
+        if operation.is_some_and(|o| o.has_version) {
+            let known = pool_for_key_use(key_use).and_then(|pool| self.key_pool_mut(pool));
+            let version = known.and_then(|known| known.versions.get(&out.key_number).cloned());
+            let version = version.or(forgotten);
+            out.version.push_str(version.as_deref().unwrap_or("0"));
+        }
+    }
+
+    /// Remembers the key of a successful operation, and the key's version from the response.
+    pub fn record_success(
+        &mut self,
+        operations: &[Operation],
+        chosen: &GeneratedRequest,
+        version: Option<String>,
+    ) {
+        let cap = self.keys.known as usize;
+        let Some(key) = operations.get(chosen.op).map(|o| o.key) else { return };
+        let Some(pool) = pool_for_key_use(key).and_then(|pool| self.key_pool_mut(pool)) else {
+            return;
+        };
+        if matches!(key, KeySelection::Any(_) | KeySelection::Fresh(_)) {
+            pool.insert_key(chosen.key_number, cap);
+        }
+        // The version of a key that is not remembered is never needed.
+        if let Some(version) = version.filter(|_| pool.keys.contains(&chosen.key_number)) {
+            pool.versions.insert(chosen.key_number, version);
+        }
+    }
+
+    /// Forgets the key's version after a conflict, because another client has changed the key.
+    pub fn record_conflict(&mut self, operations: &[Operation], chosen: &GeneratedRequest) {
+        let key = operations.get(chosen.op).filter(|o| o.sends_version).map(|o| o.key);
+        if let Some(pool) = key.and_then(pool_for_key_use).and_then(|pool| self.key_pool_mut(pool))
+        {
+            pool.versions.remove(&chosen.key_number);
+        }
+    }
+
+    fn key_pool_mut(&mut self, pool: KeyPool) -> Option<&mut RememberedKeys> {
+        match pool {
+            KeyPool::None => None,
+            KeyPool::Values => Some(&mut self.value_keys),
+            KeyPool::Blobs => Some(&mut self.blob_keys),
+        }
+    }
+
+    /// Appends random letters and digits. Every value is different, because writing the stored
+    /// value again may be cheaper for a node.
+    fn append_random_value(&mut self, out: &mut String) {
+        const VALUE_ALPHABET: &[u8; 64] =
+            b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-x";
+        let mut left = self.keys.value_bytes as usize;
+        while left > 0 {
+            let mut bits = self.value_rng.next_u64();
+            let letters: [u8; 10] = std::array::from_fn(|_| {
+                let letter = VALUE_ALPHABET[(bits & 63) as usize];
+                bits >>= 6;
+                letter
+            });
+            let len = left.min(10);
+            out.push_str(str::from_utf8(&letters[..len]).unwrap_or_default());
+            left -= len;
+        }
+    }
+}
+
+/// The pool in which a key with this use is remembered. `None` for counters and topics.
+pub(crate) fn pool_for_key_use(key: KeySelection) -> Option<KeyPool> {
+    match key {
+        KeySelection::Any(pool)
+        | KeySelection::Known(pool)
+        | KeySelection::Forget(pool)
+        | KeySelection::Fresh(pool) => Some(pool),
+        KeySelection::Counter | KeySelection::Topic => None,
+    }
+}
+
+impl RememberedKeys {
+    fn random_key(&self, random: u64) -> Option<u32> {
+        let at = (random >> 32).checked_rem(self.keys.len() as u64)?;
+        self.keys.get(at as usize).copied()
+    }
+
+    /// Removes a random key, and returns it with its version.
+    fn remove_random_key(&mut self, random: u64) -> Option<(u32, Option<String>)> {
+        let at = (random >> 32).checked_rem(self.keys.len() as u64)? as usize;
+        self.oldest = 0;
+        let key = self.keys.swap_remove(at);
+        let version = self.versions.get(&key).cloned();
+        self.drop_version(key);
+        Some((key, version))
+    }
+
+    /// Forgets the version of a removed key, unless the pool contains the key twice.
+    fn drop_version(&mut self, key: u32) {
+        if !self.versions.is_empty() && !self.keys.contains(&key) {
+            self.versions.remove(&key);
+        }
+    }
+
+    fn insert_key(&mut self, key: u32, cap: usize) {
+        if self.keys.len() < cap {
+            self.keys.push(key);
+        } else if let Some(entry) = self.keys.get_mut(self.oldest) {
+            let evicted = std::mem::replace(entry, key);
+            self.drop_version(evicted);
+            self.oldest = (self.oldest + 1) % cap.max(1);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_model::plan::preset_plan;
+    use fwit_model::protocol::built_in_protocol;
+
+    fn quick_plan_generator(seed: u64, client: u32) -> RequestGenerator {
+        let mut plan = preset_plan("quick").unwrap();
+        plan.seed = seed;
+        RequestGenerator::new(&plan, client, "run1")
+    }
+
+    fn generate_requests(mut c: RequestGenerator, succeeds: bool) -> Vec<(usize, String)> {
+        let insi = built_in_protocol("insi").unwrap();
+        let ops = insi.operations();
+        let mut chosen = GeneratedRequest::default();
+        (0..300)
+            .map(|_| {
+                chosen.op = c.pick_operation(ops);
+                c.fill_key_and_value(ops, "topic", Micros(5), &mut chosen);
+                if succeeds {
+                    c.record_success(ops, &chosen, None);
+                }
+                (chosen.op, format!("{} {} {}", chosen.key, chosen.value, c.next_think_time().0))
+            })
+            .collect()
+    }
+
+    #[test]
+    fn seed_determines_all_requests() {
+        assert_eq!(
+            generate_requests(quick_plan_generator(1, 0), true),
+            generate_requests(quick_plan_generator(1, 0), true)
+        );
+        assert_ne!(
+            generate_requests(quick_plan_generator(1, 0), true),
+            generate_requests(quick_plan_generator(1, 1), true)
+        );
+        assert_ne!(
+            generate_requests(quick_plan_generator(1, 0), true),
+            generate_requests(quick_plan_generator(2, 0), true)
+        );
+        // The cluster's responses don't change the operations.
+        let ops = |s: Vec<(usize, String)>| s.into_iter().map(|x| x.0).collect::<Vec<_>>();
+        assert_eq!(
+            ops(generate_requests(quick_plan_generator(1, 0), true)),
+            ops(generate_requests(quick_plan_generator(1, 0), false))
+        );
+    }
+
+    #[test]
+    fn all_nine_operations_are_equally_frequent() {
+        let mut counts = [0; 9];
+        for client in 0..100 {
+            for (op, _) in generate_requests(quick_plan_generator(1, client), true) {
+                counts[op] += 1;
+            }
+        }
+        // 30,000 draws: each operation has a ninth, within five standard deviations.
+        assert!(counts.iter().all(|c| (3_333_i32 - *c).abs() < 275), "{counts:?}");
+    }
+
+    #[test]
+    fn gets_and_deletes_use_previously_written_keys() {
+        let insi = built_in_protocol("insi").unwrap();
+        let ops = insi.operations();
+        let mut c = quick_plan_generator(1, 0);
+        let mut written = Vec::new();
+        let mut chosen = GeneratedRequest::default();
+        for _ in 0..2_000 {
+            let empty = c.value_keys.keys.is_empty();
+            chosen.op = c.pick_operation(ops);
+            c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+            match ops[chosen.op].name.as_str() {
+                "set" => written.push(chosen.key.clone()),
+                "get" | "delete" if !empty => {
+                    assert!(written.contains(&chosen.key), "{}", chosen.key);
+                }
+                "blob_set" => {
+                    assert!(
+                        chosen.key.starts_with("stress-blob-run1-0-") && chosen.value.len() == 18
+                    );
+                }
+                "publish" => assert_eq!(chosen.key, "t"),
+                _ => {}
+            }
+            c.record_success(ops, &chosen, None);
+            assert!(c.value_keys.keys.len() <= 100 && c.blob_keys.keys.len() <= 100);
+        }
+    }
+
+    #[test]
+    fn versions_are_remembered_until_a_conflict() {
+        let etcd = built_in_protocol("etcd").unwrap();
+        let ops = etcd.operations();
+        let op = |name: &str| ops.iter().position(|o| o.name == name).unwrap();
+        let mut c = quick_plan_generator(1, 0);
+        let mut chosen = GeneratedRequest { op: op("put"), ..GeneratedRequest::default() };
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        c.record_success(ops, &chosen, Some("7".into()));
+        let written = chosen.key.clone();
+        chosen.op = op("compare_and_put");
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        assert_eq!((&chosen.key, chosen.version.as_str()), (&written, "7"));
+        assert!(!chosen.value.is_empty());
+        c.record_success(ops, &chosen, Some("9".into()));
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        assert_eq!(chosen.version, "9");
+        c.record_conflict(ops, &chosen);
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        assert_eq!(chosen.version, "0");
+        // A delete sends no value and no version, and removes both from the pool.
+        chosen.op = op("delete");
+        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        assert_eq!((chosen.value.as_str(), chosen.version.as_str()), ("", ""));
+        assert!(c.value_keys.keys.is_empty() && c.value_keys.versions.is_empty());
+    }
+
+    #[test]
+    fn events_contain_run_publisher_and_sequence_number() {
+        let insi = built_in_protocol("insi").unwrap();
+        let ops = insi.operations();
+        let mut c = quick_plan_generator(1, 3);
+        let mut chosen = GeneratedRequest::default();
+        let mut seqs = Vec::new();
+        while seqs.len() < 3 {
+            chosen.op = c.pick_operation(ops);
+            c.fill_key_and_value(ops, "t", Micros(42), &mut chosen);
+            if let Some(seq) = chosen.event {
+                let data: serde_json::Value = serde_json::from_str(&chosen.value).unwrap();
+                assert_eq!(
+                    data,
+                    serde_json::json!({ "run": "run1", "publisher": 3, "seq": seq, "sent_us": 42 })
+                );
+                seqs.push(seq);
+            }
+        }
+        assert_eq!(seqs, [1, 2, 3]);
+    }
+}

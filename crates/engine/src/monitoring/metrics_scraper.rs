@@ -1,0 +1,89 @@
+//! Scrapes the nodes' own metrics during a run.
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+
+use super::server_metrics::{ServerMetricsSample, parse_prometheus_metrics};
+use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
+use crate::run_state::SharedRunState;
+use fwit_quantities::units::Micros;
+
+/// Time between two rounds. The second interval applies if a node's response is longer than
+/// [`LARGE_RESPONSE_BYTES`].
+const SCRAPE_INTERVAL: Micros = Micros(2_000_000);
+const LARGE_SCRAPE_INTERVAL: Micros = Micros(10_000_000);
+const LARGE_RESPONSE_BYTES: u64 = 32_768;
+const SCRAPE_TIMEOUT: Micros = Micros(2_000_000);
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Reads the nodes' metrics repeatedly. Returns only if the protocol has none, or the cluster
+    /// is simulated.
+    pub async fn poll_server_metrics(&self) {
+        // A simulated node has no process.
+        if self.plan.cluster.sim.is_some() {
+            return;
+        }
+        let (Some(request), Some(names)) =
+            (self.protocol.server_metrics_request(), self.protocol.server_metric_names())
+        else {
+            return;
+        };
+        loop {
+            let nodes = self.plan.cluster.nodes.len() as u16;
+            let at = self.clock.now();
+            let request = &request;
+            let mut requests: FuturesUnordered<_> = (0..nodes)
+                .filter(|node| self.server_metrics.borrow().should_scrape(*node))
+                .map(|node| async move {
+                    let found = with_timeout(
+                        &self.clock,
+                        SCRAPE_TIMEOUT,
+                        self.fetch_metrics_text(node, request),
+                    )
+                    .await;
+                    (node, found.flatten().map(|text| (text, self.clock.now())))
+                })
+                .collect();
+            if requests.is_empty() {
+                return;
+            }
+            let (mut readings, mut longest) = (Vec::new(), 0);
+            while let Some((node, text)) = requests.next().await {
+                longest = longest.max(text.as_ref().map_or(0, |(text, _)| text.len() as u64));
+                let reading = text.and_then(|(text, at)| {
+                    Some(ServerMetricsSample {
+                        at,
+                        values: parse_prometheus_metrics(&text, &names)?,
+                    })
+                });
+                readings.push((node, reading));
+            }
+            drop(requests);
+            self.server_metrics.borrow_mut().add_round(at, &readings);
+            let pause = if longest > LARGE_RESPONSE_BYTES {
+                LARGE_SCRAPE_INTERVAL
+            } else {
+                SCRAPE_INTERVAL
+            };
+            self.clock.sleep_until(at + pause).await;
+        }
+    }
+
+    async fn fetch_metrics_text(
+        &self,
+        node: u16,
+        request: &fwit_model::protocol::ProtocolRequest<'_>,
+    ) -> Option<String> {
+        let (address, base) = self.topology.borrow().first_address(node)?;
+        let _permit = self.permits.acquire_with_priority(address).await;
+        self.recorder.borrow_mut().record_status_request(node);
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
+        let reply = self.transport.send(&call).await.ok()?;
+        reply.text.filter(|_| reply.status == 200)
+    }
+}
