@@ -9,7 +9,7 @@ use std::{env, fs};
 use anyhow::{Context as _, Result, ensure};
 
 /// Inputs of the page's build.
-const PAGE_SOURCES: [&str; 10] = [
+const PAGE_SOURCES: [&str; 11] = [
     "Cargo.toml",
     "Cargo.lock",
     ".cargo/config.toml",
@@ -17,6 +17,7 @@ const PAGE_SOURCES: [&str; 10] = [
     "src",
     "style",
     "crates",
+    "tools",
     "docs",
     "gateway/README.md",
     "cluster/README.md",

@@ -14,40 +14,38 @@ use std::path::{Path, PathBuf};
 /// The crates of this workspace that each crate may import. Cargo rejects cycles. A new dependency
 /// changes the architecture, which is described in docs/dev/architecture.md.
 const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
-    ("bindgen", &[]),
-    ("builder", &[]),
     ("quantities", &[]),
     ("stats", &["quantities"]),
     ("chart", &[]),
-    ("model", &["quantities"]),
-    ("run", &["quantities", "model", "stats"]),
-    ("engine", &["quantities", "model", "stats", "run"]),
-    ("report", &["quantities", "model", "stats", "run"]),
-    ("runner", &["quantities", "model", "stats", "run", "engine", "report"]),
-    ("import", &["quantities", "model", "stats", "run", "report"]),
-    ("present", &["quantities", "model", "run", "report", "chart"]),
-    ("form", &["quantities", "model", "engine", "report", "present"]),
-    ("messages", &["engine", "report"]),
+    ("plan", &["quantities"]),
+    ("run-file", &["quantities", "plan", "stats"]),
+    ("engine", &["quantities", "plan", "stats", "run-file"]),
+    ("analysis", &["quantities", "plan", "stats", "run-file"]),
+    ("runner", &["quantities", "plan", "stats", "run-file", "engine", "analysis"]),
+    ("import", &["quantities", "plan", "stats", "run-file", "analysis"]),
+    ("view-model", &["quantities", "plan", "run-file", "analysis", "chart"]),
+    ("page-forms", &["quantities", "plan", "engine", "analysis", "view-model"]),
+    ("worker-protocol", &["engine", "analysis"]),
     (
         "worker",
         &[
             "quantities",
-            "model",
+            "plan",
             "stats",
-            "run",
+            "run-file",
             "engine",
-            "report",
+            "analysis",
             "runner",
             "import",
-            "present",
-            "form",
+            "view-model",
+            "page-forms",
             "export",
-            "messages",
+            "worker-protocol",
         ],
     ),
-    ("export", &["quantities", "model", "stats", "run", "report", "chart", "present"]),
-    ("drive", &["quantities", "model", "stats", "run", "report"]),
-    ("native", &["quantities", "model", "engine", "report", "runner"]),
+    ("export", &["quantities", "plan", "stats", "run-file", "analysis", "chart", "view-model"]),
+    ("webdriver", &["quantities", "plan", "stats", "run-file", "analysis"]),
+    ("native-transport", &["quantities", "plan", "engine", "analysis", "runner"]),
 ];
 
 /// Maximum number of lines in a file. Longer files should be split.
@@ -57,7 +55,8 @@ const MAX_FILE_LINES: usize = 800;
 const MAX_COMMENT_COLUMNS: usize = 100;
 
 /// Folders with Rust sources of this project.
-const SOURCE_FOLDERS: [&str; 7] = ["src", "crates", "cli", "cluster", "gateway", "xtask", "tests"];
+const SOURCE_FOLDERS: [&str; 8] =
+    ["src", "crates", "tools", "cli", "cluster", "gateway", "xtask", "tests"];
 
 fn workspace_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -93,7 +92,7 @@ fn crates_import_only_allowed_dependencies() {
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();
     let listed = ALLOWED_DEPENDENCIES.iter().map(|(name, _)| (*name).to_string()).collect();
-    assert_eq!(folders, listed, "each crate has a line in ARROWS");
+    assert_eq!(folders, listed, "each crate has a line in ALLOWED_DEPENDENCIES");
     for (name, allowed) in ALLOWED_DEPENDENCIES {
         let manifest =
             fs::read_to_string(workspace_root().join("crates").join(name).join("Cargo.toml"))

@@ -1,4 +1,4 @@
-//! Runs plans and experiments in real browsers. `fwit-drive` drives the browsers, and the CLI
+//! Runs plans and experiments in real browsers. `fwit-webdriver` drives the browsers, and the CLI
 //! serves their page.
 
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,18 +8,20 @@ use anyhow::{Result, anyhow};
 use axum::Router;
 use axum::http::header;
 use axum::routing::get;
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::run::remote_progress::WatchedRun;
 use fwit_cluster::page as served;
-use fwit_drive::{
+use fwit_plan::plan::Plan;
+use fwit_quantities::units::Micros;
+use fwit_view_model::page::route::Route;
+use fwit_view_model::page::watch;
+use fwit_webdriver::{
     BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
     BrowserSessionResult, BrowserSource,
 };
-use fwit_drive::{BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgress as Seen};
-use fwit_model::plan::Plan;
-use fwit_present::page::route::Route;
-use fwit_present::page::watch;
-use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::ExperimentFile;
-use fwit_report::run::remote_progress::WatchedRun;
+use fwit_webdriver::{
+    BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgress as Seen,
+};
 
 use crate::flags::BrowserFlags;
 use crate::progress::ProgressReporter;
@@ -41,7 +43,7 @@ pub fn run_plan_in_browsers(
         let (settings, watch) = serve_page_for_browsers(flags, &plan.name, progress).await?;
         let mut on_progress = |status: &Seen| show_progress(status, progress, &watch);
         let outcome =
-            fwit_drive::run_plan_in_browsers(plan, &settings, stop, &mut on_progress).await;
+            fwit_webdriver::run_plan_in_browsers(plan, &settings, stop, &mut on_progress).await;
         outcome.map_err(|error| with_page_url_hint(error, flags))
     })
 }
@@ -56,7 +58,8 @@ pub fn run_experiment_in_browsers(
         let (settings, watch) = serve_page_for_browsers(flags, &file.name, progress).await?;
         let mut on_progress = |status: &Seen| show_progress(status, progress, &watch);
         let outcome =
-            fwit_drive::run_experiment_in_browsers(file, &settings, stop, &mut on_progress).await;
+            fwit_webdriver::run_experiment_in_browsers(file, &settings, stop, &mut on_progress)
+                .await;
         outcome.map_err(|error| with_page_url_hint(error, flags))
     })
 }
@@ -142,7 +145,7 @@ impl WatchState {
     fn router(&self) -> Router {
         let watched = self.watched.clone();
         let handler = async move || {
-            let text = fwit_model::json::to_compact_string(
+            let text = fwit_plan::json::to_compact_string(
                 &*watched.lock().unwrap_or_else(PoisonError::into_inner),
             );
             ([(header::CONTENT_TYPE, "application/json")], text)

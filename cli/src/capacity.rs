@@ -2,10 +2,10 @@
 
 use anyhow::{Result, anyhow};
 use fwit_engine::load::capacity::CapacityOptions;
-use fwit_model::json;
-use fwit_present::library::run_file_name;
-use fwit_present::run::capacity;
+use fwit_plan::json;
 use fwit_quantities::units::Micros;
+use fwit_view_model::library::run_file_name;
+use fwit_view_model::run::capacity;
 
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;

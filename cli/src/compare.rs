@@ -3,15 +3,15 @@
 use std::rc::Rc;
 
 use anyhow::{Result, ensure};
-use fwit_present::comparison::compared_runs::RunStyle;
-use fwit_present::document::comparison::{ComparisonInput, comparison_document};
-use fwit_report::run::compare::{RunComparison, build_run_comparison};
-use fwit_report::run::intervals::{IntervalJob, PerSecondLatencies, add_intervals_to_comparison};
-use fwit_report::run::operation_aliases::{
+use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
+use fwit_analysis::run::intervals::{IntervalJob, PerSecondLatencies, add_intervals_to_comparison};
+use fwit_analysis::run::operation_aliases::{
     OperationAliases, rename_operations, unmatched_operations,
 };
-use fwit_report::run::summary;
-use fwit_report::run::view::Measure;
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::Measure;
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 
 use crate::file_groups::FileGroup;
 use crate::files::{self, LoadedRun};
@@ -41,7 +41,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         intervals: None,
     });
     if flags.json {
-        terminal::print_stdout(&(fwit_model::json::to_compact_string(&comparison) + "\n"))?;
+        terminal::print_stdout(&(fwit_plan::json::to_compact_string(&comparison) + "\n"))?;
     } else if flags.markdown {
         terminal::print_stdout(&fwit_export::render_markdown(&document))?;
     } else {

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use fwit_export::{ExportFormat, ExportOutput, ExportSelection, export_run};
-use fwit_model::json;
-use fwit_present::library::run_file_name;
+use fwit_plan::json;
 use fwit_quantities::sample::Measure;
+use fwit_view_model::library::run_file_name;
 
 use crate::files::{self, LoadedRun};
 use crate::flags::{ConvertFlags, ReportFlags};

@@ -11,13 +11,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::RunView;
 use fwit_import::{ImportOverrides, ImportedItem, Interpretation};
-use fwit_model::plan::{Plan, ValidationProblem, serialization};
-use fwit_report::experiment::format::ExperimentFile;
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::run::summary;
-use fwit_report::run::view::RunView;
-use fwit_run::format::RunFile;
+use fwit_plan::plan::{Plan, ValidationProblem, serialization};
+use fwit_run_file::format::RunFile;
 
 use crate::flags::ImportFlags;
 
@@ -148,7 +148,7 @@ fn parse_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
     Ok(match item {
         ImportedItem::Run(file) => OpenedItem::Run(Box::new(LoadedRun::new(name, *file)?)),
         ImportedItem::Experiment(bytes) => {
-            OpenedItem::Experiment(Box::new(fwit_report::experiment::open_experiment(&bytes)?))
+            OpenedItem::Experiment(Box::new(fwit_analysis::experiment::open_experiment(&bytes)?))
         }
         ImportedItem::Plan(text) => OpenedItem::Plan(Box::new(
             serialization::parse_plan(&text)

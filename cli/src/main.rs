@@ -40,7 +40,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{CommandFactory as _, Parser as _};
-use fwit_drive::BrowserRunError;
+use fwit_webdriver::BrowserRunError;
 
 use exit::ExitOutcome;
 use flags::{Cli, CliCommand};

@@ -8,11 +8,11 @@ use anyhow::{Context as _, Result};
 use axum::Router;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
+use fwit_analysis::experiment::format::{PeriodFile, VariantFile};
 use fwit_cluster::listen;
 use fwit_export::{ExportFormat, openmetrics};
-use fwit_report::experiment::format::{PeriodFile, VariantFile};
-use fwit_run::format::RunFile;
-use fwit_run::measurements::Measurements;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::measurements::Measurements;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::terminal;

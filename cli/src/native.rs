@@ -8,6 +8,9 @@ use std::sync::{Arc, OnceLock};
 use std::thread::available_parallelism;
 
 use anyhow::{Result, anyhow};
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::experiment::{self, Experiment};
 use fwit_engine::environment::{
     Clock as _, FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
     with_timeout,
@@ -16,18 +19,15 @@ use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
 use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_gateway::tls;
-use fwit_model::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
-use fwit_native::clock::NativeClock;
-use fwit_native::cpu_usage::CpuUsageSampler;
-use fwit_native::open_file_limit::raise_open_file_limit;
-use fwit_native::runs;
-use fwit_native::transport::{NativeTransport, NativeTransportConfig};
+use fwit_native_transport::clock::NativeClock;
+use fwit_native_transport::cpu_usage::CpuUsageSampler;
+use fwit_native_transport::open_file_limit::raise_open_file_limit;
+use fwit_native_transport::runs;
+use fwit_native_transport::transport::{NativeTransport, NativeTransportConfig};
+use fwit_plan::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::ExperimentFile;
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::{self, Experiment};
-use fwit_run::format::RunFile;
-use fwit_run::health::DisturbanceKind;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::health::DisturbanceKind;
 use fwit_runner::early_stop::EarlyStopState;
 use fwit_runner::report::{RunMetadata, RunReport};
 use rustls::ClientConfig;

@@ -13,7 +13,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use fwit_cluster::{listen, page as served};
-use fwit_present::page::route::Route;
+use fwit_view_model::page::route::Route;
 
 use crate::flags::OpenFlags;
 use crate::{page, serve};

@@ -3,14 +3,16 @@
 use std::cell::RefCell;
 
 use anyhow::{Context as _, Result};
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::{
+    Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
+};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
-use fwit_present::experiment::experiment_progress_message as period_words;
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::ExperimentFile;
-use fwit_report::experiment::{Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome};
 use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_view_model::experiment::experiment_progress_message as period_words;
 
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;

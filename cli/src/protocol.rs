@@ -4,9 +4,9 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
-use fwit_form::protocol::import_protocol_into_draft;
-use fwit_model::plan::{PlanDraft, preset_plan, serialization};
-use fwit_model::protocol::import::import_protocol;
+use fwit_page_forms::protocol::import_protocol_into_draft;
+use fwit_plan::plan::{PlanDraft, preset_plan, serialization};
+use fwit_plan::protocol::import::import_protocol;
 
 use crate::files;
 use crate::flags::ProtocolFlags;
@@ -26,7 +26,7 @@ pub fn run_protocol_import(flags: &ProtocolFlags) -> Result<()> {
         plan.name.clear();
         serialization::plan_to_json(&plan)
     } else {
-        fwit_model::json::to_pretty_string(&imported.file)
+        fwit_plan::json::to_pretty_string(&imported.file)
     };
     files::write_output(
         &flags.output.clone().unwrap_or_else(|| PathBuf::from("-")),

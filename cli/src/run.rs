@@ -4,15 +4,13 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail};
-use fwit_drive::BrowserStopHandle;
-use fwit_model::json;
-use fwit_model::plan::{
-    PLAN_PRESETS, Plan, SIM_PRESETS, preset_plan, serialization, validate_plan,
-};
-use fwit_present::library::run_file_name;
-use fwit_report::experiment::format::ExperimentFile;
-use fwit_report::experiment::{Experiment, stickiness_experiment};
-use fwit_report::run::view::RunEndReason;
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::{Experiment, stickiness_experiment};
+use fwit_analysis::run::view::RunEndReason;
+use fwit_plan::json;
+use fwit_plan::plan::{PLAN_PRESETS, Plan, SIM_PRESETS, preset_plan, serialization, validate_plan};
+use fwit_view_model::library::run_file_name;
+use fwit_webdriver::BrowserStopHandle;
 
 use crate::exit::ExitOutcome;
 use crate::faults::ShellFaults;
@@ -162,7 +160,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     } else {
         let outcome =
             browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
-        let view = fwit_report::experiment::analyze_experiment(&outcome.file)?;
+        let view = fwit_analysis::experiment::analyze_experiment(&outcome.file)?;
         (outcome.file, view, outcome.browsers)
     };
     progress.finish_and_clear();
@@ -267,7 +265,7 @@ pub fn check_saved_run(flags: &CheckFlags) -> Result<ExitOutcome> {
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.evaluate_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;
-    let list = fwit_present::document::lead::check_list_note(&run.view.checks).context(
+    let list = fwit_view_model::document::lead::check_list_note(&run.view.checks).context(
         "there is nothing to check: the run's plan has no thresholds, faults or check of \
          correctness, and no --fail-on is given",
     )?;

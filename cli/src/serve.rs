@@ -7,7 +7,7 @@ use clap::Parser as _;
 use fwit_cluster::flags::{Cli as ClusterCli, ClusterCommand as ClusterTask};
 use fwit_cluster::{listen, page as served, up};
 use fwit_gateway::flags::GatewayFlags;
-use fwit_present::page::route::{PlanPrefill, Route};
+use fwit_view_model::page::route::{PlanPrefill, Route};
 
 use crate::flags::{DemoFlags, PageServerFlags, ServeCommandFlags};
 use crate::{page, terminal};

@@ -6,20 +6,20 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::experiment::{self, Experiment};
 use fwit_engine::environment::Clock as _;
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_engine::sim::variants::transports_for_variants;
-use fwit_model::plan::serialization::{self, PlanFile};
-use fwit_model::plan::{ClusterConfig, Plan, SIM_PRESETS, preset_sim_cluster};
-use fwit_model::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
+use fwit_plan::plan::serialization::{self, PlanFile};
+use fwit_plan::plan::{ClusterConfig, Plan, SIM_PRESETS, preset_sim_cluster};
+use fwit_plan::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::ExperimentFile;
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::{self, Experiment};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use fwit_runner::early_stop::EarlyStopState;
 use fwit_runner::report::{RunMetadata, RunReport};
 
@@ -52,7 +52,7 @@ pub fn with_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
     };
     // Validated again, because the simulation must support the operations of the mix.
     let file: PlanFile = serialization::to_plan_file(&Plan { cluster, ..plan });
-    fwit_model::plan::validate_plan(&file)
+    fwit_plan::plan::validate_plan(&file)
         .map_err(|problems| files::validation_error("on a simulated cluster, the plan", &problems))
 }
 

@@ -1,9 +1,9 @@
 //! The status of a run in progress, as one line.
 
-use fwit_present::number_format;
-use fwit_present::run::{capacity, messages};
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot};
 use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_report::run::view::{LiveRunPhase, LiveSnapshot};
+use fwit_view_model::number_format;
+use fwit_view_model::run::{capacity, messages};
 
 /// The current state of a run.
 #[derive(Clone, Debug, Default)]

@@ -1,6 +1,6 @@
 //! Access to the document: URL, title, theme, focus, and attributes that scripts read.
 
-use fwit_model::plan::BaseUrl;
+use fwit_plan::plan::BaseUrl;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, HtmlElement, Window};
 

@@ -16,7 +16,7 @@ use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, Work
 
 use super::listener::EventListener;
 use super::worker_module;
-use fwit_messages::{Answer, FromWorker, MessageCodecError, ToWorker, WorkerQuery};
+use fwit_worker_protocol::{Answer, FromWorker, MessageCodecError, ToWorker, WorkerQuery};
 
 /// The worker's loader, in the folder of the page's glue code.
 const LOADER_FILE: &str = "worker_loader.js";
@@ -195,7 +195,8 @@ impl LinkInner {
         if matches!(*self.state.borrow(), LinkState::Failed) {
             return Err(WorkerLinkError::Died("it is gone".into()));
         }
-        let buffer = Uint8Array::from(fwit_messages::encode_message(message)?.as_slice()).buffer();
+        let buffer =
+            Uint8Array::from(fwit_worker_protocol::encode_message(message)?.as_slice()).buffer();
         let transferred = Array::of1(&buffer);
         let sent = match file {
             Some(file) => {
@@ -213,8 +214,8 @@ impl LinkInner {
         }
         let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
         let bytes = Uint8Array::new(&event.data()).to_vec();
-        match fwit_messages::decode_message::<FromWorker>(&bytes) {
-            Ok(FromWorker::Ready { build }) if build == fwit_messages::BUILD_ID => {
+        match fwit_worker_protocol::decode_message::<FromWorker>(&bytes) {
+            Ok(FromWorker::Ready { build }) if build == fwit_worker_protocol::BUILD_ID => {
                 self.mark_ready_and_flush(callback);
             }
             Ok(FromWorker::Ready { .. }) => {

@@ -17,13 +17,13 @@ use super::state::{
     PlanFormState, ProgressCheckpoint, RunLibrary, RunMode, RunOutcome, navigate_to,
 };
 use crate::browser::{clipboard, document};
-use fwit_messages::RunFailure;
-use fwit_model::plan::{Plan, ValidationProblem, encode_plan_link};
-use fwit_model::secret::api_key_problem;
-use fwit_present::page::route::Route;
-use fwit_present::run::messages::{self, trust_origins_prompt};
-use fwit_report::experiment::format::{ExperimentFile, PeriodFile};
-use fwit_report::experiment::{self, Experiment};
+use fwit_analysis::experiment::format::{ExperimentFile, PeriodFile};
+use fwit_analysis::experiment::{self, Experiment};
+use fwit_plan::plan::{Plan, ValidationProblem, encode_plan_link};
+use fwit_plan::secret::api_key_problem;
+use fwit_view_model::page::route::Route;
+use fwit_view_model::run::messages::{self, trust_origins_prompt};
+use fwit_worker_protocol::RunFailure;
 
 /// Maximum number of attempts to find an unused id for an opened file.
 const MAX_ID_ATTEMPTS: usize = 5;
@@ -245,7 +245,7 @@ impl PageActions {
         }
         let combined =
             experiment::combine_experiments(&files).map_err(|problem| problem.to_string())?;
-        let json = fwit_model::json::to_compact_string(&combined);
+        let json = fwit_plan::json::to_compact_string(&combined);
         let route = self.open_fwit_file(&combined.name, json.into_bytes()).await?;
         navigate_to(&route);
         Ok(match route {

@@ -23,8 +23,8 @@ use super::watch::WatchView;
 use crate::browser::focus_keeper::FocusKeeper;
 use crate::browser::listener::EventListener;
 use crate::browser::{document, prefs};
-use fwit_present::comparison::compared_runs::ComparedRuns;
-use fwit_present::page::route::{PlanPrefill, Route, TrendQuery};
+use fwit_view_model::comparison::compared_runs::ComparedRuns;
+use fwit_view_model::page::route::{PlanPrefill, Route, TrendQuery};
 
 /// Replaces the static placeholder in index.html with the application.
 pub fn mount_app() {

@@ -14,15 +14,15 @@ use super::state::{
     EngineClient, EngineStatus, PlanFormState, RunLibrary, RunMode, RunOutcome, navigate_to,
 };
 use crate::browser::files::InputFile;
+use fwit_analysis::experiment::{self, ExperimentError};
+use fwit_analysis::live_summary::LiveSummary;
+use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::view::Measure;
 use fwit_engine::cluster::addresses;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::load::controls::RunControl;
-use fwit_model::plan::{Plan, ValidationProblem, preset_plan, serialization};
-use fwit_present::page::route::Route;
-use fwit_report::experiment::{self, ExperimentError};
-use fwit_report::live_summary::LiveSummary;
-use fwit_report::run::compare::build_run_comparison;
-use fwit_report::run::view::Measure;
+use fwit_plan::plan::{Plan, ValidationProblem, preset_plan, serialization};
+use fwit_view_model::page::route::Route;
 
 /// Adds `fwit` to the window.
 pub fn install_window_api() {
@@ -108,9 +108,9 @@ fn binary_js_function(f: impl Fn(JsValue, JsValue) -> JsValue + 'static) -> Func
 
 fn preset_to_js(name: &JsValue) -> Result<JsValue, JsValue> {
     let plan = name.as_string().and_then(|name| preset_plan(&name)).ok_or_else(|| {
-        let sims = fwit_model::plan::SIM_PRESETS.iter().map(|p| p.name);
+        let sims = fwit_plan::plan::SIM_PRESETS.iter().map(|p| p.name);
         let known: Vec<_> =
-            fwit_model::plan::PLAN_PRESETS.iter().map(|p| p.name).chain(sims).collect();
+            fwit_plan::plan::PLAN_PRESETS.iter().map(|p| p.name).chain(sims).collect();
         JsValue::from(Error::new(&format!(
             "There is no such preset; there are: {}.",
             known.join(", ")
@@ -188,7 +188,7 @@ fn live_summary_to_js(engine: EngineClient) -> Result<JsValue, JsValue> {
     let summary = engine
         .live
         .with_untracked(|live| LiveSummary::from_snapshot(engine.run_id(), live, period));
-    JSON::parse(&fwit_model::json::to_compact_string(&summary))
+    JSON::parse(&fwit_plan::json::to_compact_string(&summary))
 }
 
 /// Returns a promise of the current run's checkpoint: its head, and its parts after the first
@@ -322,7 +322,7 @@ fn calibrate_browser(engine: EngineClient, plan_form: PlanFormState, plan: &JsVa
     let parsed = if plan.is_undefined() || plan.is_null() {
         plan_form
             .draft
-            .with_untracked(fwit_model::plan::PlanDraft::to_plan)
+            .with_untracked(fwit_plan::plan::PlanDraft::to_plan)
             .map_err(|p| js_error_from_problems(&p))
     } else {
         to_json_text(plan).and_then(|json| {
@@ -334,17 +334,18 @@ fn calibrate_browser(engine: EngineClient, plan_form: PlanFormState, plan: &JsVa
         Err(error) => return Promise::reject(&error),
     };
     Promise::new(&mut move |resolve, reject| {
-        let on_done =
-            Box::new(move |result: Result<fwit_report::run::view::BrowserCalibration, String>| {
+        let on_done = Box::new(
+            move |result: Result<fwit_analysis::run::view::BrowserCalibration, String>| {
                 let value = result
-                    .map(|c| fwit_model::json::to_compact_string(&c))
+                    .map(|c| fwit_plan::json::to_compact_string(&c))
                     .map_err(|m| js_error_from_messages(&[m]))
                     .and_then(|json| JSON::parse(&json));
                 let _ = match value {
                     Ok(value) => resolve.call1(&JsValue::NULL, &value),
                     Err(error) => reject.call1(&JsValue::NULL, &error),
                 };
-            });
+            },
+        );
         engine.calibrate(&plan, on_done);
     })
 }
@@ -507,12 +508,12 @@ fn compare_runs(library: RunLibrary, ids: JsValue) -> Promise {
             .compute_final_intervals(all, comparison.measure)
             .await
             .map_err(|m| js_error_from_messages(&[m]))?;
-        fwit_report::run::intervals::add_intervals_to_comparison(
+        fwit_analysis::run::intervals::add_intervals_to_comparison(
             &mut comparison,
             &intervals,
             control,
         );
         navigate_to(&Route::Compare(ids.into()));
-        JSON::parse(&fwit_model::json::to_compact_string(&comparison))
+        JSON::parse(&fwit_plan::json::to_compact_string(&comparison))
     })
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::chart::ChartOrPlaceholder;
-use fwit_present::document::{
+use fwit_view_model::document::{
     Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, StatusNote, html,
 };
 

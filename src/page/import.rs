@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::actions::PageActions;
 use super::components::FilePicker;
 use super::state::{FileImportProgress, ImportQueue};
-use fwit_present::number_format::format_bytes;
+use fwit_view_model::number_format::format_bytes;
 
 /// A progress bar while files are being opened, with a button to cancel.
 #[component]

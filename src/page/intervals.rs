@@ -6,11 +6,11 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::state::{ComparisonUpdate, PendingComparison, RunLibrary};
-use fwit_messages::OpenedRun;
-use fwit_present::charts::time_series_measure;
-use fwit_report::run::compare::ControlRun;
-use fwit_report::run::intervals::RunIntervals;
-use fwit_report::run::view::Measure;
+use fwit_analysis::run::compare::ControlRun;
+use fwit_analysis::run::intervals::RunIntervals;
+use fwit_analysis::run::view::Measure;
+use fwit_view_model::charts::time_series_measure;
+use fwit_worker_protocol::OpenedRun;
 
 /// The state of the computation.
 #[derive(Clone, Debug, Default, PartialEq)]

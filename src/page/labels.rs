@@ -4,11 +4,11 @@ use leptos::prelude::*;
 
 use super::components::Icon;
 use super::state::{CurrentRoute, LibraryEditError, RunLibrary, navigate_to};
-use fwit_present::library::LibraryCard;
-use fwit_present::library::edit::LibraryEdit;
-use fwit_present::library::search::add_tag_filter;
-use fwit_present::page::route::Route;
-use fwit_run::labels::{MAX_NOTE_CHARS, MAX_TAG_CHARS, MAX_TAGS, UserLabels};
+use fwit_run_file::labels::{MAX_NOTE_CHARS, MAX_TAG_CHARS, MAX_TAGS, UserLabels};
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::edit::LibraryEdit;
+use fwit_view_model::library::search::add_tag_filter;
+use fwit_view_model::page::route::Route;
 
 /// Tags as buttons that search for them.
 #[component]

@@ -18,7 +18,7 @@ use super::import::OpenFilesButtons;
 use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;
 use super::state::{CurrentRoute, LibraryListState, RunLibrary};
-use fwit_present::library::search::LibraryQuery;
+use fwit_view_model::library::search::LibraryQuery;
 
 #[component]
 pub fn LibraryView() -> impl IntoView {

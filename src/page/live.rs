@@ -8,14 +8,14 @@ use super::live_controls::LiveControls;
 use super::live_controls::QuickFaultButton;
 use super::sections::DocumentView;
 use super::state::{EngineClient, EngineStatus, PlanFormState};
-use fwit_model::plan::PlanDraft;
-use fwit_present::document::PageControl;
-use fwit_present::document::live::live_document;
-use fwit_present::number_format;
-use fwit_present::page::view_state::ResultTab;
-use fwit_present::run::messages;
-use fwit_present::run::simulated::{self, SimulationProgress};
-use fwit_report::run::view::LiveRunPhase;
+use fwit_analysis::run::view::LiveRunPhase;
+use fwit_plan::plan::PlanDraft;
+use fwit_view_model::document::PageControl;
+use fwit_view_model::document::live::live_document;
+use fwit_view_model::number_format;
+use fwit_view_model::page::view_state::ResultTab;
+use fwit_view_model::run::messages;
+use fwit_view_model::run::simulated::{self, SimulationProgress};
 
 /// The live view. Without a run, it shows what to do next.
 #[component]

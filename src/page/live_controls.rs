@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::components::Icon;
 use super::state::EngineClient;
 use fwit_engine::load::controls::RunControl;
-use fwit_model::plan::{LoadModel, Plan};
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::{format_three_digits, parse_decimal};
 
 #[component]

@@ -5,7 +5,7 @@
 //! outlives a view is a context in [`state`]. Only these contexts and [`actions`] talk to the
 //! workers and the store.
 //!
-//! The pure functions are tested in `fwit-present` and `fwit-report`, the page as a whole in
+//! The pure functions are tested in `fwit-view-model` and `fwit-analysis`, the page as a whole in
 //! tests/e2e.
 
 #![allow(

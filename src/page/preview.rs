@@ -11,14 +11,14 @@ use leptos::prelude::*;
 use super::blocks::{DocumentInteraction, memo_without_eq, render_blocks};
 use super::sections::render_byline;
 use crate::browser::document;
-use fwit_present::document::PageControl;
-use fwit_present::document::run::lead_only_document;
-use fwit_present::page::route::Route;
-use fwit_present::page::share_link_messages::omitted_data_message;
-use fwit_present::page::view_state::ResultViewState;
-use fwit_present::run::verdict::NEAR_READS_BUTTON_LABEL;
-use fwit_report::run::link::decode_run_link;
-use fwit_report::run::summary;
+use fwit_analysis::run::link::decode_run_link;
+use fwit_analysis::run::summary;
+use fwit_view_model::document::PageControl;
+use fwit_view_model::document::run::lead_only_document;
+use fwit_view_model::page::route::Route;
+use fwit_view_model::page::share_link_messages::omitted_data_message;
+use fwit_view_model::page::view_state::ResultViewState;
+use fwit_view_model::run::verdict::NEAR_READS_BUTTON_LABEL;
 
 /// Shows the run that is encoded in the URL until the returned value is dropped. Errors and
 /// selections are left to the full page.

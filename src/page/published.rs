@@ -7,12 +7,12 @@ use super::state::RunLibrary;
 use crate::browser::document;
 use crate::browser::environment::format_local_time;
 use crate::browser::fetch::fetch_text;
-use fwit_present::library::published::{
+use fwit_view_model::library::published::{
     MAX_INDEX_BYTES, PublishedRun, PublishedRuns, runs_offered_for_comparison,
 };
-use fwit_present::number_format;
-use fwit_present::page::route::Route;
-use fwit_present::run::import_source::has_start_time;
+use fwit_view_model::number_format;
+use fwit_view_model::page::route::Route;
+use fwit_view_model::run::import_source::has_start_time;
 
 type PublishedListResult = Result<Vec<PublishedRun>, String>;
 

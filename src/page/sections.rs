@@ -11,8 +11,8 @@ use crate::browser::environment::format_local_time_with_zone;
 use crate::browser::files;
 use crate::browser::listener::EventListener;
 use fwit_export::ExportFormat;
-use fwit_present::document::{Document, Section};
-use fwit_present::page::view_state::ResultTab;
+use fwit_view_model::document::{Document, Section};
+use fwit_view_model::page::view_state::ResultTab;
 
 /// Renders the metadata line below a title, with the start in local time.
 pub fn render_byline(document: Memo<Document>) -> impl IntoView {

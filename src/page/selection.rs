@@ -7,15 +7,17 @@ use leptos::prelude::*;
 
 use super::blocks::render_plain_blocks;
 use super::state::{ResultFilters, RunLibrary};
-use fwit_messages::OpenedRun;
-use fwit_present::charts;
-use fwit_present::document::{Block, ChartSync, DocumentTable, charts_block};
-use fwit_present::run::latency_breakdown;
-use fwit_present::run::selection::{SelectionTableRow, describe_selection, selection_table_rows};
-use fwit_present::run::slowest_requests;
-use fwit_report::run::select::{RunSelection, SelectionView};
-use fwit_report::run::view::Measure;
-use fwit_report::run::view::RunView;
+use fwit_analysis::run::select::{RunSelection, SelectionView};
+use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::RunView;
+use fwit_view_model::charts;
+use fwit_view_model::document::{Block, ChartSync, DocumentTable, charts_block};
+use fwit_view_model::run::latency_breakdown;
+use fwit_view_model::run::selection::{
+    SelectionTableRow, describe_selection, selection_table_rows,
+};
+use fwit_view_model::run::slowest_requests;
+use fwit_worker_protocol::OpenedRun;
 
 #[component]
 pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
@@ -75,7 +77,7 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
         <Show when=move || !requested.with(RunSelection::is_whole_run)>
             <p class="part-chip">
                 <button type="button" class="chip" aria-pressed="true" title="Show the whole run" on:click=clear>
-                    {move || requested.with(fwit_present::run::selection::selection_label)}
+                    {move || requested.with(fwit_view_model::run::selection::selection_label)}
                     " ✕"
                 </button>
             </p>

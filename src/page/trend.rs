@@ -7,13 +7,13 @@ use super::chart::ChartOrPlaceholder;
 use super::components::{MethodLink, SimulatedBadge};
 use super::state::{CurrentRoute, RunLibrary, navigate_to};
 use crate::browser::environment::{format_local_time, local_epoch_seconds};
-use fwit_present::library::LibraryCard;
-use fwit_present::library::search::LibraryQuery;
-use fwit_present::library::trend::{LocalTime, RunTrend, TrendRun};
-use fwit_present::number_format::{format_ms, format_percent};
-use fwit_present::page::route::{Route, TrendQuery};
-use fwit_present::statistical_methods::SECTIONS;
 use fwit_quantities::units::format_three_digits;
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::search::LibraryQuery;
+use fwit_view_model::library::trend::{LocalTime, RunTrend, TrendRun};
+use fwit_view_model::number_format::{format_ms, format_percent};
+use fwit_view_model::page::route::{Route, TrendQuery};
+use fwit_view_model::statistical_methods::SECTIONS;
 
 /// The trend of the runs that the URL lists, or that its search query finds.
 #[component]

@@ -6,15 +6,15 @@ use leptos::prelude::*;
 
 use super::blocks::render_plain_blocks;
 use crate::browser::fetch::fetch_text;
-use fwit_present::charts::{self, TimelineMarks};
-use fwit_present::document::{
+use fwit_analysis::run::remote_progress::WatchedRun;
+use fwit_view_model::charts::{self, TimelineMarks};
+use fwit_view_model::document::{
     Block, ChartSync, ColorTone, DocumentTable, MetricTile, TableCell, charts_block, number_column,
     text_column,
 };
-use fwit_present::page::watch::{
+use fwit_view_model::page::watch::{
     WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows,
 };
-use fwit_report::run::remote_progress::WatchedRun;
 
 /// The URL of the run's state, and the interval between requests for it.
 const STATE_URL: &str = "watch.json";
@@ -30,7 +30,7 @@ pub fn WatchView() -> impl IntoView {
         loop {
             let text = fetch_text(STATE_URL, MAX_RESPONSE_BYTES).await;
             let update = text.and_then(|text| {
-                fwit_model::json::parse_json::<WatchedRun>(text.as_bytes())
+                fwit_plan::json::parse_json::<WatchedRun>(text.as_bytes())
                     .map_err(|e| e.to_string())
             });
             // `try_set` returns the value if the view no longer exists.

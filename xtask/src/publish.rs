@@ -1,6 +1,6 @@
 //! `cargo xtask publish`: adds run files to a hosted page, which lists them.
 //!
-//! An example of `fwit-present` reads and lists the files, so that they are checked by the page's
+//! An example of `fwit-view-model` reads and lists the files, so that they are checked by the page's
 //! own reader.
 
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ pub fn publish_runs(options: &PublishOptions) -> Result<()> {
         "{} has no page of `cargo xtask dist`; make it first, or name it with --dist",
         folder.display()
     );
-    let publish = ["run", "--quiet", "--locked", "--package", "fwit-present", "--example"];
+    let publish = ["run", "--quiet", "--locked", "--package", "fwit-view-model", "--example"];
     let mut command = cargo_command();
     command.args(publish).args(["publish", "--"]).arg(absolute_path(&folder)?);
     for file in &options.files {

@@ -6,12 +6,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use fwit_analysis::experiment::format::{ExperimentDesign, ExperimentFile, VariantFile};
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::experiment::{Experiment, default_experiment_file};
 use fwit_engine::environment::FaultInjector as _;
-use fwit_model::plan::preset_plan;
-use fwit_model::plan::{ClusterConfig, Plan};
-use fwit_report::experiment::format::{ExperimentDesign, ExperimentFile, VariantFile};
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::experiment::{Experiment, default_experiment_file};
+use fwit_plan::plan::preset_plan;
+use fwit_plan::plan::{ClusterConfig, Plan};
 use serde_json::json;
 
 use super::benchmark::{self, DecimalCommaResolver};

@@ -27,10 +27,10 @@ use std::env;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
-use fwit_drive::BrowserStopHandle;
-use fwit_model::json;
-use fwit_present::library::run_file_name;
-use fwit_report::experiment::analyze_experiment;
+use fwit_analysis::experiment::analyze_experiment;
+use fwit_plan::json;
+use fwit_view_model::library::run_file_name;
+use fwit_webdriver::BrowserStopHandle;
 
 use self::ab_run::{AbRun, PeriodDesign};
 use self::process_faults::ProcessFaults;

@@ -9,7 +9,7 @@ use std::net::{Ipv4Addr, TcpStream};
 use std::pin::Pin;
 
 use fwit_engine::environment::FaultInjector;
-use fwit_model::plan::{ClusterConfig, NodeConfig};
+use fwit_plan::plan::{ClusterConfig, NodeConfig};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Pauses and kills nodes of the builds.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_engine::environment::TransportResponse;
-use fwit_model::plan::ClusterConfig;
+use fwit_plan::plan::ClusterConfig;
 
 use crate::native::{self, NativeClientConfig, block_on_local};
 

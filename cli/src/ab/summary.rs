@@ -1,13 +1,13 @@
 //! Summarizes the comparison of two builds in one line, and as JSON.
 
-use fwit_present::experiment::format_metric_value;
-use fwit_present::run::checks::describe_worst_problem;
-use fwit_quantities::ratio::{describe_ratio, is_shown_as_multiple};
-use fwit_quantities::units::format_three_digits;
-use fwit_report::checks::{Check, CheckKind, CheckStatus};
-use fwit_report::experiment::view::{
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::experiment::view::{
     ExperimentView, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
 };
+use fwit_quantities::ratio::{describe_ratio, is_shown_as_multiple};
+use fwit_quantities::units::format_three_digits;
+use fwit_view_model::experiment::format_metric_value;
+use fwit_view_model::run::checks::describe_worst_problem;
 
 /// The complete verdict: why the comparison ended early, the most serious problem that another
 /// check found, and the difference.
@@ -182,7 +182,7 @@ pub fn result_json(
 
 #[cfg(test)]
 mod tests {
-    use fwit_report::experiment::sample;
+    use fwit_analysis::experiment::sample;
 
     use super::*;
 

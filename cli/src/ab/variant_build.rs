@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, Result, bail, ensure};
-use fwit_model::plan::BaseUrl;
-use fwit_model::plan::serialization::NodeEntry;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::plan::serialization::NodeEntry;
 
 use crate::progress::ProgressReporter;
 

@@ -16,9 +16,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Result, anyhow, ensure};
 use fwit_engine::environment::FaultInjector;
-use fwit_model::plan::chaos::{ChaosAction, FaultId};
-use fwit_model::plan::{NodeConfig, Plan};
-use fwit_model::protocol::check_fault_name;
+use fwit_plan::plan::chaos::{ChaosAction, FaultId};
+use fwit_plan::plan::{NodeConfig, Plan};
+use fwit_plan::protocol::check_fault_name;
 
 use self::command::RunningCommand;
 use crate::files;
@@ -234,7 +234,7 @@ fn validate_shell_safe_name(name: &str) -> Result<&str> {
 
 #[cfg(test)]
 mod tests {
-    use fwit_model::plan::{chaos, preset_plan};
+    use fwit_plan::plan::{chaos, preset_plan};
 
     use super::*;
 

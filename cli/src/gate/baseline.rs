@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
-use fwit_present::run::messages;
-use fwit_quantities::units::Micros;
-use fwit_report::checks::{Check, CheckKind, CheckStatus};
-use fwit_report::run::intervals::regression::{
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::run::intervals::regression::{
     self, BaselineRule, RuleResult, RuleVerdict, RunWithView,
 };
-use fwit_report::run::intervals::{MIN_SECONDS_FOR_INTERVAL, have_same_settings};
+use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, have_same_settings};
+use fwit_quantities::units::Micros;
+use fwit_view_model::run::messages;
 
 use crate::files::{self, LoadedRun};
 use crate::flags::RunGateFlags;

@@ -1,7 +1,7 @@
 //! Checks as JUnit XML, which every CI server shows.
 
-use fwit_present::run::checks::describe_check;
-use fwit_report::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_view_model::run::checks::describe_check;
 use quick_xml::escape::escape;
 
 use crate::flags::ExitPolicyFlags;

@@ -1,6 +1,6 @@
 //! Turns the list of checks into an exit code, JSON, JUnit XML and Markdown.
 //!
-//! Invariants: the checks come from `fwit_report::checks`, as in the page. Flags only add baseline
+//! Invariants: the checks come from `fwit_analysis::checks`, as in the page. Flags only add baseline
 //! rules and select which results count. Noise never fails a check.
 //!
 //! End-to-end tests are in tests/cli/checks.rs.
@@ -12,11 +12,11 @@ mod markdown;
 use std::path::Path;
 
 use anyhow::Result;
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::view::RunView;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
-use fwit_report::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::run::view::RunView;
 use serde_json::{Value, json};
 
 pub use self::baseline::{BaselineRules, unusable_baseline_reason};
@@ -94,7 +94,7 @@ impl ExperimentGateFlags {
             )?;
         }
         let text = fwit_export::render_markdown(
-            &fwit_present::document::experiment::experiment_document(view),
+            &fwit_view_model::document::experiment::experiment_document(view),
         );
         markdown::write_markdown_report(self.markdown.as_deref(), &text)
     }
@@ -111,10 +111,10 @@ pub fn print_json(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Res
 /// The fields of `--json` for a run. `file` is where it was saved.
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let result = match &run.capacity {
-        Some(capacity) => fwit_present::run::capacity::capacity_summary(capacity),
-        None => fwit_present::run::verdict::run_verdict(run).headline,
+        Some(capacity) => fwit_view_model::run::capacity::capacity_summary(capacity),
+        None => fwit_view_model::run::verdict::run_verdict(run).headline,
     };
-    let problem = fwit_present::run::checks::describe_worst_problem(run.checks.iter());
+    let problem = fwit_view_model::run::checks::describe_worst_problem(run.checks.iter());
     let (total, events) = (&run.total, &run.subscribers);
     let events = (!events.list.is_empty())
         .then(|| json!({ "delivered": events.total_delivered(), "lost": events.total_lost() }));

@@ -1,6 +1,6 @@
 //! Writes a document for a terminal: its first screen, and its brief sections.
 
-use fwit_present::document::{self, Block, CheckStatus, Document, TextStyle};
+use fwit_view_model::document::{self, Block, CheckStatus, Document, TextStyle};
 
 use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,

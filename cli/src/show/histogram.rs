@@ -1,7 +1,7 @@
 //! Draws a run's latency histogram as text bars.
 
-use fwit_present::number_format;
-use fwit_report::run::view::{LogHistogram, RunView};
+use fwit_analysis::run::view::{LogHistogram, RunView};
+use fwit_view_model::number_format;
 
 use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,

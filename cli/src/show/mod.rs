@@ -4,10 +4,10 @@ pub mod document;
 mod histogram;
 
 use anyhow::Result;
-use fwit_present::document::{experiment, run};
-use fwit_present::run::messages;
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::run::view::RunView;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::view::RunView;
+use fwit_view_model::document::{experiment, run};
+use fwit_view_model::run::messages;
 
 use crate::file_groups::FileGroup;
 use crate::files::OpenedItem;

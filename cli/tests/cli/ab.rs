@@ -80,7 +80,7 @@ fn reports_slower_build_and_cleans_up() {
     // The file can be opened, and does not contain the commands.
     let saved = fs::read_to_string(folder.path().join("ab.fwit.json")).unwrap();
     assert!(!saved.contains("read-ms") && !saved.contains("192.0.2.1"));
-    fwit_report::experiment::open_experiment(saved.as_bytes()).unwrap();
+    fwit_analysis::experiment::open_experiment(saved.as_bytes()).unwrap();
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn nodes_are_paused_and_killed_without_a_command() {
     let mut command = ab_command(folder.path(), &args);
     // The protocol's own faults would need requests to the nodes.
     let mut protocol =
-        fwit_model::protocol::built_in_protocol("insi").unwrap().source_file().clone();
+        fwit_plan::protocol::built_in_protocol("insi").unwrap().source_file().clone();
     protocol.faults.clear();
     let node = |port: u16| json!({ "name": format!("n{port}"), "url": format!("http://192.0.2.1:{port}") });
     let mut plan: serde_json::Value =
@@ -118,7 +118,7 @@ fn nodes_are_paused_and_killed_without_a_command() {
     let output = command.output().unwrap();
     // 4: no pair counts, because this machine is busy.
     assert!(matches!(output.status.code(), Some(0 | 4)), "{output:?}");
-    let (file, _) = fwit_report::experiment::open_experiment(
+    let (file, _) = fwit_analysis::experiment::open_experiment(
         &fs::read(folder.path().join("ab.fwit.json")).unwrap(),
     )
     .unwrap();

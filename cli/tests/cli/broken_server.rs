@@ -11,8 +11,8 @@ use fwit_engine::environment::{
     Clock, EventStream, StreamItem, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::EventSubscription;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 use serde_json::{Value, json};

@@ -8,20 +8,20 @@ use std::fs;
 use std::rc::Rc;
 use std::thread;
 
-use fwit_engine::live_run::{LiveRun, StopHandle};
-use fwit_engine::load::capacity::CapacityOptions;
-use fwit_engine::sim::clock::VirtualClock;
-use fwit_model::plan::{Plan, serialization};
-use fwit_quantities::units::Micros;
-use fwit_report::checks::CheckKind::{
+use fwit_analysis::checks::CheckKind::{
     EventsDelivered, Fault, Operations, ReadsAreFresh, ReadsReturnValues, Requests, Threshold,
     ValuesMatch, WritesKept,
 };
-use fwit_report::checks::CheckStatus::{Failed, NotChecked, Passed};
-use fwit_report::checks::{Check, CheckKind, CheckStatus, overall_status};
-use fwit_report::experiment::{self, Experiment};
-use fwit_report::run::{self, link, summary};
-use fwit_run::format::RunFile;
+use fwit_analysis::checks::CheckStatus::{Failed, NotChecked, Passed};
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus, overall_status};
+use fwit_analysis::experiment::{self, Experiment};
+use fwit_analysis::run::{self, link, summary};
+use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::load::capacity::CapacityOptions;
+use fwit_engine::sim::clock::VirtualClock;
+use fwit_plan::plan::{Plan, serialization};
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::RunFile;
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 use fwit_runner::report::{RunMetadata, RunReport};
 use serde_json::{Value, json};
@@ -148,7 +148,7 @@ fn checks_of_capacity_search(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     let file = run_plan(parse_plan(plan), defect, Some(capacity_request));
     let (checks, skipped) =
         (summary::build_run_view(&file).run.checks, file.capacity.unwrap().skipped_checks);
-    let planned = fwit_report::checks::planned_checks(&parse_plan(plan)).into_iter();
+    let planned = fwit_analysis::checks::planned_checks(&parse_plan(plan)).into_iter();
     let missing = planned.filter(|check| checks.iter().all(|known| known.name != check.name));
     let missing: Vec<Check> = missing.collect();
     assert!(

@@ -8,8 +8,8 @@ use std::pin::{Pin, pin};
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_model::plan::{BaseUrl, NodeConfig};
-use fwit_model::protocol::{EventSubscription, Protocol, ProtocolRequest, ProtocolResponse};
+use fwit_plan::plan::{BaseUrl, NodeConfig};
+use fwit_plan::protocol::{EventSubscription, Protocol, ProtocolRequest, ProtocolResponse};
 use fwit_quantities::sample::{NetworkTiming, RequestOutcome};
 use fwit_quantities::units::Micros;
 

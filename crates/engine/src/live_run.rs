@@ -23,11 +23,11 @@ use crate::load::capacity::CapacitySearch;
 use crate::load::client::SimulatedClient;
 use crate::load::controls::RunControl;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
-use fwit_model::plan::{LoadModel, Plan};
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
-use fwit_run::format::RunEndReason;
-use fwit_run::health::BrowserCalibration;
-pub use fwit_run::timeline::LiveRunPhase;
+use fwit_run_file::format::RunEndReason;
+use fwit_run_file::health::BrowserCalibration;
+pub use fwit_run_file::timeline::LiveRunPhase;
 
 type BoxedTask<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 

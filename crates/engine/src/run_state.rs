@@ -19,11 +19,11 @@ use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
 use crate::monitoring::server_metrics::ServerMetricsLog;
 use crate::monitoring::timeline::RunTimeline;
 use crate::recorder::Recorder;
-use fwit_model::plan::{BaseUrl, LoadModel, Plan};
-use fwit_model::protocol::Protocol;
+use fwit_plan::plan::{BaseUrl, LoadModel, Plan};
+use fwit_plan::protocol::Protocol;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
-use fwit_run::faults::FaultResult;
+use fwit_run_file::faults::FaultResult;
 use fwit_stats::error_groups::ErrorKey;
 
 /// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams

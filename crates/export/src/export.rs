@@ -1,9 +1,9 @@
 //! Exports a run in any format.
 
-use fwit_present::document::run;
-use fwit_present::library::run_file_name;
-use fwit_report::run::view::RunView;
-use fwit_run::format::RunFile;
+use fwit_analysis::run::view::RunView;
+use fwit_run_file::format::RunFile;
+use fwit_view_model::document::run;
+use fwit_view_model::library::run_file_name;
 
 use crate::error::ExportError;
 use crate::format::{ExportFormat, ExportOutput, ExportSelection};

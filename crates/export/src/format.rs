@@ -1,7 +1,7 @@
 //! The export formats of a run, and which of them are possible for a given run.
 
+use fwit_analysis::run::view::RunView;
 use fwit_quantities::sample::Measure;
-use fwit_report::run::view::RunView;
 
 /// An export format of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use hdrhistogram::Histogram;
 
 use crate::error::ExportError;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use fwit_quantities::sample::Measure;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use fwit_stats::histogram::new_histogram;
 
 /// The latencies of the successful requests of some operations and nodes.

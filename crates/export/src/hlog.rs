@@ -10,8 +10,8 @@ use std::fmt::Write as _;
 use hdrhistogram::Histogram;
 
 use fwit_quantities::sample::Measure;
-use fwit_run::format::{OperationSecondStats, RunFile};
-use fwit_run::histogram_codec;
+use fwit_run_file::format::{OperationSecondStats, RunFile};
+use fwit_run_file::histogram_codec;
 use fwit_stats::sparse::{SparseHistogram, bucket_range};
 
 use crate::error::ExportError;

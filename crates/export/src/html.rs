@@ -8,11 +8,11 @@ use flate2::write::GzEncoder;
 use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
-use fwit_model::json;
-use fwit_model::secret::redact_secrets_in_json;
-use fwit_present::document::html::{self, escape_html, text_element};
-use fwit_present::document::{Block, ChartPanel, Document, DocumentTable};
-use fwit_run::format::RunFile;
+use fwit_plan::json;
+use fwit_plan::secret::redact_secrets_in_json;
+use fwit_run_file::format::RunFile;
+use fwit_view_model::document::html::{self, escape_html, text_element};
+use fwit_view_model::document::{Block, ChartPanel, Document, DocumentTable};
 use std::io::Write as _;
 
 const REPORT_CSS: &str = concat!(

@@ -1,7 +1,7 @@
 //! Writes a document as Markdown, for a pull request or a chat. Tables use the syntax of GitHub and
 //! GitLab.
 
-use fwit_present::document::{
+use fwit_view_model::document::{
     Block, CheckStatus, ColorTone, Document, DocumentTable, TableCell, TextStyle,
 };
 

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use fwit_analysis::experiment::benchmark::BenchmarkResults;
+use fwit_analysis::experiment::view::MetricUnit;
+use fwit_analysis::run::view::HealthVerdict;
 use fwit_quantities::sample::{Measure, RequestOutcome};
-use fwit_report::experiment::benchmark::BenchmarkResults;
-use fwit_report::experiment::view::MetricUnit;
-use fwit_report::run::view::HealthVerdict;
-use fwit_run::format::{OutcomeCounts, RunFile};
+use fwit_run_file::format::{OutcomeCounts, RunFile};
 use hdrhistogram::Histogram;
 
 use crate::histograms::{self, MergedLatencies};

@@ -1,8 +1,8 @@
 //! Exports a run's per-second series as CSV: for each second, one row for the run and one per
 //! operation.
 
-use fwit_report::run::view::RunView;
-use fwit_run::format::{OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_analysis::run::view::RunView;
+use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::sparse::SparseHistogram;
 
 use crate::csv_writer;

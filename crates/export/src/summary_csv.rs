@@ -1,12 +1,12 @@
 //! Exports a run's tables as CSV: one row per operation, node and measure, with counts, errors by
 //! kind and percentiles.
 
-use fwit_present::run::import_source::has_start_time;
-use fwit_quantities::sample::{Measure, RequestOutcome};
-use fwit_report::run::compare::percentile_name;
-use fwit_report::run::view::{
+use fwit_analysis::run::compare::percentile_name;
+use fwit_analysis::run::view::{
     LatencySummary, PERCENTILES, PercentileVisibility, RunView, StatsRow, shown,
 };
+use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_view_model::run::import_source::has_start_time;
 
 use crate::csv_writer;
 use crate::error::ExportError;

@@ -1,6 +1,6 @@
 //! Parses and offsets the RFC 3339 timestamps in a run file.
 
-use fwit_present::run::import_source::has_start_time;
+use fwit_view_model::run::import_source::has_start_time;
 
 /// Converts a run's timestamp to seconds since 1970. Returns `None` if the time is unknown.
 pub(crate) fn parse_epoch_seconds(started_at: &str) -> Option<f64> {

@@ -6,10 +6,10 @@ use crate::simulated;
 
 use std::path::PathBuf;
 
+use fwit_analysis::run::summary;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::Measure;
-use fwit_report::run::summary;
-use fwit_run::histogram_codec;
+use fwit_run_file::histogram_codec;
 
 fn assert_matches_golden(name: &str, text: &str) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);

@@ -6,16 +6,16 @@ use crate::simulated;
 
 use std::io::Cursor;
 
+use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::{RunView, available_measures};
 use fwit_export::{ExportError, ExportFormat, ExportSelection, export_run};
 use fwit_import::{ImportedItem, import_file};
-use fwit_present::comparison::compared_runs::RunStyle;
-use fwit_present::document::comparison::{ComparisonInput, comparison_document};
 use fwit_quantities::sample::Measure;
-use fwit_report::run::compare::build_run_comparison;
-use fwit_report::run::summary;
-use fwit_report::run::view::{RunView, available_measures};
-use fwit_run::format::RunFile;
-use fwit_run::histogram_codec;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::histogram_codec;
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use proptest::prelude::*;
 use serde_json::Value;
 
@@ -81,7 +81,7 @@ fn run_with_names_replaced(name: &str) -> (RunFile, RunView) {
     file.clients.iter_mut().for_each(|e| e.name = name.into());
     file.environment.insert(name.into(), name.into());
     file.health.timing_warnings.push(name.into());
-    file.timeline.push(fwit_report::run::view::TimelineEvent {
+    file.timeline.push(fwit_analysis::run::view::TimelineEvent {
         description: name.into(),
         ..serde_json::from_value(
             serde_json::json!({"at_s": 1.0, "until_s": 2.0, "kind": "note", "words": ""}),

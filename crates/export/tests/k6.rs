@@ -6,8 +6,8 @@
 use std::path::PathBuf;
 
 use fwit_export::k6::{K6ExportError, export_k6_script};
-use fwit_model::plan::{Plan, SIM_PRESETS, preset_plan, serialization};
-use fwit_model::protocol::{BUILT_IN_PROTOCOLS, OperationArgs, ProtocolResponse};
+use fwit_plan::plan::{Plan, SIM_PRESETS, preset_plan, serialization};
+use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, OperationArgs, ProtocolResponse};
 use serde_json::{Value, json};
 
 /// A plan with three nodes at ports 1 to 3, after some changes.

@@ -4,13 +4,13 @@
 
 use crate::simulated;
 
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_present::run::table_cells::{StatColumn, latency_table_cell};
 use fwit_quantities::sample::Measure;
-use fwit_report::run::summary;
-use fwit_report::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
+use fwit_view_model::run::table_cells::{StatColumn, latency_table_cell};
 
-fn export_html_report(file: &fwit_run::format::RunFile) -> (String, RunView) {
+fn export_html_report(file: &fwit_run_file::format::RunFile) -> (String, RunView) {
     let view = summary::build_run_view(file);
     let text = export_run(ExportFormat::HtmlReport, file, &view, &ExportSelection::default())
         .unwrap()
@@ -54,8 +54,10 @@ fn report_figures_match_page() {
             }
             // This run has “not found” responses, but no conflicts.
             let not_found = row.outcome_count(fwit_quantities::sample::RequestOutcome::NotFound);
-            expected
-                .insert(expected.len() - 1, fwit_present::number_format::format_integer(not_found));
+            expected.insert(
+                expected.len() - 1,
+                fwit_view_model::number_format::format_integer(not_found),
+            );
             assert!(found.contains(&expected), "{measure:?}: {expected:?}");
         }
     }
@@ -65,7 +67,7 @@ fn report_figures_match_page() {
         found.iter().any(|r| Some(&r[0]) == row.node.as_ref() && r[7].ends_with(&p99))
     }));
     for expected_text in [
-        fwit_present::run::messages::describe_run_totals(&view),
+        fwit_view_model::run::messages::describe_run_totals(&view),
         view.latency_groups.headline.clone(),
         "50 clients, sticky".into(),
         "2026-11-21 10:00:00 UTC".into(),
@@ -96,7 +98,7 @@ fn verdicts_come_before_numbers() {
         pass: Some(false),
         stopped: false,
     }];
-    view.checks = view.thresholds.iter().map(fwit_report::checks::threshold_check).collect();
+    view.checks = view.thresholds.iter().map(fwit_analysis::checks::threshold_check).collect();
     view.warnings = vec!["The counts do not add up.".into()];
     let html = export_run(ExportFormat::HtmlReport, &file, &view, &ExportSelection::default())
         .unwrap()
@@ -209,7 +211,7 @@ fn ten_minute_report_is_under_two_megabytes() {
 #[test]
 fn exports_replace_control_characters_in_names() {
     let text = serde_json::to_string(&simulated::sample_run_file(5.0)).unwrap();
-    let mut file: fwit_run::format::RunFile =
+    let mut file: fwit_run_file::format::RunFile =
         serde_json::from_str(&text.replace("\"set\"", "\"set\\u001b]0;x\\u0007\"")).unwrap();
     file.name = "a\u{1b}[31m\u{9b}".into();
     let view = summary::build_run_view(&file);
@@ -222,8 +224,11 @@ fn exports_replace_control_characters_in_names() {
 #[test]
 fn refused_values_have_a_column() {
     let mut file = simulated::sample_run_file(5.0);
-    let reads =
-        fwit_run::verification::ReadVerification { checked: 40, refused: 37, ..Default::default() };
+    let reads = fwit_run_file::verification::ReadVerification {
+        checked: 40,
+        refused: 37,
+        ..Default::default()
+    };
     file.verification.get_or_insert_default().reads = vec![reads];
     let found = table_rows(&export_html_report(&file).0);
     let header = found.iter().position(|row| row.contains(&"refused value".into())).unwrap();

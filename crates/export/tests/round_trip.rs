@@ -6,12 +6,12 @@ use crate::simulated;
 use std::collections::BTreeMap;
 use std::io::Cursor;
 
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::RunView;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_import::{ImportedItem, import_file};
 use fwit_quantities::sample::{Measure, RequestOutcome};
-use fwit_report::run::summary;
-use fwit_report::run::view::RunView;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 
 fn simulated_run() -> (RunFile, RunView) {
     let file = simulated::sample_run_file(20.0);

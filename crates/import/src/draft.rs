@@ -9,12 +9,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use fwit_model::protocol::OperationKind;
+use fwit_analysis::run::view::{ErrorGroup, ErrorSample, SubscriberResults, ThresholdResult};
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
-use fwit_report::run::view::{ErrorGroup, ErrorSample, SubscriberResults, ThresholdResult};
-use fwit_run::format::OperationSecondStats;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
-use fwit_run::measurements::{
+use fwit_run_file::format::OperationSecondStats;
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run_file::measurements::{
     Measurements, OperationNodeStats as Measured, RequestCounts, RunPhase,
 };
 

@@ -5,8 +5,8 @@ use std::io::{Cursor, Read, Seek, SeekFrom};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use fwit_run::format::RunFile;
-use fwit_run::{RunFileError, gzip};
+use fwit_run_file::format::RunFile;
+use fwit_run_file::{RunFileError, gzip};
 
 use crate::csv_normalization::CsvStyle;
 use crate::draft::RunDraft;
@@ -237,7 +237,7 @@ fn prefer_json_syntax_error(unknown: ImportError, text: &[u8]) -> ImportError {
     if !matches!(unknown, ImportError::UnknownFormat(_)) || !(is_json || has_json_comment) {
         return unknown;
     }
-    let Err(error) = fwit_model::json::parse_json::<serde::de::IgnoredAny>(text) else {
+    let Err(error) = fwit_plan::json::parse_json::<serde::de::IgnoredAny>(text) else {
         return unknown;
     };
     let reason = format!("{}. JSON allows no comments and no trailing commas", error.message);
@@ -398,7 +398,7 @@ impl FwitFormat {
 
     fn parse_item(self, bytes: Vec<u8>) -> Result<ImportedItem, ImportError> {
         match self {
-            FwitFormat::Run => match fwit_run::read_run_file(&bytes) {
+            FwitFormat::Run => match fwit_run_file::read_run_file(&bytes) {
                 Ok(run) => Ok(ImportedItem::Run(Box::new(run))),
                 Err(RunFileError::Corrupt { location: place, message: reason }) => {
                     Err(ImportError::malformed("fwit run", place, reason))
@@ -419,7 +419,7 @@ fn read_format_field(file: &[u8]) -> Option<String> {
     struct FormatField {
         format: String,
     }
-    Some(fwit_model::json::parse_json::<FormatField>(file).ok()?.format)
+    Some(fwit_plan::json::parse_json::<FormatField>(file).ok()?.format)
 }
 
 fn starts_with_json_object(head: &[u8]) -> bool {
@@ -433,7 +433,7 @@ fn is_plan_without_format(head: &[u8]) -> bool {
         format: Option<serde_json::Value>,
         cluster: Option<serde_json::Value>,
     }
-    let read = fwit_model::json::parse_json::<PlanProbe>(head);
+    let read = fwit_plan::json::parse_json::<PlanProbe>(head);
     read.is_ok_and(|plan| plan.format.is_none() && plan.cluster.is_some_and(|c| c.is_object()))
 }
 

@@ -91,7 +91,7 @@ mod tests {
     use super::*;
     use crate::{ImportedItem, import_file_with_overrides};
 
-    fn import_with_overrides(text: &str, readings: &[&str]) -> fwit_run::format::RunFile {
+    fn import_with_overrides(text: &str, readings: &[&str]) -> fwit_run_file::format::RunFile {
         let readings = ImportOverrides(
             readings.iter().filter_map(|name| Interpretation::from_name(name)).collect(),
         );
@@ -106,7 +106,7 @@ mod tests {
         runs.remove(0)
     }
 
-    fn offered_alternatives(run: &fwit_run::format::RunFile) -> Vec<&str> {
+    fn offered_alternatives(run: &fwit_run_file::format::RunFile) -> Vec<&str> {
         run.source.as_ref().unwrap().readings.iter().map(String::as_str).collect()
     }
 

@@ -3,7 +3,7 @@
 //!
 //! Covered by the importers' tests.
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
 /// The `http://host:port` part of a URL. A URL without a scheme keeps its host. If the URL has

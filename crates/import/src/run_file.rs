@@ -2,18 +2,18 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use fwit_model::plan::serialization::{
+use fwit_analysis::run::view::{GeneratorHealth, HealthVerdict};
+use fwit_plan::plan::serialization::{
     ClusterSection, LoadSection, NodeEntry as PlanNode, PlanFile,
 };
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::{GeneratorHealth, HealthVerdict};
-use fwit_run::format::{
+use fwit_run_file::format::{
     ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord, OperationRecord,
     PerSecondRecord, RunFile, TimeSeriesRecord, WindowDurations,
 };
-use fwit_run::histogram_codec;
-use fwit_run::import_source::{IMPORTED_PROTOCOL, ImportSource};
+use fwit_run_file::histogram_codec;
+use fwit_run_file::import_source::{IMPORTED_PROTOCOL, ImportSource};
 
 use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
 use crate::error::ImportError;
@@ -167,7 +167,7 @@ impl RunDraft {
     /// Mean number of requests in flight, by Little's law: the sum of latencies over the time.
     fn mean_in_flight(&self, measured_s: f64) -> f64 {
         let recorded_sum = self.measurements.exact_cluster_latency_sum_us();
-        let reported_sum = |g: &fwit_run::import_source::ReportedSummary| {
+        let reported_sum = |g: &fwit_run_file::import_source::ReportedSummary| {
             g.mean_us.map_or(0.0, |mean| mean * g.count as f64)
         };
         let overall = self.reported_summaries.iter().find(|g| g.op.is_none() && g.node.is_none());

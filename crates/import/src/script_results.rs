@@ -7,11 +7,11 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::plan::serialization::PlanFile;
-use fwit_model::plan::{Plan, validate_plan};
-use fwit_model::protocol::OperationKind;
-use fwit_report::run::{summary, threshold};
-use fwit_run::format::RunFile;
+use fwit_analysis::run::{summary, threshold};
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::plan::{Plan, validate_plan};
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::format::RunFile;
 
 use crate::request_classification::url_origin;
 

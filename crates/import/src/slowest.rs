@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::slowest::SlowRequest;
+use fwit_run_file::slowest::SlowRequest;
 use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 
 use crate::draft::{OpNodeIndex, RequestSample, RunDraft};

@@ -2,7 +2,7 @@
 //!
 //! Covered by the importers' tests.
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 
 use crate::draft::{MAX_SERIES_SECONDS, MAX_USERS, RunDraft, SecondBucket};
 

@@ -249,7 +249,7 @@ fn transcode_utf16(reader: impl Read) -> Result<Vec<u8>, ImportError> {
     if bytes.len() as u64 > max {
         return Err(ImportError::TooLarge("UTF-16 of more than 256 MB".into()));
     }
-    match fwit_model::text_encoding::to_utf8_without_bom(&bytes) {
+    match fwit_plan::text_encoding::to_utf8_without_bom(&bytes) {
         Ok(text) => Ok(text.into_owned()),
         Err(error) => Err(ImportError::malformed("text", "its encoding", error.to_string())),
     }

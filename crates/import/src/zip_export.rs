@@ -125,8 +125,8 @@ mod tests {
 
     use super::*;
     use crate::{ImportedItem, import_file};
-    use fwit_run::labels::UserLabels;
-    use fwit_run::relabel::{replace_labels_in_json, replace_name_in_json};
+    use fwit_run_file::labels::UserLabels;
+    use fwit_run_file::relabel::{replace_labels_in_json, replace_name_in_json};
 
     /// A run's file, imported from another tool.
     fn imported_run_json() -> String {
@@ -134,7 +134,7 @@ mod tests {
         let mut found = None;
         import_file("a.json", Cursor::new(&text[..]), &mut |_| true, &mut |f| found = Some(f.item));
         let Some(Ok(ImportedItem::Run(run))) = found else { panic!("{found:?}") };
-        fwit_model::json::to_compact_string(&*run)
+        fwit_plan::json::to_compact_string(&*run)
     }
 
     #[test]
@@ -155,7 +155,7 @@ mod tests {
         let mut found = Vec::new();
         import_file("all.zip", Cursor::new(&bytes), &mut |_| true, &mut |f| {
             let Ok(ImportedItem::Run(run)) = f.item else { panic!("{:?}", f.item) };
-            found.push((f.name, fwit_model::json::to_compact_string(&*run)));
+            found.push((f.name, fwit_plan::json::to_compact_string(&*run)));
         });
         assert_eq!(found[0], ("run.fwit.json".into(), plain));
         assert_eq!(found[1], ("run-2.fwit.json".into(), labelled));

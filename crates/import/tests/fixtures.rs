@@ -17,7 +17,7 @@ use crate::common::{
     self, Fixture, format_golden_summary, import_bytes, import_fixture_runs, load_fixtures,
 };
 use fwit_import::{ImportEntry, ImportError, ImportedItem, tools};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 
 #[test]
 fn exactly_one_importer_recognizes_each_fixture() {
@@ -91,8 +91,12 @@ fn file_name_compression_and_bom_do_not_change_run() {
                     fixture.name
                 );
                 // It must be detected as a duplicate of the existing run.
-                let [a, b] = [a, b].map(fwit_model::json::to_compact_string);
-                assert!(fwit_run::relabel::is_same_run(&a, &b), "{} in {wrapping}", fixture.name);
+                let [a, b] = [a, b].map(fwit_plan::json::to_compact_string);
+                assert!(
+                    fwit_run_file::relabel::is_same_run(&a, &b),
+                    "{} in {wrapping}",
+                    fixture.name
+                );
             }
         }
     }
@@ -112,8 +116,8 @@ fn run_without_names(run: &RunFile) -> RunFile {
 fn imported_runs_round_trip_through_json() {
     for fixture in load_fixtures() {
         for run in import_fixture_runs(&fixture) {
-            let json = fwit_model::json::to_compact_string(&run);
-            let (again, view) = fwit_report::run::open_run(json.as_bytes())
+            let json = fwit_plan::json::to_compact_string(&run);
+            let (again, view) = fwit_analysis::run::open_run(json.as_bytes())
                 .unwrap_or_else(|error| panic!("{}: {error}", fixture.name));
             assert_eq!(again, run, "{}", fixture.name);
             assert_eq!(view.warnings, Vec::<String>::new(), "{}", fixture.name);
@@ -152,8 +156,8 @@ fn assert_valid_runs_or_errors(fixture: &Fixture, bytes: &[u8], how: &str) {
     for ImportEntry { item, .. } in seen {
         match item {
             Ok(ImportedItem::Run(run)) => {
-                let json = fwit_model::json::to_compact_string(&run);
-                if let Err(error) = fwit_report::run::open_run(json.as_bytes()) {
+                let json = fwit_plan::json::to_compact_string(&run);
+                if let Err(error) = fwit_analysis::run::open_run(json.as_bytes()) {
                     panic!("{}, {how}: its run is invalid: {error}", fixture.name);
                 }
             }

@@ -8,7 +8,7 @@
 
 use crate::common::{Fixture, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::ImportedItem;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 
 fn find_fwit_t_fixture(name: &str) -> Option<Fixture> {
     load_fixtures().into_iter().find(|f| f.folder == "fwit-t" && f.name == name)
@@ -17,7 +17,7 @@ fn find_fwit_t_fixture(name: &str) -> Option<Fixture> {
 #[test]
 fn client_means_reveal_latency_groups() {
     let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };
-    let view = |run: &RunFile| fwit_report::run::summary::build_run_view(run).latency_groups;
+    let view = |run: &RunFile| fwit_analysis::run::summary::build_run_view(run).latency_groups;
     let found: Vec<_> = import_fixture_runs(&fixture).iter().map(view).collect();
     let sizes: Vec<usize> = found[0].groups.iter().map(|g| g.clients.len()).collect();
     assert_eq!(

@@ -3,7 +3,7 @@
 
 use crate::common::{self, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::tools;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 
 /// Changes a row's cells to the notation of another program.
 type RowTransform = fn(Vec<String>) -> Vec<String>;
@@ -275,7 +275,7 @@ fn small_files_yield_expected_figures() {
         (k6, 2, 0, 22.0, ""),
     ] {
         let run = common::expect_run(import_bytes("x", text.as_bytes()).remove(0));
-        let view = fwit_report::run::summary::build_run_view(&run);
+        let view = fwit_analysis::run::summary::build_run_view(&run);
         let total = &view.total;
         assert_eq!((total.issued, total.errors()), (requests, errors), "{text}");
         assert!((total.cluster.max_us as f64 / 1e3 - max_ms).abs() < 0.1, "{text}");

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use fwit_import::file_groups::group_files_by_run;
 use fwit_import::{ImportEntry, ImportError, ImportedItem, import_file};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 
 use crate::common;
 
@@ -85,7 +85,7 @@ fn short_history_creates_no_per_operation_series() {
         ("run_stats_history.csv".into(), format!("{}\n", history.join("\n")).into_bytes()),
     ]);
     assert_eq!(found.len(), 1, "{found:?}");
-    let view = fwit_report::run::summary::build_run_view(&common::expect_run(found.remove(0)));
+    let view = fwit_analysis::run::summary::build_run_view(&common::expect_run(found.remove(0)));
     assert!(view.op_seconds.is_empty() && view.seconds.iter().any(|second| second.answers > 50));
     assert!(view.by_op.iter().any(|row| row.op.as_deref() == Some("GET /nowhere/[id]")));
 }
@@ -128,8 +128,8 @@ fn damaged_files_of_a_run_are_errors_or_valid_runs() {
         let damaged = whole.iter().map(|(file, bytes)| (file.to_string(), random.corrupt(bytes)));
         for found in import_as_zip(damaged.collect()) {
             let Ok(ImportedItem::Run(run)) = found.item else { continue };
-            let json = fwit_model::json::to_compact_string(&*run);
-            let opened = fwit_report::run::open_run(json.as_bytes());
+            let json = fwit_plan::json::to_compact_string(&*run);
+            let opened = fwit_analysis::run::open_run(json.as_bytes());
             assert!(opened.is_ok(), "round {round}: {:?}", opened.err());
             runs += 1;
         }

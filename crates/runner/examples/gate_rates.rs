@@ -13,11 +13,11 @@
 #[path = "../../stats/examples/common/share.rs"]
 mod share;
 
-use fwit_model::plan::serialization;
-use fwit_report::run::intervals::regression::{self, BaselineRule, RuleVerdict, RunWithView};
-use fwit_report::run::summary::build_run_view;
-use fwit_report::run::view::RunView;
-use fwit_run::format::RunFile;
+use fwit_analysis::run::intervals::regression::{self, BaselineRule, RuleVerdict, RunWithView};
+use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::RunView;
+use fwit_plan::plan::serialization;
+use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
 use fwit_test_support::simulated;
 use share::format_proportion_with_interval;

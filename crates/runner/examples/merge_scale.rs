@@ -8,10 +8,10 @@
 
 use std::time::Duration;
 
-use fwit_model::plan::{Plan, preset_plan, split::split_plan};
+use fwit_analysis::run::merge::{ClockOffset, RunMerger, RunPart};
+use fwit_plan::plan::{Plan, preset_plan, split::split_plan};
 use fwit_quantities::units::Micros;
-use fwit_report::run::merge::{ClockOffset, RunMerger, RunPart};
-use fwit_run::read_run_file;
+use fwit_run_file::read_run_file;
 use fwit_runner::report::RunMetadata;
 use fwit_test_support::simulated;
 
@@ -74,7 +74,9 @@ fn measure_merge(case: MergeCase) {
     let merged = merge.into_merged_run("merged").unwrap();
     let finishing = thread_cpu_time() - began;
     let requests: u64 = merged.totals.values().map(|counts| counts.issued).sum();
-    assert!(merged.totals.values().all(fwit_run::format::OutcomeCounts::outcomes_sum_to_issued));
+    assert!(
+        merged.totals.values().all(fwit_run_file::format::OutcomeCounts::outcomes_sum_to_issued)
+    );
     let size = serde_json::to_vec(&merged).unwrap().len();
     let mb = |bytes: usize| format!("{:.1} MB", bytes as f64 / 1e6);
     println!(

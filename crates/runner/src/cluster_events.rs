@@ -6,10 +6,10 @@ use fwit_engine::live_run::LiveRun;
 use fwit_engine::monitoring::server_metrics::ServerMetricsSample;
 use fwit_engine::monitoring::timeline::RunTimelineEntry;
 use fwit_quantities::units::Micros;
-use fwit_run::histogram_codec::round_to_three_decimals;
-use fwit_run::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
-use fwit_run::server_metrics::{NodeMetricSeries, ServerMetrics};
-use fwit_run::timeline::TimelineEvent;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
+use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
+use fwit_run_file::timeline::TimelineEvent;
 
 /// The leadership of a run, up to `to` at the latest. `None` if nothing is known.
 pub(crate) fn collect_leadership<T: Transport, C: Clock>(

@@ -8,16 +8,16 @@
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::recorder::Recorder;
-use fwit_model::plan::Threshold;
-use fwit_model::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
+use fwit_plan::plan::Threshold;
+use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_stats::sequential::{self, ConfidenceBounds, RatioBatches};
 use hdrhistogram::Histogram;
 
 use crate::report::RunReport;
-use fwit_report::run::compare::percentile_name;
-use fwit_report::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
-use fwit_run::health::ThresholdResult;
+use fwit_analysis::run::compare::percentile_name;
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
+use fwit_run_file::health::ThresholdResult;
 
 /// Measured time between checks, and before the first one.
 const CHECK_INTERVAL: Micros = Micros(1_000_000);
@@ -216,7 +216,7 @@ fn describe_violated_bound(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::threshold::parse_threshold;
+    use fwit_plan::plan::threshold::parse_threshold;
     use fwit_stats::histogram::new_histogram;
 
     #[test]

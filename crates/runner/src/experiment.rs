@@ -3,18 +3,18 @@
 use std::cell::{Cell, RefCell};
 
 use crate::period::{self, PeriodEnvironment};
+use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::{
+    Experiment, ExperimentEvent, ExperimentOutcome, ExperimentStart, PeriodId, run_periods_in_order,
+};
+use fwit_analysis::run::view::LiveSnapshot;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::run_state::SharedRunState;
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::PeriodFile;
-use fwit_report::experiment::{
-    Experiment, ExperimentEvent, ExperimentOutcome, ExperimentStart, PeriodId, run_periods_in_order,
-};
-use fwit_report::run::view::LiveSnapshot;
 
-use fwit_run::health::BrowserCalibration;
+use fwit_run_file::health::BrowserCalibration;
 
 /// Leader discovery is retried because an election may be in progress.
 const LEADER_DISCOVERY_ATTEMPTS: u32 = 10;

@@ -14,17 +14,17 @@ use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::recorder::Recorder;
-use fwit_model::plan::{LoadModel, NodeConfig, Plan};
-use fwit_model::protocol::OperationKind;
+use fwit_plan::plan::{LoadModel, NodeConfig, Plan};
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_run::count_format::format_with_commas;
-use fwit_run::health::{
+use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
 };
-use fwit_run::histogram_codec::round_to_three_decimals;
-use fwit_run::measurements::{RequestCounts, RunPhase};
-use fwit_run::warning::{WarningKind, WarningLevel};
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::measurements::{RequestCounts, RunPhase};
+use fwit_run_file::warning::{WarningKind, WarningLevel};
 
 /// If a larger fraction of the clients waits for a connection, the connection limit is the
 /// bottleneck, not the cluster.
@@ -618,7 +618,7 @@ fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
 
 #[cfg(test)]
 mod tests {
-    use fwit_model::plan::BaseUrl;
+    use fwit_plan::plan::BaseUrl;
 
     use super::*;
 

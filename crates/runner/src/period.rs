@@ -3,16 +3,16 @@
 use std::cell::RefCell;
 
 use crate::report::{RunMetadata, RunReport};
+use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::{Experiment, PeriodId, period_from_run};
+use fwit_analysis::run::view::LiveSnapshot;
 use fwit_engine::consistency::history::PendingWrites;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::PeriodFile;
-use fwit_report::experiment::{Experiment, PeriodId, period_from_run};
-use fwit_report::run::view::LiveSnapshot;
-use fwit_run::format::RunEndReason;
-use fwit_run::health::BrowserCalibration;
+use fwit_run_file::format::RunEndReason;
+use fwit_run_file::health::BrowserCalibration;
 
 /// What a period needs besides its plan: transport, clock, and data of the experiment.
 #[allow(missing_debug_implementations, reason = "holds a closure")]

@@ -2,28 +2,28 @@
 
 use crate::cluster_events;
 use crate::verification::collect_verification;
+use fwit_analysis::checks;
+use fwit_analysis::run::view::{
+    ErrorGroup, LiveRunPhase, LiveSnapshot, RunEndReason, RunView, SubscriberResults,
+    SubscriberStats,
+};
+use fwit_analysis::run::{summary, warmup_check};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::client::SimulatedClient;
 use fwit_engine::recorder::{ClientTally, Recorder};
-use fwit_model::plan::{LoadModel, serialization as plan_wire};
+use fwit_plan::plan::{LoadModel, serialization as plan_wire};
 use fwit_quantities::sample::{HttpVersion, Measure};
 use fwit_quantities::units::Micros;
-use fwit_report::checks;
-use fwit_report::run::view::{
-    ErrorGroup, LiveRunPhase, LiveSnapshot, RunEndReason, RunView, SubscriberResults,
-    SubscriberStats,
-};
-use fwit_report::run::{summary, warmup_check};
-use fwit_run::format::{
+use fwit_run_file::format::{
     ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord, OperationRecord, RunFile,
     WindowDurations,
 };
-use fwit_run::histogram_codec::round_to_three_decimals;
-use fwit_run::latencies::EncodedHistogram;
-use fwit_run::measurements::RunPhase;
-use fwit_run::slowest::SlowRequest;
-use fwit_run::warning::WarningKind;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::latencies::EncodedHistogram;
+use fwit_run_file::measurements::RunPhase;
+use fwit_run_file::slowest::SlowRequest;
+use fwit_run_file::warning::WarningKind;
 use fwit_stats::slowest::SlowRequestRecord;
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -4,18 +4,18 @@
 use crate::health::{self, HealthInput};
 use crate::littles_law;
 use crate::report::RunReport;
+use fwit_analysis::run::headline_warnings::{self, SecondActivity};
+use fwit_analysis::run::threshold::{self, ThresholdInput};
+use fwit_analysis::run::view::{
+    ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, SubscriberResults, ThresholdResult,
+};
 use fwit_engine::cluster::failover::PauseTotals;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::{Recorder, SecondTally};
-use fwit_model::plan::LoadModel;
+use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
-use fwit_report::run::headline_warnings::{self, SecondActivity};
-use fwit_report::run::threshold::{self, ThresholdInput};
-use fwit_report::run::view::{
-    ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, SubscriberResults, ThresholdResult,
-};
-use fwit_run::format::PerSecondRecord;
-use fwit_run::histogram_codec::round_to_three_decimals;
+use fwit_run_file::format::PerSecondRecord;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
 
 impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     /// The load generator's health so far.

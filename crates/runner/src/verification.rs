@@ -4,11 +4,11 @@ use fwit_engine::consistency::linearizability::TimedOperation;
 use fwit_engine::consistency::results::ReadBackResult;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
-use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_model::protocol::KeyPool;
-use fwit_run::format::RunEndReason;
-use fwit_run::histogram_codec::round_to_three_decimals;
-use fwit_run::verification::{
+use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_plan::protocol::KeyPool;
+use fwit_run_file::format::RunEndReason;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::verification::{
     AcknowledgedWrite, CounterVerification, HistoryOperation, LinearizabilityResult,
     NonLinearizableHistory, ReadVerification, UncheckedCount, UncheckedReason, VerificationFinding,
     VerificationResult, ViolationKind,

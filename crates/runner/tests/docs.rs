@@ -9,12 +9,12 @@
 
 use std::collections::BTreeSet;
 
-use fwit_model::plan::serialization as plan;
-use fwit_report::experiment::benchmark::BenchmarkResults;
-use fwit_report::experiment::format::PeriodFile;
-use fwit_report::experiment::view::VariantComparison;
-use fwit_report::run::view::BrowserResult;
-use fwit_report::{experiment, run};
+use fwit_analysis::experiment::benchmark::BenchmarkResults;
+use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::view::VariantComparison;
+use fwit_analysis::run::view::BrowserResult;
+use fwit_analysis::{experiment, run};
+use fwit_plan::plan::serialization as plan;
 use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use serde_json::Value;
 

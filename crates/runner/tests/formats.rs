@@ -1,10 +1,10 @@
 //! Every version of every format can be read. There is one original file for each.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use fwit_model::plan::serialization;
-use fwit_model::protocol;
-use fwit_report::experiment;
-use fwit_report::run::{self, link::decode_run_link};
+use fwit_analysis::experiment;
+use fwit_analysis::run::{self, link::decode_run_link};
+use fwit_plan::plan::serialization;
+use fwit_plan::protocol;
 
 macro_rules! fixture {
     ($name:literal) => {
@@ -78,7 +78,7 @@ fn results_with_now_rejected_addresses_still_open() {
 /// Files as the release of December 2026 wrote them.
 #[test]
 fn files_of_the_last_release_open_with_their_checks() {
-    use fwit_report::checks::{CheckKind, CheckStatus, overall_status};
+    use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
     serialization::parse_plan(as_utf8(fixture!("release-2026-12/plan.json"))).unwrap();
     protocol::parse_protocol("custom", as_utf8(fixture!("release-2026-12/protocol.json"))).unwrap();
     let (_, plain) = run::open_run(fixture!("release-2026-12/run.fwit.json")).unwrap();
@@ -114,14 +114,14 @@ fn files_of_the_last_release_open_with_their_checks() {
                     decode_run_link(data).unwrap().id
                 );
             }
-            (_, data) => drop(fwit_model::plan::decode_plan_link(data).unwrap()),
+            (_, data) => drop(fwit_plan::plan::decode_plan_link(data).unwrap()),
         }
     }
 }
 
 #[test]
 fn a_file_has_the_newest_version_only_if_it_needs_it() {
-    let version = |plan: &fwit_model::plan::Plan| serialization::to_plan_file(plan).version;
+    let version = |plan: &fwit_plan::plan::Plan| serialization::to_plan_file(plan).version;
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
     let (file, view) = experiment::open_experiment(fixture!("experiment-4.json")).unwrap();

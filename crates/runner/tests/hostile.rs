@@ -13,17 +13,17 @@
 use std::sync::LazyLock;
 
 use crate::cluster::FakeCluster;
+use fwit_analysis::run::recovery::{RunCheckpoint, recover_run};
+use fwit_analysis::{experiment, run};
 use fwit_engine::live_run::{LiveRun, StopHandle};
-use fwit_model::plan::{decode_plan_link, encode_plan_link, preset_plan, serialization};
-use fwit_model::protocol::{self, OperationArgs, ProtocolResponse};
+use fwit_plan::plan::{decode_plan_link, encode_plan_link, preset_plan, serialization};
+use fwit_plan::protocol::{self, OperationArgs, ProtocolResponse};
 use fwit_quantities::units::Micros;
-use fwit_report::run::recovery::{RunCheckpoint, recover_run};
-use fwit_report::{experiment, run};
 use fwit_runner::report::{RunMetadata, RunReport};
 use proptest::prelude::*;
 
 /// A whole run on a fake cluster, with stages, thresholds, events and a read-back.
-static SAMPLE_RUN: LazyLock<fwit_run::format::RunFile> = LazyLock::new(|| {
+static SAMPLE_RUN: LazyLock<fwit_run_file::format::RunFile> = LazyLock::new(|| {
     let mut plan = preset_plan("quick").unwrap();
     (plan.load.clients, plan.load.duration) = (4, Micros::from_secs(5.0));
     (plan.subscribers, plan.verify) = (1, true);
@@ -53,7 +53,7 @@ static SAMPLE_EXPERIMENT_JSON: LazyLock<Vec<u8>> = LazyLock::new(|| {
 fn rejects_invalid_histogram_with_its_json_path() {
     let mut value = serde_json::to_value(&*SAMPLE_RUN).unwrap();
     value["series"]["seconds"][3]["ops"]["get"]["cluster"] = vec![7].into();
-    let error = fwit_run::read_run_file(value.to_string().as_bytes()).unwrap_err().to_string();
+    let error = fwit_run_file::read_run_file(value.to_string().as_bytes()).unwrap_err().to_string();
     assert!(error.contains("series.seconds[3].ops.get.cluster"), "{error}");
     assert!(error.contains("not a sparse histogram"), "{error}");
 }
@@ -61,8 +61,8 @@ fn rejects_invalid_histogram_with_its_json_path() {
 /// Tags and notes are saved in the file. Errors about their limits include the JSON path.
 #[test]
 fn file_labels_round_trip_and_are_bounded() {
-    use fwit_run::labels::UserLabels;
-    use fwit_run::relabel::replace_labels_in_json;
+    use fwit_run_file::labels::UserLabels;
+    use fwit_run_file::relabel::replace_labels_in_json;
     let labels = UserLabels::from_user_input("base line, é", "two\nlines").unwrap();
     let too_many = UserLabels { tags: vec!["x".into(); 21], note: String::new() };
     let run_json = serde_json::to_string(&*SAMPLE_RUN).unwrap();
@@ -217,7 +217,7 @@ proptest! {
     #[test]
     fn mutated_protocols_never_panic(edits in mutations_strategy(), which in any::<usize>(), any in "\\PC{0,40}") {
         let name = protocol::BUILT_IN_PROTOCOLS[which % protocol::BUILT_IN_PROTOCOLS.len()];
-        let built_in = fwit_model::json::to_compact_string(protocol::built_in_protocol(name).unwrap().source_file());
+        let built_in = fwit_plan::json::to_compact_string(protocol::built_in_protocol(name).unwrap().source_file());
         let text = String::from_utf8_lossy(&apply_mutations(built_in.as_bytes(), &edits)).into_owned();
         let _ = protocol::import::import_protocol(&text);
         if let Ok(protocol) = protocol::parse_protocol(protocol::CUSTOM_PROTOCOL, &text) {
@@ -229,7 +229,7 @@ proptest! {
                 let _ = protocol.classify_response(op, &answer);
             }
             let _ = (protocol.parse_node_status(&any), protocol.extract_published_events(&any), protocol.subscription(&any, None));
-            let again = fwit_model::json::to_compact_string(protocol.source_file());
+            let again = fwit_plan::json::to_compact_string(protocol.source_file());
             prop_assert_eq!(protocol::parse_protocol(protocol::CUSTOM_PROTOCOL, &again), Ok(protocol));
         }
     }

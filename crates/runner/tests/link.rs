@@ -2,10 +2,10 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use crate::hashed_run;
-use fwit_report::run::link::{LinkError, MAX_LINK_CHARS, decode_run_link, encode_run_link};
-use fwit_report::run::summary::build_run_view;
-use fwit_report::run::view::{Measure, StatsRow};
-use fwit_run::read_run_file;
+use fwit_analysis::run::link::{LinkError, MAX_LINK_CHARS, decode_run_link, encode_run_link};
+use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::{Measure, StatsRow};
+use fwit_run_file::read_run_file;
 
 #[test]
 fn link_preserves_tables_and_verdicts() {
@@ -40,7 +40,8 @@ fn link_preserves_tables_and_verdicts() {
         (before.by_op.len(), before.by_node.len()),
         (after.by_op.len(), after.by_node.len())
     );
-    let rows = |v: &fwit_report::run::view::RunView| [v.by_op.clone(), v.by_node.clone()].concat();
+    let rows =
+        |v: &fwit_analysis::run::view::RunView| [v.by_op.clone(), v.by_node.clone()].concat();
     rows(&before).iter().zip(&rows(&after)).for_each(|(a, b)| same(a, b));
     assert_eq!(before.health, after.health);
     assert_eq!(before.headlines, after.headlines);
@@ -53,7 +54,7 @@ fn link_preserves_tables_and_verdicts() {
     assert_eq!(before.latency_groups.headline, after.latency_groups.headline);
     assert_eq!(before.cluster_curves.len(), after.cluster_curves.len());
     // Throughput by second is unchanged.
-    let answers = |view: &fwit_report::run::view::RunView| -> Vec<u32> {
+    let answers = |view: &fwit_analysis::run::view::RunView| -> Vec<u32> {
         view.seconds.iter().map(|second| second.answers).collect()
     };
     assert_eq!(answers(&before), answers(&after));

@@ -10,12 +10,14 @@ use crate::browser::fetch::fetch_blob;
 use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
 use crate::browser::run_store::RunStoreError;
 use crate::page::state::{AmbiguousFile, LibraryItem, navigate_to};
-use fwit_messages::{OpenedItem, OpenedRun};
-use fwit_model::plan::serialization;
-use fwit_present::library::LibraryCard;
-use fwit_present::library::edit::LibraryEdit;
-use fwit_present::page::route::{PlanPrefill, Route};
-use fwit_run::relabel::{is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id};
+use fwit_plan::plan::serialization;
+use fwit_run_file::relabel::{
+    is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id,
+};
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::edit::LibraryEdit;
+use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_worker_protocol::{OpenedItem, OpenedRun};
 
 /// Maximum number of files whose errors are shown individually.
 const MAX_ERRORS_SHOWN: usize = 5;
@@ -246,7 +248,7 @@ impl PageActions {
             return Ok(Route::Experiment(None));
         }
         let id = item.id().to_string();
-        if !fwit_present::page::route::is_valid_run_id(&id) {
+        if !fwit_view_model::page::route::is_valid_run_id(&id) {
             return Err(format!(
                 "Its id “{id}” has other characters than letters, digits, “-”, “_” and “.”."
             ));

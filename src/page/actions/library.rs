@@ -9,10 +9,10 @@ use crate::browser::environment::now_rfc3339;
 use crate::page::state::UNDO_LABEL;
 use fwit_import::MAX_ARCHIVE_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
-use fwit_present::library::edit::LibraryEdit;
-use fwit_present::library::labels;
-use fwit_present::library::{LibraryCard, run_file_name};
-use fwit_run::labels::UserLabels;
+use fwit_run_file::labels::UserLabels;
+use fwit_view_model::library::edit::LibraryEdit;
+use fwit_view_model::library::labels;
+use fwit_view_model::library::{LibraryCard, run_file_name};
 
 impl PageActions {
     /// Deletes runs and experiments atomically, and offers to undo it.

@@ -7,8 +7,8 @@ use super::PageActions;
 use crate::browser::run_store::RunStoreError;
 use crate::browser::{files, locks};
 use crate::page::state::{LibraryItem, ProgressCheckpoint, navigate_to, run_lock_name};
-use fwit_present::library::run_file_name;
-use fwit_present::run::messages;
+use fwit_view_model::library::run_file_name;
+use fwit_view_model::run::messages;
 
 /// Time after which an interrupted run can be told apart from one in progress.
 const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;

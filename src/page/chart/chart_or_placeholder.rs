@@ -6,7 +6,7 @@ use leptos::prelude::*;
 
 use super::figure::ChartFigure;
 use fwit_chart::figure::Chart;
-use fwit_present::charts::OptionalChart;
+use fwit_view_model::charts::OptionalChart;
 
 #[component]
 pub fn ChartOrPlaceholder(

@@ -17,7 +17,7 @@ use crate::browser::describe_js_error;
 use fwit_chart::figure::{Chart, CursorReadout};
 use fwit_chart::scene::PixelPoint;
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKey, Viewport, apply_input};
-use fwit_present::run::selection::round_out_to_seconds;
+use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// How long the cursor must rest before its values are announced to screen readers.
 const ANNOUNCE_DELAY_MS: u32 = 600;

@@ -1,7 +1,7 @@
 //! Interactive charts: wraps any [`fwit_chart::figure::Chart`] with a legend, a cursor, a data
 //! table and export buttons.
 //!
-//! `fwit_chart` computes the scene, `browser::canvas` paints it, and `fwit_present::document`
+//! `fwit_chart` computes the scene, `browser::canvas` paints it, and `fwit_view_model::document`
 //! chooses the charts. However many signals change, only one frame is drawn. A pointer move
 //! repaints only the overlay.
 //!

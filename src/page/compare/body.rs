@@ -9,16 +9,16 @@ use crate::page::intervals::ComputationState;
 use crate::page::intervals::{IntervalComputation, OpenedRuns};
 use crate::page::sections::{DocumentView, SaveDocumentButtons};
 use crate::page::state::CurrentRoute;
-use fwit_present::comparison::compared_runs::RunStyle;
-use fwit_present::document::PageControl;
-use fwit_present::document::comparison::{ComparisonInput, comparison_document};
-use fwit_present::page::route::{Route, TrendQuery};
-use fwit_present::page::view_state::ResultTab;
-use fwit_present::run::selection::describe_compared_time_range;
-use fwit_present::run::table_cells::StatColumn;
-use fwit_report::run::compare::build_run_comparison;
-use fwit_report::run::intervals::add_intervals_to_comparison;
-use fwit_report::run::view::{Measure, RunView, available_measures};
+use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::intervals::add_intervals_to_comparison;
+use fwit_analysis::run::view::{Measure, RunView, available_measures};
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::PageControl;
+use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
+use fwit_view_model::page::route::{Route, TrendQuery};
+use fwit_view_model::page::view_state::ResultTab;
+use fwit_view_model::run::selection::describe_compared_time_range;
+use fwit_view_model::run::table_cells::StatColumn;
 
 /// The comparison of these runs. The first one is the baseline.
 #[component]

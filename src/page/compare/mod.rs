@@ -16,9 +16,9 @@ use self::run_list::ComparedRunList;
 use super::intervals::OpenedRuns;
 use super::resource::detached_resource;
 use super::state::{CurrentRoute, RunLibrary};
-use fwit_present::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
-use fwit_present::page::route::{Route, TrendQuery};
-use fwit_report::run::view::Measure;
+use fwit_analysis::run::view::Measure;
+use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
+use fwit_view_model::page::route::{Route, TrendQuery};
 
 /// Opens the runs named in the URL and compares them.
 #[component]

@@ -5,10 +5,10 @@ use leptos::prelude::*;
 
 use crate::page::intervals::OpenedRuns;
 use crate::page::state::CurrentRoute;
-use fwit_present::page::route::Route;
-use fwit_report::run::operation_aliases::{
+use fwit_analysis::run::operation_aliases::{
     OperationAliases, suggest_aliases, unmatched_operations,
 };
+use fwit_view_model::page::route::Route;
 
 /// Renders one menu per operation that the baseline lacks. `runs` must have their original
 /// operation names.

@@ -12,11 +12,11 @@ use crate::page::state::{CurrentRoute, navigate_to};
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::LegendSymbol;
 use fwit_chart::legend_symbol;
-use fwit_present::comparison::compared_runs::{
+use fwit_view_model::comparison::compared_runs::{
     COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunStyle, line_style_label,
 };
-use fwit_present::page::route::Route;
-use fwit_present::run::import_source::has_start_time;
+use fwit_view_model::page::route::Route;
+use fwit_view_model::run::import_source::has_start_time;
 
 /// Renders a run's symbol, as in the chart legends.
 pub(super) fn run_legend_symbol(look: &RunStyle) -> impl IntoView + use<> {

@@ -7,9 +7,9 @@ use leptos::prelude::*;
 
 use crate::page::intervals::OpenedRuns;
 use crate::page::state::{CurrentRoute, RunLibrary};
-use fwit_present::run::selection::round_out_to_seconds;
-use fwit_report::run::operation_aliases::{OperationAliases, applicable_aliases};
-use fwit_report::run::select::RunSelection;
+use fwit_analysis::run::operation_aliases::{OperationAliases, applicable_aliases};
+use fwit_analysis::run::select::RunSelection;
+use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// The runs of a comparison, restricted to a common time range.
 #[derive(Clone, Copy)]

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use fwit_present::statistical_methods::StatisticalMethod;
+use fwit_view_model::statistical_methods::StatisticalMethod;
 
 /// A question mark that shows the name of a method on hover, and links to its explanation.
 #[component]

@@ -1,6 +1,6 @@
 //! The switch between latency measures.
 
-use fwit_report::run::view::Measure;
+use fwit_analysis::run::view::Measure;
 use leptos::prelude::*;
 
 /// Selects the latency measure for the tables and curves.

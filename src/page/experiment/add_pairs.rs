@@ -7,10 +7,10 @@ use leptos::prelude::*;
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, MethodLink};
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
-use fwit_messages::OpenedExperiment;
-use fwit_present::statistical_methods::POWER;
+use fwit_analysis::experiment::view::ReportedVerdict;
 use fwit_quantities::units::parse_decimal;
-use fwit_report::experiment::view::ReportedVerdict;
+use fwit_view_model::statistical_methods::POWER;
+use fwit_worker_protocol::OpenedExperiment;
 
 /// Maximum number of pairs that are proposed at once.
 const MAX_SUGGESTED_PAIRS: u64 = 40;

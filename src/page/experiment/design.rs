@@ -7,10 +7,10 @@ use crate::page::components::MethodLink;
 use crate::page::plan_form::ToggleField;
 use crate::page::resource::detached_resource;
 use crate::page::state::{ExperimentFormState, RunLibrary};
-use fwit_present::experiment as words;
-use fwit_present::library::LibraryCardKind;
-use fwit_present::statistical_methods::{E_VALUES, POWER};
-use fwit_report::experiment::{Experiment, PRIMARY_METRIC_NAMES, PriorExperiment};
+use fwit_analysis::experiment::{Experiment, PRIMARY_METRIC_NAMES, PriorExperiment};
+use fwit_view_model::experiment as words;
+use fwit_view_model::library::LibraryCardKind;
+use fwit_view_model::statistical_methods::{E_VALUES, POWER};
 
 /// Number of recent experiments that are searched for one on this cluster.
 const MAX_EXPERIMENTS_SEARCHED: usize = 5;

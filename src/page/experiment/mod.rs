@@ -1,7 +1,7 @@
 //! Experiment views: setup, progress and result.
 //!
 //! The base plan is always the one in the plan form. The rules of experiments are in
-//! `fwit_report::experiment` and the messages in `fwit_present::experiment`, with their tests. The
+//! `fwit_analysis::experiment` and the messages in `fwit_view_model::experiment`, with their tests. The
 //! views are tested in tests/e2e.
 
 mod add_pairs;

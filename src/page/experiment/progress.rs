@@ -8,15 +8,15 @@ use crate::page::blocks::render_plain_blocks;
 use crate::page::components::{Icon, MethodLink, SimulatedBadge};
 use crate::page::live::UnresponsiveWorkerWarning;
 use crate::page::state::{EngineClient, EngineStatus};
-use fwit_present::charts::{self, TimelineMarks};
-use fwit_present::document::experiment::period_charts_block;
-use fwit_present::document::lead::key_metric_tiles;
-use fwit_present::document::{ChartSync, charts_block, hint_block};
-use fwit_present::run::simulated::{self, SimulationProgress};
-use fwit_present::statistical_methods::E_VALUES;
-use fwit_present::{experiment as words, number_format};
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::run::view::LiveRunPhase;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::view::LiveRunPhase;
+use fwit_view_model::charts::{self, TimelineMarks};
+use fwit_view_model::document::experiment::period_charts_block;
+use fwit_view_model::document::lead::key_metric_tiles;
+use fwit_view_model::document::{ChartSync, charts_block, hint_block};
+use fwit_view_model::run::simulated::{self, SimulationProgress};
+use fwit_view_model::statistical_methods::E_VALUES;
+use fwit_view_model::{experiment as words, number_format};
 
 #[component]
 pub fn RunningExperimentView() -> impl IntoView {
@@ -121,7 +121,7 @@ fn ExperimentProgressBar(engine: EngineClient) -> impl IntoView {
         })
     };
     let value_of =
-        move |get: fn(&fwit_report::experiment::view::ExperimentProgress, u64) -> u64| {
+        move |get: fn(&fwit_analysis::experiment::view::ExperimentProgress, u64) -> u64| {
             let period_elapsed_us = period_elapsed_us();
             engine.experiment.with(|e| {
                 e.as_ref()

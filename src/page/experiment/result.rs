@@ -13,12 +13,12 @@ use crate::page::labels::TagsAndNoteLine;
 use crate::page::resource::detached_resource;
 use crate::page::sections::{DocumentView, SaveDocumentButtons, render_byline};
 use crate::page::state::{NoticeQueue, RunLibrary, navigate_to};
-use fwit_messages::OpenedExperiment;
-use fwit_present::document::Document;
-use fwit_present::document::experiment::experiment_document;
-use fwit_present::library::{LibraryCard, run_file_name};
-use fwit_present::page::route::Route;
-use fwit_present::page::view_state::ResultTab;
+use fwit_view_model::document::Document;
+use fwit_view_model::document::experiment::experiment_document;
+use fwit_view_model::library::{LibraryCard, run_file_name};
+use fwit_view_model::page::route::Route;
+use fwit_view_model::page::view_state::ResultTab;
+use fwit_worker_protocol::OpenedExperiment;
 
 /// Opens a saved experiment by its id and shows it.
 #[component]

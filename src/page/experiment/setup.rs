@@ -15,14 +15,14 @@ use crate::page::plan_form::{
 use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState,
 };
-use fwit_form::address_messages::summarize_connections;
-use fwit_form::experiment_form;
-use fwit_model::plan::PlanDraft;
-use fwit_present::experiment as words;
-use fwit_present::run::messages;
-use fwit_report::experiment::{
+use fwit_analysis::experiment::{
     Experiment, ExperimentDraft, ExperimentTemplate, min_pairs_for_order,
 };
+use fwit_page_forms::address_messages::summarize_connections;
+use fwit_page_forms::experiment_form;
+use fwit_plan::plan::PlanDraft;
+use fwit_view_model::experiment as words;
+use fwit_view_model::run::messages;
 
 /// Getter and setter of a text field of the draft.
 type TextAccessors = (fn(&ExperimentDraft) -> String, fn(&mut ExperimentDraft, String));
@@ -271,8 +271,8 @@ fn ExperimentActionBar() -> impl IntoView {
     let actions = expect_context::<PageActions>();
     let save = move |_| {
         let Some(experiment) = experiment_or_show_problems(form) else { return };
-        let name = fwit_present::library::run_file_name(&experiment.file.name, "experiment");
-        let json = fwit_model::json::to_pretty_string(&experiment.file);
+        let name = fwit_view_model::library::run_file_name(&experiment.file.name, "experiment");
+        let json = fwit_plan::json::to_pretty_string(&experiment.file);
         notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
     };
     let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));

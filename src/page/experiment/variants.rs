@@ -6,10 +6,10 @@ use crate::browser::document;
 use crate::page::components::Icon;
 use crate::page::plan_form::{SelectField, TextAreaField, TextField};
 use crate::page::state::{ExperimentFormState, PlanFormState};
-use fwit_form::experiment_form::{cell_options, plan_field_label, variant_label};
-use fwit_model::plan::PlanField;
-use fwit_present::page::plan_form::input_mode;
-use fwit_report::experiment::MAX_VARIANTS;
+use fwit_analysis::experiment::MAX_VARIANTS;
+use fwit_page_forms::experiment_form::{cell_options, plan_field_label, variant_label};
+use fwit_plan::plan::PlanField;
+use fwit_view_model::page::plan_form::input_mode;
 
 #[component]
 pub fn VariantsEditor(form: ExperimentFormState) -> impl IntoView {
@@ -244,7 +244,7 @@ fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) ->
 fn OtherChangesRow(
     form: ExperimentFormState,
     count: usize,
-    base: RwSignal<fwit_model::plan::PlanDraft>,
+    base: RwSignal<fwit_plan::plan::PlanDraft>,
 ) -> impl IntoView {
     let variants = Memo::new(move |_| {
         let variant = |i: usize| {

@@ -7,9 +7,9 @@ use crate::browser::document;
 use crate::page::actions::PageActions;
 use crate::page::components::Icon;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary, navigate_to};
-use fwit_present::library::labels;
-use fwit_present::library::{LibraryCard, LibraryCardKind};
-use fwit_present::page::route::{Route, TrendQuery};
+use fwit_view_model::library::labels;
+use fwit_view_model::library::{LibraryCard, LibraryCardKind};
+use fwit_view_model::page::route::{Route, TrendQuery};
 
 /// Returns the selected cards, newest first.
 fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCard> {

@@ -8,14 +8,14 @@ use crate::page::actions::PageActions;
 use crate::page::components::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge};
 use crate::page::labels::TagButtons;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
-use fwit_present::library::edit::LibraryEdit;
-use fwit_present::library::labels;
-use fwit_present::library::{LibraryCard, LibraryCardKind};
-use fwit_present::number_format;
-use fwit_present::run::import_source::has_start_time;
-use fwit_present::run::messages;
+use fwit_analysis::run::view::RunEndReason;
 use fwit_quantities::units::format_three_digits;
-use fwit_report::run::view::RunEndReason;
+use fwit_view_model::library::edit::LibraryEdit;
+use fwit_view_model::library::labels;
+use fwit_view_model::library::{LibraryCard, LibraryCardKind};
+use fwit_view_model::number_format;
+use fwit_view_model::run::import_source::has_start_time;
+use fwit_view_model::run::messages;
 
 /// Returns the DOM id of an element in a run's row.
 fn row_element_id(prefix: &str, id: &str) -> String {

@@ -4,8 +4,8 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::state::{CurrentRoute, navigate_to};
-use fwit_present::library::labels;
-use fwit_present::page::route::Route;
+use fwit_view_model::library::labels;
+use fwit_view_model::page::route::Route;
 
 pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
 

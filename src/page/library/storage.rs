@@ -4,7 +4,7 @@ use leptos::prelude::*;
 
 use crate::browser::{document, storage_quota};
 use crate::page::state::{NoticeQueue, RunLibrary};
-use fwit_present::library::labels::{self, BrowserStorageInfo};
+use fwit_view_model::library::labels::{self, BrowserStorageInfo};
 
 /// The storage usage, and a button that requests persistent storage.
 #[component]

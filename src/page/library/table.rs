@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::row::LibraryRow;
 use crate::page::state::LibraryListState;
-use fwit_present::library::order::LibrarySortColumn;
+use fwit_view_model::library::order::LibrarySortColumn;
 
 #[component]
 pub(super) fn LibraryTable(

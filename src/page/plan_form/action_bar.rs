@@ -11,13 +11,13 @@ use crate::page::state::{
     ConnectionCheckState, EngineClient, EngineStatus, ExperimentFormState, NoticeQueue,
     PlanFormState, TrialState,
 };
+use fwit_analysis::experiment::ExperimentTemplate;
 use fwit_engine::diagnostics::preflights::forecast_preflights;
-use fwit_form::preflights;
-use fwit_messages::K6Script;
-use fwit_model::plan::{Plan, PlanDraft, serialization};
-use fwit_present::run::{browser_overhead, messages, simulated};
+use fwit_page_forms::preflights;
+use fwit_plan::plan::{Plan, PlanDraft, serialization};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::ExperimentTemplate;
+use fwit_view_model::run::{browser_overhead, messages, simulated};
+use fwit_worker_protocol::K6Script;
 
 /// A request timeout shorter than this is pointed out before the start.
 const SHORT_TIMEOUT_THRESHOLD: Micros = Micros(5_000_000);
@@ -128,7 +128,7 @@ pub fn PlanActionBar(
     };
     let save = move |_| {
         let Some(plan) = plan_or_show_problems(form) else { return };
-        let name = fwit_present::library::run_file_name(&plan.name, "plan");
+        let name = fwit_view_model::library::run_file_name(&plan.name, "plan");
         notices.ok_or_show_error(files::download_text_file(
             &name,
             "application/json",

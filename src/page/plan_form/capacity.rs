@@ -11,8 +11,8 @@ use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState,
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
-use fwit_model::plan::{Plan, PlanDraft};
-use fwit_present::run::capacity::search_load_warning;
+use fwit_plan::plan::{Plan, PlanDraft};
+use fwit_view_model::run::capacity::search_load_warning;
 
 /// Returns the search settings, and the plan whose load the search varies. If the user enters no
 /// maximum rate, it is derived from the plan.

@@ -7,7 +7,7 @@ use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
 use fwit_engine::diagnostics::connection_check::{
     AddressProbeResult, FindingSeverity, NodeConnectionCheck,
 };
-use fwit_model::plan::PlanDraft;
+use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 
 /// The report. Empty until the user starts a check.

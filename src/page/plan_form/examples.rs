@@ -5,10 +5,10 @@ use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
 use crate::page::state::{NoticeQueue, RunMode};
+use fwit_analysis::experiment::{Experiment, stickiness_experiment};
 use fwit_engine::load::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
-use fwit_model::plan::{Plan, preset_plan};
+use fwit_plan::plan::{Plan, preset_plan};
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::{Experiment, stickiness_experiment};
 
 type StartExampleFn = fn(PageActions, Plan) -> Result<(), String>;
 

@@ -8,10 +8,10 @@ use leptos::prelude::*;
 use crate::browser::document;
 use crate::page::components::Icon;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
-use fwit_form::address_messages::{describe_address_search, summarize_connections};
-use fwit_form::extra_addresses::AddressSearchTrigger;
-use fwit_model::plan::PlanDraft;
-use fwit_present::page::plan_form::is_loopback_host;
+use fwit_page_forms::address_messages::{describe_address_search, summarize_connections};
+use fwit_page_forms::extra_addresses::AddressSearchTrigger;
+use fwit_plan::plan::PlanDraft;
+use fwit_view_model::page::plan_form::is_loopback_host;
 
 /// How long a node's address must stay unchanged in the form before the node is probed.
 pub(super) const PROBE_DEBOUNCE: Duration = Duration::from_millis(400);

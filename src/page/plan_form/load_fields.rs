@@ -5,11 +5,13 @@ use leptos::prelude::*;
 
 use super::field::{SelectField, TextAreaField, TextField, ToggleField};
 use crate::page::state::PlanFormState;
-use fwit_model::plan::{
+use fwit_plan::plan::{
     CLOSED_MODEL, OPEN_MODEL, PLAN_PRESETS, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
     SECTION_LOAD_MODEL, fields_in_section,
 };
-use fwit_present::page::plan_form::{DISABLE_STICKINESS_FIELD, control_id, input_mode, is_preset};
+use fwit_view_model::page::plan_form::{
+    DISABLE_STICKINESS_FIELD, control_id, input_mode, is_preset,
+};
 
 /// Renders the fields of a section in the order of [`section`], followed by its switches.
 fn render_section_fields(form: PlanFormState, group: &'static str) -> impl IntoView {

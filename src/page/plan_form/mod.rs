@@ -1,7 +1,7 @@
 //! The plan form: the essential fields first, and everything else under "More settings".
 //!
 //! The draft is the form's only state; problems are derived from it. The API key is stored only
-//! here. Validation is in `fwit_model::plan` and the labels are in `fwit_present::form`, with their
+//! here. Validation is in `fwit_plan::plan` and the labels are in `fwit_view_model::form`, with their
 //! tests. The form is tested in tests/e2e.
 
 mod action_bar;
@@ -37,9 +37,9 @@ use super::actions::PageActions;
 use super::published::SampleResultLinks;
 use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
-use fwit_form::node_list::{NodeProbeState, format_node_list};
-use fwit_present::page::plan_form::field_label;
-use fwit_present::page::route::PlanPrefill;
+use fwit_page_forms::node_list::{NodeProbeState, format_node_list};
+use fwit_view_model::page::plan_form::field_label;
+use fwit_view_model::page::route::PlanPrefill;
 
 #[component]
 pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {

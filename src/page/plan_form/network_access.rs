@@ -9,10 +9,10 @@ use leptos::prelude::*;
 
 use crate::browser::{document, permissions};
 use crate::page::state::{NoticeQueue, PlanFormState};
-use fwit_form::reachability::{
+use fwit_page_forms::reachability::{
     IpAddressSpace, PermissionState, ReachabilityReport, check_reachability,
 };
-use fwit_model::plan::{BaseUrl, PlanDraft};
+use fwit_plan::plan::{BaseUrl, PlanDraft};
 
 /// How long an unresponsive node may delay the start.
 const PERMISSION_PROBE_TIMEOUT_MS: u32 = 30_000;

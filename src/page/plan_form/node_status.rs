@@ -11,10 +11,10 @@ use leptos::prelude::*;
 use super::extra_addresses::PROBE_DEBOUNCE;
 use crate::browser::document;
 use crate::page::state::{EngineClient, EngineStatus, PlanFormState};
-use fwit_form::node_list::NodeProbeState;
-use fwit_messages::Identify;
-use fwit_model::plan::{NodeConfig, PlanDraft, serialization};
-use fwit_present::page::plan_form::is_loopback_host;
+use fwit_page_forms::node_list::NodeProbeState;
+use fwit_plan::plan::{NodeConfig, PlanDraft, serialization};
+use fwit_view_model::page::plan_form::is_loopback_host;
+use fwit_worker_protocol::Identify;
 
 /// Probes each node whose state passes `should_probe`, independently of the others. The future
 /// completes when all probes have finished. The form is updated even if the future is dropped.

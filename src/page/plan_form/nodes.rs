@@ -12,15 +12,15 @@ use crate::page::blocks::render_plain_blocks;
 use crate::page::components::{Icon, ManualLink};
 use crate::page::state::NoticeQueue;
 use crate::page::state::{EngineClient, PlanFormState};
-use fwit_form::extra_addresses::{
+use fwit_page_forms::extra_addresses::{
     LoopbackAliasKind, add_loopback_addresses, address_count_to_add, can_add_loopback_addresses,
     set_node_address,
 };
-use fwit_form::node_list::format_node_list;
-use fwit_model::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
-use fwit_model::secret::api_key_problem;
-use fwit_present::document::Block;
-use fwit_present::page::plan_form::simulated_preset;
+use fwit_page_forms::node_list::format_node_list;
+use fwit_plan::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
+use fwit_plan::secret::api_key_problem;
+use fwit_view_model::document::Block;
+use fwit_view_model::page::plan_form::simulated_preset;
 
 /// The cluster: the user's own, or a simulated one.
 #[component]

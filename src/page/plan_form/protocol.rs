@@ -7,12 +7,12 @@ use crate::browser::files::InputFile;
 use crate::page::components::{FilePicker, ManualLink};
 use crate::page::state::EngineClient;
 use crate::page::state::PlanFormState;
-use fwit_form::protocol::{
+use fwit_page_forms::protocol::{
     custom_protocol_json_from_built_in, describe_protocol, protocol_options,
 };
-use fwit_messages::ImportProtocol;
-use fwit_model::json;
-use fwit_model::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
+use fwit_plan::json;
+use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
+use fwit_worker_protocol::ImportProtocol;
 
 /// Selects the protocol, and shows which systems it was tested with.
 #[component]

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use crate::page::components::{Badge, BadgeTone};
 use crate::page::state::{EngineClient, PlanFormState, TrialState};
 use fwit_engine::diagnostics::trial::TrialStep;
-use fwit_model::plan::PlanDraft;
+use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 
 /// The report. Empty until the user starts a trial.

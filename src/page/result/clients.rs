@@ -6,13 +6,13 @@ use leptos::prelude::*;
 
 use crate::page::blocks::render_plain_blocks;
 use crate::page::state::ResultFilters;
-use fwit_messages::OpenedRun;
-use fwit_present::document::{DocumentTable, hint_block};
-use fwit_present::run::client_selection::{
+use fwit_view_model::document::{DocumentTable, hint_block};
+use fwit_view_model::run::client_selection::{
     ClientComparisonRow, ClientGroup, PER_CLIENT_DATA_NOTE, are_all_selected,
     client_comparison_rows, describe_client_failures, describe_client_selection,
     selectable_client_groups, toggle_clients,
 };
+use fwit_worker_protocol::OpenedRun;
 
 #[component]
 pub fn SelectedClientsPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {

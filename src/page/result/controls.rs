@@ -15,12 +15,12 @@ use crate::page::selection::SelectionPanel;
 use crate::page::state::{
     EngineClient, EngineStatus, NoticeQueue, PlanFormState, ResultFilters, navigate_to,
 };
-use fwit_messages::OpenedRun;
-use fwit_model::plan::validate_plan;
-use fwit_present::document::PageControl;
-use fwit_present::page::route::{PlanPrefill, Route};
-use fwit_present::run::import_source::reimport_button_label;
-use fwit_report::run::view::{RunView, available_measures};
+use fwit_analysis::run::view::{RunView, available_measures};
+use fwit_plan::plan::validate_plan;
+use fwit_view_model::document::PageControl;
+use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_view_model::run::import_source::reimport_button_label;
+use fwit_worker_protocol::OpenedRun;
 
 /// Number of connections that a browser opens to a node without extra addresses.
 const CONNECTIONS_PER_ORIGIN: u32 =
@@ -86,7 +86,7 @@ fn save_contradiction_button(run: &RunView, i: usize) -> Option<AnyView> {
     let notices = expect_context::<NoticeQueue>();
     let found = run.verification.as_ref()?.linearizable.as_ref()?.contradictions.get(i)?;
     let (name, json) =
-        (format!("contradiction-{}.json", found.key), fwit_model::json::to_pretty_string(found));
+        (format!("contradiction-{}.json", found.key), fwit_plan::json::to_pretty_string(found));
     let save = move |_| {
         notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
     };
@@ -101,22 +101,22 @@ fn save_contradiction_button(run: &RunView, i: usize) -> Option<AnyView> {
 
 /// Opens the experiment that tests whether reads are faster from nearer nodes.
 #[component]
-fn NearReadsExperimentButton(plan: fwit_model::plan::Plan) -> impl IntoView {
+fn NearReadsExperimentButton(plan: fwit_plan::plan::Plan) -> impl IntoView {
     view! {
         <button type="button" class="button-link" on:click=sticky_experiment_click_handler(plan)>
-            {fwit_present::run::verdict::NEAR_READS_BUTTON_LABEL}
+            {fwit_view_model::run::verdict::NEAR_READS_BUTTON_LABEL}
         </button>
     }
 }
 
 /// Buttons that change the plan and run it again, for when the browser could not keep up.
 #[component]
-fn RerunButtons(plan: fwit_model::plan::Plan) -> impl IntoView {
+fn RerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
     let (engine, notices) = (expect_context::<EngineClient>(), expect_context::<NoticeQueue>());
     let plan = StoredValue::new(plan);
     let start = move || {
-        let plan = form.draft.with_untracked(fwit_model::plan::PlanDraft::to_plan);
+        let plan = form.draft.with_untracked(fwit_plan::plan::PlanDraft::to_plan);
         match plan {
             Ok(plan) => {
                 form.save_as_last_plan(&plan);

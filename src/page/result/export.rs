@@ -8,7 +8,7 @@ use crate::browser::files;
 use crate::page::components::{DropdownMenu, MenuItem};
 use crate::page::state::{NoticeQueue, RunLibrary};
 use fwit_export::ExportFormat;
-use fwit_messages::OpenedRun;
+use fwit_worker_protocol::OpenedRun;
 
 /// A button that opens a list of formats. Each one saves the run as a file.
 #[component]

@@ -16,14 +16,14 @@ use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
     RunMode, navigate_to,
 };
+use fwit_analysis::experiment::ExperimentTemplate;
 use fwit_engine::load::capacity::CapacityOptions;
-use fwit_messages::OpenedRun;
-use fwit_model::plan::validate_plan;
-use fwit_present::document::Document;
-use fwit_present::library::{LibraryCard, LibraryCardKind, run_file_name};
-use fwit_present::page::route::Route;
-use fwit_present::run::import_source::has_start_time;
-use fwit_report::experiment::ExperimentTemplate;
+use fwit_plan::plan::validate_plan;
+use fwit_view_model::document::Document;
+use fwit_view_model::library::{LibraryCard, LibraryCardKind, run_file_name};
+use fwit_view_model::page::route::Route;
+use fwit_view_model::run::import_source::has_start_time;
+use fwit_worker_protocol::OpenedRun;
 
 #[component]
 pub fn ResultHeader(
@@ -51,7 +51,7 @@ pub fn ResultHeader(
 
 /// Returns a click handler that opens the “Sticky or not?” experiment form with this plan.
 pub(super) fn sticky_experiment_click_handler(
-    plan: fwit_model::plan::Plan,
+    plan: fwit_plan::plan::Plan,
 ) -> impl Fn(leptos::ev::MouseEvent) {
     let (form, experiment_form) =
         (expect_context::<PlanFormState>(), expect_context::<ExperimentFormState>());
@@ -182,7 +182,7 @@ fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
 #[component]
 pub(super) fn RunActionButtons(
     run: Arc<OpenedRun>,
-    plan: Option<fwit_model::plan::Plan>,
+    plan: Option<fwit_plan::plan::Plan>,
 ) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
@@ -201,7 +201,7 @@ pub(super) fn RunActionButtons(
     };
     let for_delete = run.clone();
     let delete = move |_| {
-        let card = fwit_present::library::LibraryCard::from_run(
+        let card = fwit_view_model::library::LibraryCard::from_run(
             &for_delete.view,
             for_delete.json.len() as u64,
         );

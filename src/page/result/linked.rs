@@ -8,13 +8,13 @@ use crate::browser::{clipboard, document};
 use crate::page::actions::PageActions;
 use crate::page::components::Icon;
 use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary};
-use fwit_messages::{LINK_FORMAT, OpenedRun};
-use fwit_model::plan::BaseUrl;
-use fwit_present::page::route::Route;
-use fwit_present::page::share_link_messages::{
+use fwit_analysis::run::link::decode_run_link;
+use fwit_plan::plan::BaseUrl;
+use fwit_view_model::page::route::Route;
+use fwit_view_model::page::share_link_messages::{
     describe_link_contents, describe_link_length, omitted_data_message,
 };
-use fwit_report::run::link::decode_run_link;
+use fwit_worker_protocol::{LINK_FORMAT, OpenedRun};
 
 /// A context that marks the run as not in the library. It cannot be renamed, tagged, compared or
 /// deleted.

@@ -1,7 +1,7 @@
 //! The result view of one run: verdicts first, then tables, charts and details.
 //!
 //! Everything shown comes from the `RunView` of the run's file, so an imported run looks the same
-//! as one made in this page. The calculations are in `fwit_report::run::view` and `fwit_present`,
+//! as one made in this page. The calculations are in `fwit_analysis::run::view` and `fwit_view_model`,
 //! with their tests. The view is tested in tests/e2e.
 
 mod clients;
@@ -22,11 +22,11 @@ use super::chart::HiddenSeries;
 use super::resource::detached_resource;
 use super::sections::DocumentView;
 use super::state::{ResultFilters, RunLibrary};
-use fwit_messages::OpenedRun;
-use fwit_present::document::run::{RunFilters, run_document};
-use fwit_present::run::client_selection::toggle_clients;
-use fwit_report::run::link::decode_run_link;
-use fwit_report::run::summary;
+use fwit_analysis::run::link::decode_run_link;
+use fwit_analysis::run::summary;
+use fwit_view_model::document::run::{RunFilters, run_document};
+use fwit_view_model::run::client_selection::toggle_clients;
+use fwit_worker_protocol::OpenedRun;
 
 /// Opens a saved run by its id and shows it.
 #[component]
@@ -54,7 +54,7 @@ pub fn LinkedRunView(run: String) -> impl IntoView {
         Err(error) => view! { <RunUnavailableMessage message=error.to_string() /> }.into_any(),
         Ok(file) => {
             let run = Arc::new(OpenedRun::new(
-                fwit_model::json::to_compact_string(&file),
+                fwit_plan::json::to_compact_string(&file),
                 summary::build_run_view(&file),
             ));
             // Provide the context inside a closure, so that it ends with this view. The component's

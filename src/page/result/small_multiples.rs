@@ -8,12 +8,12 @@ use crate::page::chart::{ChartDataTable, ChartFigure};
 use crate::page::state::ResultFilters;
 use fwit_chart::figure::Chart;
 use fwit_chart::legend_symbol;
-use fwit_messages::OpenedRun;
-use fwit_present::charts::CurveGrouping;
-use fwit_present::charts::small_multiples::{
+use fwit_view_model::charts::CurveGrouping;
+use fwit_view_model::charts::small_multiples::{
     MAX_EXPANDED_CHARTS, SmallMultiples, SmallMultiplesMetric, build_small_multiples,
     has_small_multiples,
 };
+use fwit_worker_protocol::OpenedRun;
 
 /// Renders nothing if there is only one operation and one node.
 #[component]

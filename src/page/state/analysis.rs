@@ -13,16 +13,16 @@ use gloo_timers::future::TimeoutFuture;
 use super::item::LibraryItem;
 use crate::browser::worker_link::WorkerLink;
 use crate::browser::worker_module;
-use fwit_messages::OpenedItem;
-use fwit_messages::run_cache::RunCache;
-use fwit_messages::{
+use fwit_analysis::run::intervals::RunIntervals;
+use fwit_analysis::run::operation_aliases::OperationAliases;
+use fwit_analysis::run::select::{RunSelection, SelectionView};
+use fwit_analysis::run::view::Measure;
+use fwit_worker_protocol::OpenedItem;
+use fwit_worker_protocol::run_cache::RunCache;
+use fwit_worker_protocol::{
     Export, ExportedFile, FromWorker, Open, OpenedRun, Paired, Part, Recover, RunKey, Select,
     ToWorker, WorkerQuery,
 };
-use fwit_report::run::intervals::RunIntervals;
-use fwit_report::run::operation_aliases::OperationAliases;
-use fwit_report::run::select::{RunSelection, SelectionView};
-use fwit_report::run::view::Measure;
 
 /// A message about a comparison of separate runs.
 #[derive(Clone, Debug)]
@@ -293,9 +293,6 @@ pub fn try_open_on_main_thread(bytes: &[u8]) -> Option<OpenedItem> {
     {
         return None;
     }
-    let (file, view) = fwit_report::run::open_run(bytes).ok()?;
-    Some(OpenedItem::Run(Box::new(OpenedRun::new(
-        fwit_model::json::to_compact_string(&file),
-        view,
-    ))))
+    let (file, view) = fwit_analysis::run::open_run(bytes).ok()?;
+    Some(OpenedItem::Run(Box::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view))))
 }

@@ -26,16 +26,16 @@ use crate::browser::locks::WebLockGuard;
 use crate::browser::page_lifecycle::PageLifecycleWatcher;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::{document, environment};
+use fwit_analysis::experiment::Experiment;
+use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
+use fwit_analysis::run::view::{BrowserCalibration, LiveSnapshot, SecondView};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
-use fwit_messages::{FromWorker, RunFailure, StartRequest, ToWorker, WorkerQuery};
-use fwit_model::plan::{Plan, serialization};
-use fwit_present::page::snapshot_buffer::{SnapshotBuffer, extend_history};
-use fwit_report::experiment::Experiment;
-use fwit_report::experiment::format::PeriodFile;
-use fwit_report::experiment::view::{ExperimentProgress, ExperimentView};
-use fwit_report::run::view::{BrowserCalibration, LiveSnapshot, SecondView};
+use fwit_plan::plan::{Plan, serialization};
+use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
+use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest, ToWorker, WorkerQuery};
 
 /// The state of the engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -264,7 +264,7 @@ impl EngineClient {
         let mut file = experiment.file.clone();
         let resumed = (!periods.is_empty()).then(|| (file.id.clone(), file.started_at.clone()));
         file.periods = periods;
-        let json = fwit_model::json::to_compact_string(&file);
+        let json = fwit_plan::json::to_compact_string(&file);
         let plan = experiment
             .variants
             .first()

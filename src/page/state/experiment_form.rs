@@ -6,11 +6,11 @@ use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
 use super::plan_form::PlanFormState;
 use crate::browser::prefs;
-use fwit_form::experiment_form::assign_problems_to_controls;
-use fwit_model::json;
-use fwit_model::plan::{PlanDraft, PlanField, ValidationProblem, serialization};
-use fwit_present::page::route::Route;
-use fwit_report::experiment::{self, Experiment, ExperimentDraft, ExperimentTemplate};
+use fwit_analysis::experiment::{self, Experiment, ExperimentDraft, ExperimentTemplate};
+use fwit_page_forms::experiment_form::assign_problems_to_controls;
+use fwit_plan::json;
+use fwit_plan::plan::{PlanDraft, PlanField, ValidationProblem, serialization};
+use fwit_view_model::page::route::Route;
 
 /// The session storage key of the draft, so that it survives a reload.
 const DRAFT_STORAGE_KEY: &str = "experiment-draft";
@@ -92,7 +92,7 @@ impl ExperimentFormState {
     pub fn fill_from_json(self, form: PlanFormState, json: &str) -> Result<(), String> {
         let (file, _) =
             experiment::read_experiment(json.as_bytes()).map_err(|error| error.to_string())?;
-        let base = fwit_model::json::to_compact_string(&file.base);
+        let base = fwit_plan::json::to_compact_string(&file.base);
         let plan =
             serialization::parse_plan(&base).map_err(|_| "Its plan can't be read.".to_string())?;
         form.fill_from_plan(&plan);

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use leptos::prelude::*;
 
-use fwit_model::plan::ValidationProblem;
-use fwit_present::page::plan_form::{control_for_field, control_id, problem_messages_for_field};
+use fwit_plan::plan::ValidationProblem;
+use fwit_view_model::page::plan_form::{control_for_field, control_id, problem_messages_for_field};
 
 /// A form's validation state. A field's problems are shown once the user has left the field or has
 /// tried to start.

@@ -14,7 +14,7 @@ use super::analysis::{MAX_MAIN_THREAD_FILE_BYTES, try_open_on_main_thread};
 use crate::browser::files::InputFile;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::worker_module;
-use fwit_messages::{FromWorker, OpenedItem, ToWorker};
+use fwit_worker_protocol::{FromWorker, OpenedItem, ToWorker};
 
 /// The progress of the import.
 #[derive(Clone, Debug, PartialEq)]

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use fwit_messages::{OpenedExperiment, OpenedItem, OpenedRun};
-use fwit_present::library::LibraryCard;
-use fwit_present::page::route::Route;
-use fwit_report::experiment::view::ExperimentView;
-use fwit_report::run::view::UserLabels;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::view::UserLabels;
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::page::route::Route;
+use fwit_worker_protocol::{OpenedExperiment, OpenedItem, OpenedRun};
 
 #[derive(Clone)]
 pub enum LibraryItem {

@@ -19,13 +19,13 @@ use super::item::LibraryItem;
 use crate::browser::environment::now_rfc3339;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
 use crate::browser::tab_channel::TabChannel;
-use fwit_messages::{OpenedExperiment, OpenedRun, RunKey};
-use fwit_present::library::{
+use fwit_analysis::run::intervals::{RunIntervals, have_same_settings, settings_hash};
+use fwit_analysis::run::view::Measure;
+use fwit_view_model::library::{
     LibraryCard, expired_run_ids, nearest_run_with_setting, next_card_to_evict, parse_card_expiry,
     sort_newest_first,
 };
-use fwit_report::run::intervals::{RunIntervals, have_same_settings, settings_hash};
-use fwit_report::run::view::Measure;
+use fwit_worker_protocol::{OpenedExperiment, OpenedRun, RunKey};
 
 /// Enough for a comparison of twelve runs, its control and the previous run, so that a comparison
 /// never reads its runs twice.

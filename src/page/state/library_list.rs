@@ -3,8 +3,8 @@
 
 use leptos::prelude::*;
 
-use fwit_present::library::order::LibrarySortOrder;
-use fwit_present::library::selection::LibrarySelection;
+use fwit_view_model::library::order::LibrarySortOrder;
+use fwit_view_model::library::selection::LibrarySelection;
 
 #[derive(Clone, Copy)]
 pub struct LibraryListState {

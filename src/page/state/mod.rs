@@ -4,7 +4,7 @@
 //! contexts, and a view gets those it needs with `expect_context`. Actions that change several
 //! contexts are in `actions`.
 //!
-//! The pure functions are tested in `fwit_present` and `fwit_model::plan`, the page as a whole in
+//! The pure functions are tested in `fwit_view_model` and `fwit_plan::plan`, the page as a whole in
 //! tests/e2e.
 
 mod analysis;

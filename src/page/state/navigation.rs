@@ -3,8 +3,8 @@
 use leptos::prelude::*;
 
 use crate::browser::document;
-use fwit_present::comparison::compared_runs::ComparedRuns;
-use fwit_present::page::route::{Route, TrendQuery};
+use fwit_view_model::comparison::compared_runs::ComparedRuns;
+use fwit_view_model::page::route::{Route, TrendQuery};
 
 /// The route that the page shows.
 #[derive(Clone, Copy)]

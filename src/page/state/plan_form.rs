@@ -10,21 +10,21 @@ use super::notices::NoticeQueue;
 use super::notices::UNDO_LABEL;
 use crate::browser::{document, prefs};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_form::extra_addresses::{
+use fwit_page_forms::extra_addresses::{
     self, AddressSearchTrigger, ExtraAddressState, ExtraAddressStates,
 };
-use fwit_form::node_list::{NodeProbeResults, with_nodes_from_text};
-use fwit_form::protocol::default_custom_protocol_json;
-use fwit_model::json;
-use fwit_model::plan::{
+use fwit_page_forms::node_list::{NodeProbeResults, with_nodes_from_text};
+use fwit_page_forms::protocol::default_custom_protocol_json;
+use fwit_plan::json;
+use fwit_plan::plan::{
     BaseUrl, NodeDraft, Plan, PlanDraft, SIM_PRESETS, decode_plan_link, preset_plan, serialization,
 };
-use fwit_model::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL, built_in_protocol};
-use fwit_present::page::plan_form::{
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL, built_in_protocol};
+use fwit_view_model::page::plan_form::{
     apply_preset, draft_with_nodes, edit_draft, is_loopback_host, next_unused_node_name,
     sort_problems, use_own_cluster, use_simulated_cluster,
 };
-use fwit_present::page::route::{PlanPrefill, Route};
+use fwit_view_model::page::route::{PlanPrefill, Route};
 
 /// The session storage key of the draft, so that it survives a reload.
 const DRAFT_STORAGE_KEY: &str = "draft";

@@ -9,10 +9,10 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::browser::listener::EventListener;
-use fwit_present::page::view_state::{ResultTab, ResultViewState};
-use fwit_present::run::selection::round_out_to_seconds;
-use fwit_report::run::select::{RunSelection, SelectionView};
-use fwit_report::run::view::Measure;
+use fwit_analysis::run::select::{RunSelection, SelectionView};
+use fwit_analysis::run::view::Measure;
+use fwit_view_model::page::view_state::{ResultTab, ResultViewState};
+use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// Debounce delay for URL updates. Browsers reject hundreds of updates in a row, which a drag would
 /// cause.

@@ -4,9 +4,9 @@
 //! (default 30).
 
 use anyhow::{Context as _, Result, ensure};
+use fwit_analysis::run::summary;
 use fwit_e2e::k6::{K6RunOutput, K6Runner};
 use fwit_e2e::{EtcdCluster, TestCluster, WebdisCluster};
-use fwit_report::run::summary;
 use serde_json::{Value, json};
 
 fn main() -> Result<()> {

@@ -7,8 +7,8 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_export::k6::export_k6_script;
 use fwit_import::ImportedItem;
-use fwit_model::plan::serialization;
-use fwit_run::format::RunFile;
+use fwit_plan::plan::serialization;
+use fwit_run_file::format::RunFile;
 use serde_json::Value;
 use xtask::process;
 

@@ -18,11 +18,11 @@ mod measured {
 
 use std::time::Duration;
 
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_e2e::reference_loop::{self, LoopConfig};
 use fwit_e2e::server::{MockServer, MockServerOptions, RequestRecords};
 use fwit_e2e::{Browser, PageServer};
-use fwit_report::run::view::{Measure, RunView};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer, TestCluster};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::RUN_TIMEOUT;
@@ -53,7 +53,7 @@ fn start_and_await_run(browser: &Browser) -> RunFile {
         const runs = (await asked(indexedDB.open('fwit'))).transaction('runs').objectStore('runs');
         return asked(runs.get(id));";
     let text = browser.eval(script, &[]).unwrap();
-    fwit_report::run::open_run(text.as_str().unwrap().as_bytes()).unwrap().0
+    fwit_analysis::run::open_run(text.as_str().unwrap().as_bytes()).unwrap().0
 }
 
 /// Responds so slowly that 50 clients have nearly 50 requests in flight on any machine.

@@ -1,9 +1,9 @@
 //! The page injects the faults of a plan, on the local cluster and on etcd. Results are compared
 //! with the nodes' own metrics.
 
+use fwit_analysis::run::view::{RunView, TimelineEventKind};
 use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster};
-use fwit_report::run::view::{RunView, TimelineEventKind};
-use fwit_run::leadership::WriteGap;
+use fwit_run_file::leadership::WriteGap;
 use serde_json::{Value, json};
 
 use crate::runs::{open_library, start_run, wait_for_run};

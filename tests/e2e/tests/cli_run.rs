@@ -7,8 +7,8 @@ use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
+use fwit_analysis::run::view::RunEndReason;
 use fwit_e2e::{Browser, PageServer, TestCluster, fwit_binary_path};
-use fwit_report::run::view::RunEndReason;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -70,7 +70,7 @@ fn exit_code_reflects_the_outcome() {
         assert!(code == Some(0) && text.contains("✓ errors < 50%"), "{code:?} {text}");
         assert!(!text.contains('\u{1b}'), "no colours in a pipe: {text}");
         let saved = fs::read(folder.join("run.fwit.json")).unwrap();
-        let (file, view) = fwit_report::run::open_run(&saved).unwrap();
+        let (file, view) = fwit_analysis::run::open_run(&saved).unwrap();
         assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
         assert_counts_match_cluster(&file, &before, &cluster.request_counts());
     }
@@ -113,7 +113,7 @@ fn browser_crash_fails_the_command_and_saves_partial_run() {
     lines.for_each(drop);
     assert_eq!(child.wait().unwrap().code(), Some(4));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
-    assert!(fwit_report::run::open_run(&saved).unwrap().1.total.successes() > 0);
+    assert!(fwit_analysis::run::open_run(&saved).unwrap().1.total.successes() > 0);
     cluster.stop().unwrap();
 }
 
@@ -168,7 +168,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     lines.for_each(drop);
     assert_eq!(child.wait().unwrap().code(), Some(130));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
-    let (_, view) = fwit_report::run::open_run(&saved).unwrap();
+    let (_, view) = fwit_analysis::run::open_run(&saved).unwrap();
     assert_eq!((view.ended, view.browsers.len()), (RunEndReason::Stopped, 2));
     let over = "document.body.innerText.includes('fwit no longer sends updates')";
     browser.wait_for(over, RUN_TIMEOUT).unwrap();

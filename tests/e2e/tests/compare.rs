@@ -2,7 +2,7 @@
 //! baseline, and exports a report. Also opens a run from the trend.
 
 use fwit_e2e::{Browser, PageServer};
-use fwit_model::plan::{preset_plan, serialization};
+use fwit_plan::plan::{preset_plan, serialization};
 use serde_json::{Value, json};
 
 use crate::clicks::{click_button, fill_field};

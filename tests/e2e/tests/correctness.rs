@@ -6,8 +6,8 @@ use std::io::Write;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use fwit_analysis::run::view::{RunView, VerificationResult, ViolationKind};
 use fwit_e2e::{Browser, PageServer};
-use fwit_report::run::view::{RunView, VerificationResult, ViolationKind};
 use serde_json::{Value, json};
 
 use crate::plain_server::{self, OpenStreams, PlainRequest};
@@ -136,7 +136,7 @@ fn run_against_store(store: FaultyStore, clients: u32, keys: &Value) -> (FaultyS
     let (_, _, view) = wait_for_run(&browser);
     // The page shows the verdict of the same checks.
     browser.open(&page.url(&format!("#/run/{}", view.id))).unwrap();
-    let verdict = json!(fwit_present::run::checks::summarize_checks(&view.checks));
+    let verdict = json!(fwit_view_model::run::checks::summarize_checks(&view.checks));
     let is_shown = format!("document.querySelector('.result')?.innerText.includes({verdict})");
     browser.wait_for(&is_shown, RUN_TIMEOUT).unwrap();
     let store = std::mem::take(&mut *store.lock().unwrap());
@@ -191,8 +191,8 @@ fn lost_acknowledged_writes_are_counted_exactly() {
     assert_eq!(verification.counters.lost, server.lost_increments);
     assert!(verification.missing > 0 && verification.counters.lost > 0, "{} writes", server.writes);
     assert_eq!(
-        fwit_report::checks::overall_status(&view.checks),
-        fwit_report::checks::CheckStatus::Failed
+        fwit_analysis::checks::overall_status(&view.checks),
+        fwit_analysis::checks::CheckStatus::Failed
     );
     let samples = verification.findings.iter().filter(|f| f.what == ViolationKind::Missing);
     assert!(

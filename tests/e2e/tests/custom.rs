@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use fwit_e2e::{Browser, PageServer};
-use fwit_run::format::OutcomeCounts;
+use fwit_run_file::format::OutcomeCounts;
 
 use crate::clicks::{click_button, fill_field};
 use crate::plain_server::{self, PlainRequest};
@@ -77,7 +77,7 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     let text = browser
         .eval("return JSON.stringify(await fwit.run(location.hash.split('/').pop()));", &[])
         .unwrap();
-    let (file, view) = fwit_report::run::open_run(text.as_str().unwrap().as_bytes()).unwrap();
+    let (file, view) = fwit_analysis::run::open_run(text.as_str().unwrap().as_bytes()).unwrap();
     let server_counts = store.lock().unwrap().counts.clone();
     println!("{server_counts:?}; {:?}", file.totals);
     for (op, method) in [("put_items", "PUT"), ("get_items", "GET"), ("delete_items", "DELETE")] {

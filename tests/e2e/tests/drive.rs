@@ -1,4 +1,4 @@
-//! `fwit-drive` runs a plan in several browsers as one run. The merged run has the same counts as
+//! `fwit-webdriver` runs a plan in several browsers as one run. The merged run has the same counts as
 //! the nodes, and killing a browser loses only that browser's part.
 //!
 //! `FWIT_GRID_S` sets how long the browsers of a Selenium Grid send (`cargo xtask prove grid`).
@@ -7,18 +7,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use fwit_drive::{
+use fwit_analysis::experiment::stickiness_experiment;
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::{Measure, PERCENTILES, RunEndReason, RunView};
+use fwit_e2e::grid::SeleniumGrid;
+use fwit_e2e::{PageServer, TestCluster};
+use fwit_plan::plan::{Plan, serialization};
+use fwit_run_file::format::{LatencyRecord, RunFile};
+use fwit_webdriver::{
     BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
     BrowserSettings, BrowserSource, BrowserStopHandle, RemoteBrowserState, RemoteProgress,
     run_plan_in_browsers,
 };
-use fwit_e2e::grid::SeleniumGrid;
-use fwit_e2e::{PageServer, TestCluster};
-use fwit_model::plan::{Plan, serialization};
-use fwit_report::experiment::stickiness_experiment;
-use fwit_report::run::summary;
-use fwit_report::run::view::{Measure, PERCENTILES, RunEndReason, RunView};
-use fwit_run::format::{LatencyRecord, RunFile};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -72,7 +72,7 @@ fn run_stickiness_experiment(
     let mut file = stickiness_experiment(&cluster_plan(cluster, 6, 5));
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (pairs, 3.0, 1.0);
     current_thread_runtime()
-        .block_on(fwit_drive::run_experiment_in_browsers(
+        .block_on(fwit_webdriver::run_experiment_in_browsers(
             &file,
             settings,
             &BrowserStopHandle::default(),
@@ -96,7 +96,7 @@ fn assert_merged_run_consistent(
         .iter()
         .map(|browser| {
             let text = browser.run.as_ref().expect("each gives its own run");
-            fwit_run::read_run_file(text.as_bytes()).unwrap()
+            fwit_run_file::read_run_file(text.as_bytes()).unwrap()
         })
         .collect();
     for measure in Measure::ALL {

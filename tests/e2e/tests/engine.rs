@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
+use fwit_analysis::run::view::Measure;
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
-use fwit_model::plan::serialization;
-use fwit_report::run::view::Measure;
+use fwit_plan::plan::serialization;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};

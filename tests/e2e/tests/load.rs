@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
+use fwit_analysis::run::view::Measure;
 use fwit_e2e::cluster::REDIRECTS_KEY;
 use fwit_e2e::{Browser, PageServer, PythonEnv, TestCluster};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_report::run::view::Measure;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
@@ -174,7 +174,7 @@ print(json.dumps(out))
 ";
     let read: Vec<Vec<u64>> =
         serde_json::from_str(&python.run_script(script, run).unwrap()).unwrap();
-    let (file, _) = fwit_report::run::open_run(run.as_bytes()).unwrap();
+    let (file, _) = fwit_analysis::run::open_run(run.as_bytes()).unwrap();
     assert_eq!(read.len(), file.latency.len());
     for (python, entry) in read.iter().zip(&file.latency) {
         let ours = entry.hist.to_histogram();
@@ -190,7 +190,7 @@ print(json.dumps(out))
             cell.map_or(0, |cell| cell.value_iterated_to())
         };
         let mut expected = vec![entry.count, entry.max_us];
-        expected.extend(fwit_report::run::view::PERCENTILES.map(at));
+        expected.extend(fwit_analysis::run::view::PERCENTILES.map(at));
         for (theirs, ours_value) in python.iter().zip(&expected) {
             // The libraries may return different ends of the same bucket.
             let same = theirs == ours_value || ours.equivalent(*theirs, *ours_value);
@@ -222,7 +222,7 @@ fn a_stopped_run_is_a_valid_run() {
     wait_for_cluster_requests(&cluster, "set", 20);
     browser.eval("fwit.stop();", &[]).unwrap();
     let (_, file, view) = wait_for_run(&browser);
-    assert_eq!(file.ended, fwit_report::run::view::RunEndReason::Stopped);
+    assert_eq!(file.ended, fwit_analysis::run::view::RunEndReason::Stopped);
     assert!(view.total.successes() > 0 && view.window.measured_s < 600.0);
     for measure in [Measure::Cluster, Measure::Service, Measure::Response] {
         assert_eq!(view.total.latency(measure).count, view.total.successes());

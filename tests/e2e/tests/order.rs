@@ -15,7 +15,7 @@ use fwit_engine::consistency::linearizability::{
     LinearizabilityChecker, ReadGuarantee, TimedOperation,
 };
 use fwit_quantities::units::Micros;
-use fwit_run::verification::LinearizabilityResult;
+use fwit_run_file::verification::LinearizabilityResult;
 use fwit_stats::random::RandomStream;
 use reqwest::blocking::Client;
 use serde_json::{Value, json};

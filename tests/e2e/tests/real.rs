@@ -6,9 +6,9 @@
 
 use std::time::{Duration, Instant};
 
+use fwit_analysis::experiment;
+use fwit_analysis::experiment::view::ExperimentView;
 use fwit_e2e::{Browser, PageServer, TestCluster};
-use fwit_report::experiment;
-use fwit_report::experiment::view::ExperimentView;
 use serde_json::{Value, json};
 
 use crate::clicks::{click_button, fill_field};

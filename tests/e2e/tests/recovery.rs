@@ -5,9 +5,9 @@
 
 use std::time::{Duration, Instant};
 
+use fwit_analysis::run::view::RunEndReason;
 use fwit_e2e::{Browser, PageServer, TestCluster};
-use fwit_report::run::view::RunEndReason;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::RUN_TIMEOUT;
@@ -121,7 +121,7 @@ fn wait_for_recovered_run(browser: &Browser, id: &str) -> RunFile {
     let text = browser.eval(script, &[json!(id), json!(30_000)]).unwrap();
     let text = text.as_str().unwrap();
     let (file, view) =
-        fwit_report::run::open_run(text.as_bytes()).unwrap_or_else(|e| panic!("{e} {text}"));
+        fwit_analysis::run::open_run(text.as_bytes()).unwrap_or_else(|e| panic!("{e} {text}"));
     assert_eq!((file.ended, &view.warnings), (RunEndReason::Recovered, &Vec::new()));
     for counts in file.totals.values().chain(file.warmup_totals.values()) {
         assert!(counts.outcomes_sum_to_issued(), "{counts:?}");

@@ -4,10 +4,10 @@ use std::fs;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use fwit_analysis::run::summary;
 use fwit_e2e::axe::AxeAuditor;
 use fwit_e2e::{Browser, PageServer};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_report::run::summary;
 use serde_json::{Value, json};
 
 use crate::runs::RUN_TIMEOUT;

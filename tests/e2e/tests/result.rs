@@ -3,14 +3,14 @@
 
 use std::process::Command;
 
+use fwit_analysis::run::select::{RunSelection, view_selection};
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_e2e::{Browser, PageServer, PythonEnv, npm};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_model::plan::{preset_plan, serialization};
-use fwit_present::run::selection::selection_table_rows;
+use fwit_plan::plan::{preset_plan, serialization};
 use fwit_quantities::units::Micros;
-use fwit_report::run::select::{RunSelection, view_selection};
-use fwit_report::run::view::{Measure, RunView};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
+use fwit_view_model::run::selection::selection_table_rows;
 use serde_json::json;
 
 use crate::clicks::click_button;
@@ -139,7 +139,7 @@ print(count)
     let folder = tempfile::tempdir().unwrap();
     let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
     write("run.hlog", &log);
-    write("run.json", &fwit_model::json::to_compact_string(file));
+    write("run.json", &fwit_plan::json::to_compact_string(file));
     let script = "const hdr = require(process.argv[1]);
         const read = (name) => require('fs').readFileSync(name, 'utf8');
         const reader = new hdr.HistogramLogReader(read('run.hlog'));

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use fwit_analysis::run::view::RunView;
 use fwit_e2e::{Browser, PageServer, PooledBrowser};
-use fwit_report::run::view::RunView;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 /// Maximum time of a run in these tests.
@@ -88,7 +88,7 @@ pub fn wait_for_run(browser: &Browser) -> (String, RunFile, RunView) {
         json!("done"),
         "{text}"
     );
-    let (file, view) = fwit_report::run::open_run(text.as_bytes()).unwrap();
+    let (file, view) = fwit_analysis::run::open_run(text.as_bytes()).unwrap();
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
         assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
     }

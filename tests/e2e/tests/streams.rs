@@ -7,8 +7,8 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::Duration;
 
+use fwit_analysis::run::view::SubscriberStats;
 use fwit_e2e::{Browser, PageServer};
-use fwit_report::run::view::SubscriberStats;
 use serde_json::{Value, json};
 
 use crate::plain_server::{PlainRequest, read_request};

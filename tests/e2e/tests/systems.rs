@@ -2,7 +2,7 @@
 //! with the clusters' own counts.
 
 use fwit_e2e::{EtcdCluster, PageServer, WebdisCluster};
-use fwit_run::format::{OutcomeCounts, RunFile};
+use fwit_run_file::format::{OutcomeCounts, RunFile};
 use serde_json::{Value, json};
 
 use crate::runs::{

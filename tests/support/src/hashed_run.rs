@@ -4,9 +4,9 @@
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
+use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 /// The expected hash of the run's file.
@@ -25,8 +25,8 @@ pub fn all_features_plan() -> Plan {
         sim.rate_limit = Some(SimRateLimit { per_s: 150.0, burst: 50.0 });
         (sim.drift.per_minute, sim.drift.sigma, sim.drift.persistence) = (1.1, 0.02, 0.95);
         (sim.events.loss, sim.events.duplication) = (0.02, 0.01);
-        sim.nodes[1].read.shape = fwit_model::plan::DistributionShape::Bimodal;
-        sim.nodes[2].read.shape = fwit_model::plan::DistributionShape::Exponential;
+        sim.nodes[1].read.shape = fwit_plan::plan::DistributionShape::Bimodal;
+        sim.nodes[2].read.shape = fwit_plan::plan::DistributionShape::Exponential;
     }
     plan
 }

@@ -3,9 +3,9 @@
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
+use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 /// The API key of the runs: no export may contain it.

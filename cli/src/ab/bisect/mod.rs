@@ -11,11 +11,11 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use fwit_model::json;
-use fwit_model::plan::{Plan, serialization};
-use fwit_report::checks::{Check, CheckKind, planned_checks};
-use fwit_report::experiment::extend_experiment;
-use fwit_report::experiment::view::ExperimentView;
+use fwit_analysis::checks::{Check, CheckKind, planned_checks};
+use fwit_analysis::experiment::extend_experiment;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_plan::json;
+use fwit_plan::plan::{Plan, serialization};
 use fwit_stats::version_search::{
     LogRatioSummary, PAIRS_AT_ANALYSES, VersionBisection, VersionTestResult, classify_version,
     confirm_change,
@@ -73,7 +73,7 @@ struct FaultInjectionError(Check);
 
 impl fmt::Display for FaultInjectionError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&fwit_present::run::checks::describe_check(&self.0))
+        f.write_str(&fwit_view_model::run::checks::describe_check(&self.0))
     }
 }
 

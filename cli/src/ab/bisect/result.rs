@@ -3,9 +3,9 @@
 use std::fmt;
 
 use anyhow::Result;
+use fwit_analysis::checks::{CheckKind, CheckStatus, default_check};
+use fwit_analysis::experiment::view::{ExperimentView, MetricUnit};
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
-use fwit_report::checks::{CheckKind, CheckStatus, default_check};
-use fwit_report::experiment::view::{ExperimentView, MetricUnit};
 use fwit_stats::version_search::VersionEffectEstimate;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_report::experiment::benchmark::BenchmarkMetricKind;
-use fwit_report::experiment::view::MetricUnit;
+use fwit_analysis::experiment::benchmark::BenchmarkMetricKind;
+use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
 use super::units::{

@@ -16,12 +16,12 @@ mod units;
 use std::io::Cursor;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use fwit_present::number_format::format_percent;
-use fwit_report::experiment::benchmark::{BenchmarkMetric, BenchmarkMetricKind};
-use fwit_report::experiment::view::MetricUnit;
-use fwit_report::run::columns::StatColumn;
-use fwit_report::run::view::{Measure, RunView};
+use fwit_analysis::experiment::benchmark::{BenchmarkMetric, BenchmarkMetricKind};
+use fwit_analysis::experiment::view::MetricUnit;
+use fwit_analysis::run::columns::StatColumn;
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_stats::verdict::ComparedMetric;
+use fwit_view_model::number_format::format_percent;
 use regex_lite::Regex;
 
 use self::lines::MetricLineParser;

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
-use fwit_report::experiment::view::MetricUnit;
+use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
 use super::units::{parse_duration_us, parse_number, per_second_factor, time_unit_us};

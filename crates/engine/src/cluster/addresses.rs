@@ -2,15 +2,15 @@
 //! and whether those names reach the node.
 //!
 //! Does not send requests (see the worker's connection check) or format messages (see
-//! `fwit-present`).
+//! `fwit-view-model`).
 //!
 //! Invariant: a host name becomes an extra address only after it has responded like the node
 //! itself.
 
 use std::iter;
 
-use fwit_model::plan::{BaseUrl, NodeConfig, Plan};
-use fwit_model::protocol::OperationKind;
+use fwit_plan::plan::{BaseUrl, NodeConfig, Plan};
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::HttpVersion;
 
 use crate::diagnostics::connection_check::{AddressProbeResult, NodeConnectionCheck};
@@ -161,7 +161,7 @@ fn responds_as_node(facts: &AddressProbeResult) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset_plan;
+    use fwit_plan::plan::preset_plan;
 
     fn plan_with_nodes(urls: &[&str]) -> Plan {
         let mut plan = preset_plan("quick").unwrap();

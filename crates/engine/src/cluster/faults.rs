@@ -8,12 +8,12 @@ use crate::environment::{
 };
 use crate::load::permits::ConnectionPermit;
 use crate::run_state::SharedRunState;
-use fwit_model::plan::Plan;
-use fwit_model::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
-use fwit_model::protocol::{ProtocolFault, ProtocolRequest};
+use fwit_plan::plan::Plan;
+use fwit_plan::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
+use fwit_plan::protocol::{ProtocolFault, ProtocolRequest};
 use fwit_quantities::units::Micros;
-use fwit_run::faults::FaultResult;
-use fwit_run::timeline::TimelineEventKind;
+use fwit_run_file::faults::FaultResult;
+use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
 /// Timeout of the request that injects or undoes a fault.

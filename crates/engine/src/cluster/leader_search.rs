@@ -15,7 +15,7 @@ use crate::environment::{
     Clock, TimingAvailability, Transport, TransportRequest, next_or_never, with_timeout,
 };
 use crate::run_state::SharedRunState;
-use fwit_model::protocol::NodeStatus;
+use fwit_plan::protocol::NodeStatus;
 use fwit_quantities::units::Micros;
 
 /// How long a search waits for further statuses after the first one, or three times the first one's

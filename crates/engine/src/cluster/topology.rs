@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use fwit_model::plan::{BaseUrl, ClusterConfig};
-use fwit_model::protocol::NodeStatus;
+use fwit_plan::plan::{BaseUrl, ClusterConfig};
+use fwit_plan::protocol::NodeStatus;
 
 /// Maximum number of nodes that a run adds after redirects.
 const MAX_DISCOVERED_NODES: usize = 64;
@@ -203,8 +203,8 @@ impl ClusterTopology {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::NodeConfig;
-    use fwit_model::protocol::built_in_protocol;
+    use fwit_plan::plan::NodeConfig;
+    use fwit_plan::protocol::built_in_protocol;
 
     fn parse_base_url(text: &str) -> BaseUrl {
         BaseUrl::parse(text).unwrap()

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use fwit_model::plan::{BaseUrl, ClusterConfig};
+use fwit_plan::plan::{BaseUrl, ClusterConfig};
 
 /// Maximum number of stored untrusted leaders, because a node may name a new one each time.
 const MAX_UNTRUSTED_LEADERS: usize = 16;
@@ -98,7 +98,7 @@ impl OriginTrust {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset_plan;
+    use fwit_plan::plan::preset_plan;
 
     fn parse_base_url(text: &str) -> BaseUrl {
         BaseUrl::parse(text).unwrap()

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::collections::hash_map::DefaultHasher;
 use std::hash::{Hash, Hasher};
 
-use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationKind};
+use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
@@ -17,7 +17,7 @@ use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowle
 use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
 use super::value_locator::ValueLocator;
 use crate::load::request_generator::pool_for_key_use;
-use fwit_run::verification::ViolationKind;
+use fwit_run_file::verification::ViolationKind;
 
 /// Maximum number of keys that are tracked and read back.
 const MAX_TRACKED_KEYS: usize = 100_000;
@@ -457,11 +457,11 @@ impl OperationHistory {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::protocol::built_in_protocol;
+    use fwit_plan::protocol::built_in_protocol;
 
     struct HistoryFixture {
         history: OperationHistory,
-        insi: std::sync::Arc<fwit_model::protocol::Protocol>,
+        insi: std::sync::Arc<fwit_plan::protocol::Protocol>,
         at: u64,
     }
 

@@ -4,8 +4,8 @@ use super::history::{ReadContext, WriteInProgress, read_result_from_outcome};
 use crate::environment::{Clock, Transport, TransportResponse};
 use crate::load::request_generator::{GeneratedRequest, pool_for_key_use};
 use crate::run_state::SharedRunState;
-use fwit_model::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_model::protocol::{KeyPool, KeySelection, OperationKind};
+use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {

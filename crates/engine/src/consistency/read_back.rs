@@ -16,10 +16,10 @@ use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::load::error_message::failure_message;
 use crate::load::request_generator::{MAX_COUNTERS, counter_key};
 use crate::run_state::SharedRunState;
-use fwit_model::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_run::verification::{UncheckedCount, UncheckedReason, ViolationKind};
+use fwit_run_file::verification::{UncheckedCount, UncheckedReason, ViolationKind};
 
 /// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
 const MIN_CONCURRENCY: usize = 2;

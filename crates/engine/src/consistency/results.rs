@@ -1,7 +1,7 @@
 //! The results of a run's consistency checks: of reads during the load, and of the read-back after
 //! it.
 
-use fwit_run::verification::{MAX_FINDINGS_PER_KIND, UncheckedCount, ViolationKind};
+use fwit_run_file::verification::{MAX_FINDINGS_PER_KIND, UncheckedCount, ViolationKind};
 
 use super::register::WriteAcknowledgement;
 

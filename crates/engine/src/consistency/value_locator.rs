@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use fwit_model::protocol::ValueExtractor;
+use fwit_plan::protocol::ValueExtractor;
 
 /// Maximum number and total size of the written values that are kept for the search.
 const MAX_KNOWN_VALUES: usize = 256;

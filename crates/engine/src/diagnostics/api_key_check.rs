@@ -1,7 +1,7 @@
 //! Checks before the load whether the nodes reject the API key, for example because a token has
 //! expired since the last run.
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};

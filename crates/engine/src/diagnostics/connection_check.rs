@@ -3,7 +3,7 @@
 //! Does not send requests (the worker does). Invariant: every finding that is not good has advice
 //! that a user can follow.
 
-use fwit_model::plan::BaseUrl;
+use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 

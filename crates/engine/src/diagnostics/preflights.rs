@@ -12,8 +12,8 @@ use std::collections::{BinaryHeap, HashMap};
 
 use crate::environment::ConcurrencyLimits;
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use fwit_model::plan::{LoadModel, Plan};
-use fwit_model::protocol::{OperationArgs, OperationKind, Protocol};
+use fwit_plan::plan::{LoadModel, Plan};
+use fwit_plan::protocol::{OperationArgs, OperationKind, Protocol};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
@@ -369,7 +369,7 @@ mod tests {
         );
         assert!(cache.needs_preflight("/", at(11), MAX_PREFLIGHT_AGE));
     }
-    use fwit_model::plan::preset_plan;
+    use fwit_plan::plan::preset_plan;
 
     #[test]
     fn preflight_is_cached_by_url_until_it_expires() {

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::topology::ClusterTopology;
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use fwit_model::plan::Plan;
-use fwit_model::protocol::{NodeStatus, ProtocolRequest};
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{NodeStatus, ProtocolRequest};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
@@ -189,7 +189,7 @@ mod tests {
     use super::*;
     use crate::sim::clock::VirtualClock;
     use crate::sim::transport::SimTransport;
-    use fwit_model::plan::{SIM_PRESETS, preset_plan};
+    use fwit_plan::plan::{SIM_PRESETS, preset_plan};
 
     #[test]
     fn sends_each_operation_once_and_reads_its_response() {
@@ -209,7 +209,7 @@ mod tests {
 
     #[test]
     fn lists_the_reasons_for_a_preflight() {
-        let couch = fwit_model::protocol::built_in_protocol("couchdb").unwrap();
+        let couch = fwit_plan::protocol::built_in_protocol("couchdb").unwrap();
         let request = couch.build_request(0, &GeneratedRequest::default().as_choice());
         let list = preflight_reasons(&request, true, couch.auth_header("a:b"));
         let expected = [

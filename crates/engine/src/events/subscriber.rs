@@ -6,7 +6,7 @@ use std::rc::Rc;
 use crate::environment::{Clock, EventStream, StreamItem, Transport};
 use crate::load::error_message::extract_stream_error;
 use crate::run_state::SharedRunState;
-use fwit_model::protocol::{EventStreamKind, StreamPosition};
+use fwit_plan::protocol::{EventStreamKind, StreamPosition};
 use fwit_quantities::units::Micros;
 
 /// Pause before a broken stream is opened again.

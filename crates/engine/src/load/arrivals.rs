@@ -1,6 +1,6 @@
 //! The schedule of an open load. The seed determines all due times.
 
-use fwit_model::plan::{ArrivalDistribution, LoadStage, stages};
+use fwit_plan::plan::{ArrivalDistribution, LoadStage, stages};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 

@@ -6,12 +6,12 @@ mod steps;
 
 use std::cell::RefCell;
 
-use fwit_model::plan::chaos::ChaosAction;
-use fwit_model::plan::threshold::{self, ComparisonOperator, LatencyStatistic, ThresholdMetric};
-use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan, Threshold};
+use fwit_plan::plan::chaos::ChaosAction;
+use fwit_plan::plan::threshold::{self, ComparisonOperator, LatencyStatistic, ThresholdMetric};
+use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan, Threshold};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
-use fwit_run::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
+use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 use fwit_stats::capacity::{CapacityEstimator, CapacityInterval, RateStepResult};
 use serde::{Deserialize, Serialize};
 

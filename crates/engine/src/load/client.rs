@@ -19,8 +19,8 @@ use crate::environment::{
     Clock, TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use crate::run_state::SharedRunState;
-use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::{Operation, OperationKind, ProtocolRequest};
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest};
 use fwit_quantities::sample::{BodyBytes, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::error_groups::ErrorKey;

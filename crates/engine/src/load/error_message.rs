@@ -46,7 +46,7 @@ pub fn extract_error_message(body: &str) -> String {
     let message = match body.as_bytes().first() {
         _ if body.len() > MAX_PARSED_BYTES => None,
         Some(b'{') => {
-            fwit_model::json::parse_json(body.as_bytes()).ok().and_then(|v| json_error_message(&v))
+            fwit_plan::json::parse_json(body.as_bytes()).ok().and_then(|v| json_error_message(&v))
         }
         Some(b'<') => markup_error_message(body),
         _ => None,
@@ -62,7 +62,7 @@ pub fn replace_key_with_placeholder(message: String, key: &str) -> String {
 
 /// The error in a message of an event stream, if it reports one.
 pub fn extract_stream_error(message: &str) -> Option<String> {
-    let value: Value = fwit_model::json::parse_json(message.as_bytes()).ok()?;
+    let value: Value = fwit_plan::json::parse_json(message.as_bytes()).ok()?;
     let kind = value.get("type").and_then(Value::as_str);
     let error = match kind.filter(|kind| kind.eq_ignore_ascii_case("error")) {
         Some(_) => value.get("object").unwrap_or(&value),

@@ -5,8 +5,8 @@
 use std::collections::HashMap;
 
 use crate::consistency::history::hash_value;
-use fwit_model::plan::{KeyConfig, LoadModel, Plan};
-use fwit_model::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
+use fwit_plan::plan::{KeyConfig, LoadModel, Plan};
+use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
 use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
 
@@ -322,8 +322,8 @@ impl RememberedKeys {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset_plan;
-    use fwit_model::protocol::built_in_protocol;
+    use fwit_plan::plan::preset_plan;
+    use fwit_plan::protocol::built_in_protocol;
 
     fn quick_plan_generator(seed: u64, client: u32) -> RequestGenerator {
         let mut plan = preset_plan("quick").unwrap();

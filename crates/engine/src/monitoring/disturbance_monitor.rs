@@ -9,7 +9,7 @@
 use hdrhistogram::Histogram;
 
 use fwit_quantities::units::Micros;
-use fwit_run::health::DisturbanceKind;
+use fwit_run_file::health::DisturbanceKind;
 use fwit_stats::histogram::new_histogram;
 
 pub const HEARTBEAT_INTERVAL: Micros = Micros(25_000);

@@ -71,7 +71,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     async fn fetch_metrics_text(
         &self,
         node: u16,
-        request: &fwit_model::protocol::ProtocolRequest<'_>,
+        request: &fwit_plan::protocol::ProtocolRequest<'_>,
     ) -> Option<String> {
         let (address, base) = self.topology.borrow().first_address(node)?;
         let _permit = self.permits.acquire_with_priority(address).await;

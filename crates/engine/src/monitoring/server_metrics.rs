@@ -3,7 +3,7 @@
 //! The text format: <https://prometheus.io/docs/instrumenting/exposition_formats/>; Gauges and
 //! counters in OpenMetrics have the same format.
 
-use fwit_model::protocol::DEFAULT_SERVER_METRIC_NAMES;
+use fwit_plan::protocol::DEFAULT_SERVER_METRIC_NAMES;
 use fwit_quantities::units::Micros;
 
 /// A node that has never responded is no longer scraped after this many failures.

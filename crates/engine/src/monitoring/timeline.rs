@@ -1,7 +1,7 @@
 //! The events of a run that the plan or the user causes: faults, notes, and changes of the load.
 
 use fwit_quantities::units::Micros;
-use fwit_run::timeline::TimelineEventKind;
+use fwit_run_file::timeline::TimelineEventKind;
 
 /// Maximum number of entries per run.
 const MAX_ENTRIES: usize = 1_000;

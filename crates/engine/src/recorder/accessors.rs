@@ -5,7 +5,7 @@ use hdrhistogram::Histogram;
 use super::{ClientTally, NodeTally, Recorder, SecondTally};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_run::measurements::{Measurements, RequestCounts, RunPhase};
+use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
 use fwit_stats::gauge::TimeWeightedGauge;
 
 impl Recorder {

@@ -21,10 +21,10 @@ use fwit_quantities::sample::{
     HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
 };
 use fwit_quantities::units::Micros;
-use fwit_run::format::MAX_SERIES_BUCKETS;
-use fwit_run::format::OperationSecondStats;
-use fwit_run::latency_histograms::LatencyHistograms;
-use fwit_run::measurements::{Measurements, RequestCounts, RunPhase};
+use fwit_run_file::format::MAX_SERIES_BUCKETS;
+use fwit_run_file::format::OperationSecondStats;
+use fwit_run_file::latency_histograms::LatencyHistograms;
+use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
 use fwit_stats::error_groups::ErrorAggregator;
 use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
 use fwit_stats::histogram::{new_histogram, record_latency};

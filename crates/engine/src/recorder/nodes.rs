@@ -2,7 +2,7 @@
 
 use super::{MAX_SERIES_BUCKETS, Recorder};
 use fwit_quantities::units::Micros;
-use fwit_run::format::NodeSecondStats;
+use fwit_run_file::format::NodeSecondStats;
 
 /// How many buckets of [`CELLS_MAX`] one node's second counts as, by its size in a file.
 const CELLS_PER_NODE_SECOND: usize = 4;

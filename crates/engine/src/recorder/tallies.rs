@@ -2,8 +2,8 @@
 
 use fwit_quantities::sample::{HttpVersion, TimeSourceCounts};
 use fwit_quantities::units::Micros;
-use fwit_run::format::{NodeSecondStats, OperationSecondStats};
-use fwit_run::latency_breakdown::LatencyBreakdownSums;
+use fwit_run_file::format::{NodeSecondStats, OperationSecondStats};
+use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_stats::gauge::WindowedGauge;
 use fwit_stats::moments::Moments;
 

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::*;
 use fwit_quantities::sample::{BodyBytes, Measure, RequestOutcome};
-use fwit_run::latency_breakdown::LatencyBreakdownSums;
+use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 
 fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64) -> RequestSample {
     RequestSample {

@@ -9,7 +9,7 @@ use super::outage_timeline::OutageTimeline;
 use super::request_parser::{self, SimRequest, SimWrite};
 use super::service_time::{DriftProcess, ServiceTimeDistribution, sample_one_way_delay};
 use super::store::{SimKeyValueStore, StoredValue};
-use fwit_model::plan::{FollowerReadMode, FollowerWriteMode, SimCluster, SimDelay, SimRateLimit};
+use fwit_plan::plan::{FollowerReadMode, FollowerWriteMode, SimCluster, SimDelay, SimRateLimit};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 

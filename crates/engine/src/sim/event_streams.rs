@@ -8,7 +8,7 @@ use std::task::Waker;
 
 use super::request_parser::substring_between;
 use super::service_time::sample_one_way_delay;
-use fwit_model::plan::SimEventDelivery;
+use fwit_plan::plan::SimEventDelivery;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 

@@ -2,7 +2,7 @@
 //! depends only on the plan's outages and the seed, so it is computed in advance.
 
 use super::service_time::sample_one_way_delay;
-use fwit_model::plan::SimCluster;
+use fwit_plan::plan::SimCluster;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
@@ -107,7 +107,7 @@ fn merge_overlapping_outages(list: &mut Vec<(Micros, Micros)>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::{SimDelay, SimNode, SimOutage};
+    use fwit_plan::plan::{SimDelay, SimNode, SimOutage};
 
     fn timeline_with_outages(outages: &[(&str, f64, Option<f64>)]) -> OutageTimeline {
         let outage = |(node, at_s, back_s): &(&str, f64, Option<f64>)| SimOutage {

@@ -1,7 +1,7 @@
 //! Parses requests to the simulated cluster, which use insi's protocol.
 
 use super::store::{self, StoredValue};
-use fwit_model::protocol::ProtocolRequest;
+use fwit_plan::protocol::ProtocolRequest;
 
 /// A parsed request to the simulated cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,7 +104,7 @@ pub fn substring_between<'a>(text: &'a str, start: &str, end: u8) -> &'a str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::protocol::{
+    use fwit_plan::protocol::{
         OperationArgs, OperationKind, SIMULATED_PROTOCOL, built_in_protocol,
     };
 

@@ -3,7 +3,7 @@
 //! Logarithm, exponential and cosine come from the `libm` crate (also through [`Stream`]), so the
 //! results have the same bits natively and in wasm.
 
-use fwit_model::plan::{DistributionShape, ServiceTime, ServiceTimeDrift, SimDelay};
+use fwit_plan::plan::{DistributionShape, ServiceTime, ServiceTimeDrift, SimDelay};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 

@@ -18,8 +18,8 @@ use crate::environment::{
     Clock, ConcurrencyLimits, EventStream, StreamItem, TimingAvailability, Transport,
     TransportError, TransportRequest, TransportResponse,
 };
-use fwit_model::plan::{BaseUrl, SimCluster, sim_node_index, sim_node_url};
-use fwit_model::protocol::EventSubscription;
+use fwit_plan::plan::{BaseUrl, SimCluster, sim_node_index, sim_node_url};
+use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 

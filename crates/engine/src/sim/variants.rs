@@ -2,7 +2,7 @@
 
 use super::clock::VirtualClock;
 use super::transport::SimTransport;
-use fwit_model::plan::SimCluster;
+use fwit_plan::plan::SimCluster;
 
 /// One transport per variant. Variants with the same parameters share a cluster. The others have
 /// their own, with the same seed, so that all have the same drift.
@@ -26,7 +26,7 @@ pub fn transports_for_variants(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_model::plan::preset_sim_cluster;
+    use fwit_plan::plan::preset_sim_cluster;
 
     #[test]
     fn equal_variants_share_one_cluster() {

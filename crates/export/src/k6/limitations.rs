@@ -1,6 +1,6 @@
 //! Lists the parts of a plan that its k6 script omits or does differently.
 
-use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan};
+use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan};
 
 use super::options;
 

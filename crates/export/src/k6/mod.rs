@@ -15,8 +15,8 @@ mod limitations;
 mod options;
 mod protocol;
 
-use fwit_model::json;
-use fwit_model::plan::{Plan, serialization};
+use fwit_plan::json;
+use fwit_plan::plan::{Plan, serialization};
 
 pub use limitations::describe_limitations;
 
@@ -104,7 +104,7 @@ fn is_js_line_terminator(c: char) -> bool {
 }
 
 fn script_file_name(plan: &str) -> String {
-    let name = fwit_present::library::run_file_name(plan, "");
+    let name = fwit_view_model::library::run_file_name(plan, "");
     let name = name.trim_end_matches(".fwit.json").trim_end_matches('-');
     format!("{}.k6.js", if name.is_empty() { "plan" } else { name })
 }

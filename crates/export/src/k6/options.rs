@@ -1,7 +1,7 @@
 //! The script's options: the load as a scenario, and thresholds for the script's own metrics.
 
-use fwit_model::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
-use fwit_model::plan::{LoadConfig, LoadModel, Plan, StageRamp, Threshold};
+use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
+use fwit_plan::plan::{LoadConfig, LoadModel, Plan, StageRamp, Threshold};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use serde_json::{Map, Value, json};

@@ -1,8 +1,8 @@
 //! Normalizes a protocol for the script: bodies become strings, and every placeholder has an
 //! explicit encoder.
 
-use fwit_model::json;
-use fwit_model::protocol::file::{ProtocolFile, RequestSpec};
+use fwit_plan::json;
+use fwit_plan::protocol::file::{ProtocolFile, RequestSpec};
 use serde_json::Value;
 
 const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";

@@ -10,9 +10,9 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -19,7 +19,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::{ImportInput, convert_io_error};
-use fwit_run::import_source::LatencyDetail;
+use fwit_run_file::import_source::LatencyDetail;
 
 pub const BINARY_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",

@@ -7,7 +7,7 @@
 //! - Timestamps: offsets are seconds from the start of the test to the start of the request.
 //! - Not in the file: failed requests, digits below 0.1 ms, and the URL.
 
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::response_csv::{self, ResponseColumns};
 use super::skipped_rows::SkippedRows;

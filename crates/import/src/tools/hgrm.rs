@@ -10,9 +10,9 @@
 //! - Not in the file: the unit (see [`infer_unit`]), what the latencies measure, the values between
 //!   two rows (they are spread evenly), failures, timestamps and URLs.
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::skipped_rows::SkippedRows;
 use super::wrk::is_wrk_output;

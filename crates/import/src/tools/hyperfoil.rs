@@ -10,10 +10,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_model::protocol::OperationKind;
+use fwit_analysis::run::view::ThresholdResult;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_report::run::view::ThresholdResult;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
 use super::{Importer, RecordLayout};

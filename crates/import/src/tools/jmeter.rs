@@ -18,7 +18,7 @@ use std::collections::HashMap;
 use std::io::BufRead;
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::jmeter_profile::JtlFileProfile;
 use super::jmeter_sub_samples::SubSampleStatus;

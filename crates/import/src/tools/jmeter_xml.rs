@@ -270,6 +270,6 @@ mod tests {
         let run = drafts.remove(0).into_run_file("x").unwrap();
         assert_eq!(run.totals.len(), 1);
         assert_eq!(run.counts[0].redirected, 1);
-        assert!(!fwit_model::json::to_compact_string(&run).contains("u:p"));
+        assert!(!fwit_plan::json::to_compact_string(&run).contains("u:p"));
     }
 }

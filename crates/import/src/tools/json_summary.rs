@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::draft::{OpNodeIndex, RunDraft};
 use crate::error::ImportError;
 use crate::units::MAX_LATENCY_US;
-use fwit_run::import_source::ReportedSummary;
+use fwit_run_file::import_source::ReportedSummary;
 
 const MAX_COUNT: f64 = 1e12;
 /// Longest accepted run, s: a year.
@@ -163,7 +163,7 @@ impl ReportedLatency {
             op: None,
             node: None,
             count: self.count,
-            mean_us: self.mean_us.map(fwit_run::histogram_codec::round_to_three_decimals),
+            mean_us: self.mean_us.map(fwit_run_file::histogram_codec::round_to_three_decimals),
             max_us: self.max_us,
             percentiles,
         }

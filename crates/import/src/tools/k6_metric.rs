@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fwit_run::import_source::ReportedSummary;
+use fwit_run_file::import_source::ReportedSummary;
 use serde_json::{Map, Value};
 
 use crate::draft::RunDraft;

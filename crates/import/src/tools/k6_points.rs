@@ -16,9 +16,9 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
+use fwit_analysis::run::view::ThresholdResult;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_report::run::view::ThresholdResult;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
 use super::{

@@ -8,8 +8,8 @@
 //! - Ignored: `fwit_errors`, which repeats the outcomes. Warm-up requests (tag `phase`) are only
 //!   counted.
 
-use fwit_model::plan::serialization::PlanFile;
-use fwit_model::plan::{LoadModel, Plan};
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use serde::Deserialize;
 use serde_json::Value;
@@ -52,7 +52,7 @@ pub(super) fn is_script_metric(metric: &str) -> bool {
 
 /// Begins a run. `plan`: the plan's text, if the point has it.
 pub(super) fn start_script_run(draft: &mut RunDraft, plan: &str, at_us: Option<i64>) {
-    let file = fwit_model::json::parse_json::<PlanFile>(plan.as_bytes()).ok();
+    let file = fwit_plan::json::parse_json::<PlanFile>(plan.as_bytes()).ok();
     apply_plan(draft, file, true);
     draft.started_us = at_us;
 }
@@ -172,7 +172,7 @@ pub(super) fn add_script_summary(
     metrics: &K6MetricMap,
     data: ScriptSummaryData,
 ) {
-    let file = data.plan.and_then(|plan| fwit_model::json::from_value::<PlanFile>(&plan).ok());
+    let file = data.plan.and_then(|plan| fwit_plan::json::from_value::<PlanFile>(&plan).ok());
     apply_plan(draft, file, false);
     let started_us = data.started.filter(|ms| (0.0..1e15).contains(ms)).map(|ms| (ms * 1e3) as i64);
     let length_us = draft.duration_s.map(|s| (s.clamp(0.0, 1e9) * 1e6) as i64);

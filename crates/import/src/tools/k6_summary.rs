@@ -16,8 +16,8 @@
 
 use std::collections::BTreeMap;
 
-use fwit_report::run::view::ThresholdResult;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_analysis::run::view::ThresholdResult;
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -451,7 +451,7 @@ mod tests {
         let text = r#"{"setup_data":{"token":"hush"},"options":{"hush":1},"metrics":{"http_reqs":
             {"count":2,"rate":1},"http_req_failed":{"value":0.5}}}"#;
         let run = parse_first_draft(text).into_run_file("x").unwrap();
-        assert!(!fwit_model::json::to_compact_string(&run).contains("hush"));
+        assert!(!fwit_plan::json::to_compact_string(&run).contains("hush"));
         assert_eq!(run.window.measured_s, 2.0);
     }
 }

@@ -15,8 +15,8 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::OperationKind;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::locust::{
     LATENCY_DESCRIPTION, MAX_COUNT, NO_FAILURE_REASONS_WARNING, add_request_counts, op_name,

@@ -11,7 +11,7 @@ use super::{locust, locust_csv};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::run_file::file_stem;
-use fwit_report::run::view::ErrorGroup;
+use fwit_analysis::run::view::ErrorGroup;
 
 /// The tool whose files belong together.
 pub(crate) const LOCUST_TOOL_NAME: &str = locust::JSON_IMPORTER.tool;

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::OperationKind;
-use fwit_run::import_source::ReportedSummary;
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::import_source::ReportedSummary;
 
 use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
 

@@ -3,7 +3,7 @@
 //!
 //! Invariant: each request is counted once, whatever the sum rows are called and wherever they are.
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 
 use super::locust::op_name;
 use super::locust_csv::{LEGACY_AGGREGATE_NAME, MAX_NAMES};

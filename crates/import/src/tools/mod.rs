@@ -44,7 +44,7 @@ mod wrk;
 
 pub use unsupported_formats::unsupported_format_error;
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 
 use crate::csv_normalization::is_same_column_name;
 use crate::draft::RunDraft;

@@ -2,7 +2,7 @@
 //!
 //! Tested with the fixtures of both tools.
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 
 use super::find_column;
 use super::skipped_rows::warn_about_ignored_run;

@@ -12,7 +12,7 @@
 use std::borrow::Cow;
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
 use super::json_summary;

@@ -10,8 +10,8 @@
 
 use std::collections::BTreeMap;
 
-use fwit_model::protocol::OperationKind;
-use fwit_run::import_source::LatencyDetail;
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::import_source::LatencyDetail;
 use serde::Deserialize;
 use serde_json::Value;
 

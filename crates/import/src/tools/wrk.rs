@@ -12,9 +12,9 @@
 //! - Not in the file: the start time, per-second values, the statuses of failed requests, and
 //!   whether requests read or wrote.
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
 use super::hgrm::{PercentileTable, is_percentile_header};
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
@@ -406,7 +406,7 @@ mod tests {
         let text = "Running 1s test @ http://me:pw@h:1/a?token=x\n  1 threads and 1 connections\n  \
                     2 requests in 1.00s, 1KB read\nRequests/sec:  2.00\n";
         let run = parse_drafts(text).remove(0).into_run_file("x").unwrap();
-        let json = fwit_model::json::to_compact_string(&run);
+        let json = fwit_plan::json::to_compact_string(&run);
         assert!(!json.contains("pw") && !json.contains("token"), "{json}");
         assert_eq!(run.totals["/a"].issued, 2);
         assert!(run.nodes[0].url.ends_with("h:1"));

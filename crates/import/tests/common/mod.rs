@@ -9,9 +9,9 @@
 use std::io::{Cursor, Write};
 use std::path::PathBuf;
 
+use fwit_analysis::run::view::StatsRow;
 use fwit_import::{ImportEntry, ImportedItem, import_file};
-use fwit_report::run::view::StatsRow;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use serde::Deserialize;
 
 /// A file written by a tool.
@@ -53,7 +53,7 @@ pub struct ExpectedFigures {
 
 impl ExpectedFigures {
     pub fn assert_matches_run(&self, context: &str, run: &RunFile) {
-        let view = fwit_report::run::summary::build_run_view(run);
+        let view = fwit_analysis::run::summary::build_run_view(run);
         let total = &view.total;
         let within = self.within.unwrap_or(0.002);
         let near = |name: &str, expected: Option<f64>, found: f64| {
@@ -153,7 +153,7 @@ fn format_summary_row(name: &str, row: &StatsRow) -> String {
 
 /// A short summary of a run.
 pub fn format_golden_summary(run: &RunFile) -> String {
-    let view = fwit_report::run::summary::build_run_view(run);
+    let view = fwit_analysis::run::summary::build_run_view(run);
     let source = run.source.as_ref().unwrap();
     let mut out = format!(
         "{} {} {}, {:?}, {:?}, times in {}\n  “{}” from {} for {:.3} s, {} entities planned, {} seen, {} seconds\n",

@@ -10,8 +10,8 @@ use fwit_engine::environment::{
 };
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::{SimEventStream, SimTransport};
-use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::EventSubscription;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 use fwit_stats::random;

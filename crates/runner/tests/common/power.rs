@@ -11,17 +11,17 @@ mod busy;
 
 pub use busy::CpuContention;
 use busy::{ContendedClock, ContendedMachine, ContendedTransport};
+use fwit_analysis::experiment::format::{ExperimentFile, VariantFile};
+use fwit_analysis::experiment::view::ReportedVerdict;
+use fwit_analysis::experiment::{Experiment, PeriodId, compare_variants, stickiness_experiment};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{
+use fwit_plan::plan::{
     DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimDelay, SimNode, serialization,
 };
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::{ExperimentFile, VariantFile};
-use fwit_report::experiment::view::ReportedVerdict;
-use fwit_report::experiment::{Experiment, PeriodId, compare_variants, stickiness_experiment};
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 use fwit_runner::period::{self, PeriodEnvironment};
 

@@ -6,12 +6,12 @@ use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{
+use fwit_plan::plan::{
     DistributionShape, LoadModel, Plan, ServiceTime, SimCluster, SimDelay, SimNode, SimRateLimit,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_run::capacity::{Bottleneck, CapacityFinding, CapacityResult};
+use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult};
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::sim::simulated_plan;
@@ -42,7 +42,7 @@ fn run_capacity_search(plan: Plan, query: &CapacityOptions) -> CapacityResult {
     run.capacity.replace(Some(Rc::new(search)));
     let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
     let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
-    let (again, view) = fwit_report::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let (again, view) = fwit_analysis::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again.capacity, file.capacity);
     view.run.capacity.unwrap()
 }
@@ -115,7 +115,7 @@ fn reports_when_capacity_cannot_be_bracketed() {
     let mut plan = read_only_plan(single_server_cluster(constant(0.1)), 1);
     plan.load.model = LoadModel::Open {
         rate_per_s: 20.0,
-        arrivals: fwit_model::plan::ArrivalDistribution::Poisson,
+        arrivals: fwit_plan::plan::ArrivalDistribution::Poisson,
     };
     let found = run_capacity_search(plan, &capacity_query("cluster.p99 < 200ms", 120.0));
     assert_eq!(

@@ -3,14 +3,14 @@
 use std::pin::pin;
 
 use futures_util::future::{Either, select};
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::{RunView, TimelineEventKind};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::load::controls::RunControl;
-use fwit_model::plan::{ArrivalDistribution, LoadModel, Plan, chaos};
+use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan, chaos};
 use fwit_quantities::units::Micros;
-use fwit_report::run::summary;
-use fwit_report::run::view::{RunView, TimelineEventKind};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::cluster::FakeCluster;
@@ -56,7 +56,7 @@ fn run_with_user_actions(
 fn rounded_timeline(view: &RunView) -> Vec<(f64, f64, TimelineEventKind, &str)> {
     let round = |s: f64| (s * 10.0).round() / 10.0;
     let event = |e| {
-        let e: &fwit_report::run::view::TimelineEvent = e;
+        let e: &fwit_analysis::run::view::TimelineEvent = e;
         (round(e.at_s), round(e.until_s), e.kind, e.description.as_str())
     };
     view.timeline.iter().map(event).collect()

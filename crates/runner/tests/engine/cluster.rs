@@ -9,8 +9,8 @@ use fwit_engine::environment::{
     TransportError, TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_model::plan::BaseUrl;
-use fwit_model::protocol::{self, HttpMethod};
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{self, HttpMethod};
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 

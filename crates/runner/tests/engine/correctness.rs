@@ -1,9 +1,9 @@
 //! Correctness checks: lost writes, stale reads, counters that do not add up. The fake cluster
 //! records what must be found.
 
-use fwit_model::plan::{LoadModel, Plan};
+use fwit_analysis::run::view::{VerificationResult, ViolationKind};
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::{VerificationResult, ViolationKind};
 
 use super::cluster::FakeCluster;
 use super::cluster::store::FakeStore;

@@ -3,9 +3,9 @@
 
 use std::cell::Cell;
 
+use fwit_analysis::run::view::{BrowserCalibration, HealthVerdict};
 use fwit_engine::live_run::{LiveRun, StopHandle};
-use fwit_report::run::view::{BrowserCalibration, HealthVerdict};
-use fwit_run::health::DisturbanceKind;
+use fwit_run_file::health::DisturbanceKind;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::load::run_with_coarse_clock;

@@ -3,16 +3,16 @@
 use std::cell::Cell;
 use std::future::Future;
 
+use fwit_analysis::run::view::HealthVerdict;
 use fwit_engine::environment::{
     Clock, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_model::plan::{BaseUrl, stages};
-use fwit_model::protocol;
+use fwit_plan::plan::{BaseUrl, stages};
+use fwit_plan::protocol;
 use fwit_quantities::sample::NetworkTiming;
-use fwit_report::run::view::HealthVerdict;
-use fwit_run::health::DisturbanceKind;
+use fwit_run_file::health::DisturbanceKind;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::*;
@@ -98,7 +98,7 @@ fn open_model_plan(rate_per_s: f64) -> Plan {
     for (i, node) in open.cluster.nodes.iter_mut().enumerate() {
         let address = |l: usize| format!("http://l{l}.localhost:{}", 7_101 + i);
         node.extra_addresses =
-            (0..9).map(|l| fwit_model::plan::BaseUrl::parse(&address(l)).unwrap()).collect();
+            (0..9).map(|l| fwit_plan::plan::BaseUrl::parse(&address(l)).unwrap()).collect();
     }
     open
 }
@@ -112,7 +112,7 @@ fn stages_add_and_remove_clients_between_requests() {
     for node in 0..staged.cluster.nodes.len() {
         let port = 7_101 + node;
         let address = |l: usize| {
-            fwit_model::plan::BaseUrl::parse(&format!("http://l{l}.localhost:{port}")).unwrap()
+            fwit_plan::plan::BaseUrl::parse(&format!("http://l{l}.localhost:{port}")).unwrap()
         };
         staged.cluster.nodes[node].extra_addresses = (0..9).map(address).collect();
     }
@@ -157,7 +157,7 @@ fn only_aborting_thresholds_stop_the_run() {
     let run_with = |texts: &[&str]| {
         let mut plan = open_model_plan(100.0);
         let parse =
-            |t: &&str| fwit_model::plan::threshold::parse_threshold(t, &["get", "set"]).unwrap();
+            |t: &&str| fwit_plan::plan::threshold::parse_threshold(t, &["get", "set"]).unwrap();
         plan.thresholds = texts.iter().map(parse).collect();
         run_on_fake_cluster(plan, &FakeCluster::new(30.0), None)
     };

@@ -5,12 +5,12 @@
 //! 6.7 % as well.
 
 use super::cluster_model::{ClusterModel, ModelPrediction, QueueDiscipline};
-use fwit_model::plan::{
+use fwit_analysis::run::view::RunView;
+use fwit_plan::plan::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, LoadModel, Plan, ServiceTime,
     SimCluster, SimDelay, SimNode,
 };
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::RunView;
 
 use super::sim::{run_simulation, simulated_plan};
 

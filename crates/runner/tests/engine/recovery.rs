@@ -1,7 +1,7 @@
 //! An interrupted run is recovered from the data that was saved every five seconds.
 
 use super::*;
-use fwit_report::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint, recover_run};
+use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint, recover_run};
 
 /// The data that the page saves of a run, every five seconds until `cut_s`.
 fn run_saving_checkpoints_until(
@@ -17,7 +17,7 @@ fn run_saving_checkpoints_until(
         let (start, ..) = run.shared.windows.get();
         let passed = run.shared.clock.now().since(start).as_secs();
         let due = passed >= known.get() as f64 + 5.0 && passed <= cut_s;
-        if due && run.phase.get() != fwit_report::run::view::LiveRunPhase::Starting {
+        if due && run.phase.get() != fwit_analysis::run::view::LiveRunPhase::Starting {
             let report = RunReport::new(run);
             let file = report.to_recovery_file(
                 &RunMetadata::default(),

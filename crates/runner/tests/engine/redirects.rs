@@ -1,7 +1,7 @@
 //! Redirects hop by hop: every hop uses its own connection, and is a part of the response time.
 
 use super::*;
-use fwit_run::format::{LatencyBreakdownRecord, LatencyRecord};
+use fwit_run_file::format::{LatencyBreakdownRecord, LatencyRecord};
 
 /// Without stickiness, every write of a client whose node is not the leader is redirected.
 fn non_sticky_plan() -> Plan {
@@ -156,7 +156,7 @@ fn skips_leader_discovery_if_protocol_has_none() {
     let mut plain = quick_plan();
     let mut file = plain.cluster.protocol.source_file().clone();
     file.leader = None;
-    let plain_protocol = fwit_model::protocol::compile_protocol("custom", file).unwrap();
+    let plain_protocol = fwit_plan::protocol::compile_protocol("custom", file).unwrap();
     plain.cluster.protocol = std::sync::Arc::new(plain_protocol);
     let (_, view) = run_on_fake_cluster(plain, &cluster, None);
     // Writes that a follower redirects fail then, with the reason.

@@ -9,10 +9,10 @@ use fwit_engine::environment::{
     EventStream, StreamItem, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_model::protocol::{self, HttpMethod};
+use fwit_plan::protocol::{self, HttpMethod};
 use fwit_quantities::sample::NetworkTiming;
-use fwit_run::checks::{CheckKind, CheckStatus, overall_status};
-use fwit_run::verification::VerificationResult;
+use fwit_run_file::checks::{CheckKind, CheckStatus, overall_status};
+use fwit_run_file::verification::VerificationResult;
 
 /// The versions of a key at one node: when each became visible there, when it was written, and the
 /// value.

@@ -1,11 +1,11 @@
 //! Selections of a run: selecting everything gives the run's own numbers, and partial selections
 //! add up.
 
+use fwit_analysis::run::select::{RunSelection, extract_selection, view_selection};
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::RunView;
 use fwit_quantities::units::Micros;
-use fwit_report::run::select::{RunSelection, extract_selection, view_selection};
-use fwit_report::run::summary;
-use fwit_report::run::view::RunView;
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 
 use super::cluster::FakeCluster;
 use super::{quick_plan, run_on_fake_cluster};
@@ -61,8 +61,8 @@ fn selecting_everything_matches_the_whole_run() {
 fn a_part_is_a_run_that_can_be_saved_and_compared() {
     let (file, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None);
     let of_file = extract_selection(&file, &time_range_selection(3, 9));
-    let text = fwit_model::json::to_compact_string(&of_file);
-    let (again, part_view) = fwit_report::run::open_run(text.as_bytes()).unwrap();
+    let text = fwit_plan::json::to_compact_string(&of_file);
+    let (again, part_view) = fwit_analysis::run::open_run(text.as_bytes()).unwrap();
     assert_eq!((&again, part_view.id.as_str()), (&of_file, view.id.as_str()));
     assert_eq!(
         (part_view.window.warmup_s, part_view.window.measured_s, part_view.seconds.len()),

@@ -2,20 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use fwit_analysis::run::intervals::regression::{self, RuleVerdict, RunWithView};
+use fwit_analysis::run::view::RunView;
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{
+use fwit_plan::plan::{
     FollowerReadMode, FollowerWriteMode, LoadModel, Plan, SimCluster, SimOutage, SimRateLimit,
     preset_plan, preset_sim_cluster,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_report::run::intervals::regression::{self, RuleVerdict, RunWithView};
-use fwit_report::run::view::RunView;
-use fwit_run::format::{ClientRecord, RunFile};
-use fwit_run::verification::LinearizabilityResult;
+use fwit_run_file::format::{ClientRecord, RunFile};
+use fwit_run_file::verification::LinearizabilityResult;
 use fwit_runner::report::{RunMetadata, RunReport};
 use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
 
@@ -23,7 +23,7 @@ use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
 pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
     let mut plan = preset_plan("quick").unwrap();
     plan.cluster.protocol =
-        fwit_model::protocol::built_in_protocol(fwit_model::protocol::SIMULATED_PROTOCOL).unwrap();
+        fwit_plan::protocol::built_in_protocol(fwit_plan::protocol::SIMULATED_PROTOCOL).unwrap();
     plan.cluster.nodes = sim.to_plan_nodes();
     plan.cluster.sim = Some(sim);
     plan.disable_leader_stickiness = !sticky;
@@ -42,7 +42,7 @@ fn run_on_transport(transport: &SimTransport, plan: Plan, id: &str) -> (RunFile,
     );
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
     let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
-    let (again, view) = fwit_report::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let (again, view) = fwit_analysis::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again, file);
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
         assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");

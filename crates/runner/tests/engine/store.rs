@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_model::protocol::ProtocolRequest;
+use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::units::Micros;
 use serde_json::Value;
 

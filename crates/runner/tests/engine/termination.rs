@@ -1,7 +1,7 @@
 //! How runs end, and how requests without a response are reported.
 
 use super::*;
-use fwit_report::run::view::HealthVerdict;
+use fwit_analysis::run::view::HealthVerdict;
 
 /// A plan in which `clients` clients only read, for 24 measured seconds.
 fn read_only_plan(clients: u32) -> Plan {
@@ -81,7 +81,7 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
     plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
     let run = LiveRun::new(plan, cluster.clone(), cluster.clock.clone(), "r1".into(), None, stop);
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
-    let view = fwit_report::run::summary::build_run_view(
+    let view = fwit_analysis::run::summary::build_run_view(
         &RunReport::new(&run).to_run_file(ended, &RunMetadata::default()),
     );
     let ratio = view.concurrency.littles_law_ratio.unwrap();

@@ -1,7 +1,7 @@
 //! The API key is sent only to origins that the plan names or trusts, whichever node leads.
 
 use super::*;
-use fwit_report::experiment::{self, Experiment, stickiness_experiment};
+use fwit_analysis::experiment::{self, Experiment, stickiness_experiment};
 use fwit_runner::experiment::ExperimentEnvironment;
 
 const EXTERNAL_LEADER_URL: &str = "http://10.0.0.9:7101/insi";

@@ -4,12 +4,12 @@
 #[path = "../common/power.rs"]
 mod power;
 
+use fwit_analysis::experiment::{Experiment, stickiness_experiment};
 use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::variants::transports_for_variants;
-use fwit_model::plan::serialization;
+use fwit_plan::plan::serialization;
 use fwit_quantities::units::Micros;
-use fwit_report::experiment::{Experiment, stickiness_experiment};
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 use power::{DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, run_case};
 

@@ -14,17 +14,17 @@ mod period_edges;
 use std::cell::{Cell, RefCell};
 
 use crate::cluster::FakeCluster;
-use fwit_engine::live_run::StopHandle;
-use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
-use fwit_model::plan::preset_plan;
-use fwit_quantities::units::Micros;
-use fwit_report::experiment::format::ExperimentFile;
-use fwit_report::experiment::view::{ExperimentProgress, ReportedVerdict};
-use fwit_report::experiment::{
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::view::{ExperimentProgress, ReportedVerdict};
+use fwit_analysis::experiment::{
     Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome, analyze_experiment,
     extend_experiment, finish_experiment, open_experiment, stickiness_experiment,
 };
-use fwit_report::run::view::{LiveRunPhase, RunEndReason};
+use fwit_analysis::run::view::{LiveRunPhase, RunEndReason};
+use fwit_engine::live_run::StopHandle;
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_plan::plan::preset_plan;
+use fwit_quantities::units::Micros;
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
 
 fn sample_experiment_file() -> ExperimentFile {
@@ -197,7 +197,7 @@ fn busy_machine_periods_count_and_verdict_warns() {
     assert_eq!(read.verdict, ReportedVerdict::Inconclusive, "{read:?}");
     assert!(read.text.contains("undecided, because this machine delayed requests"), "{read:?}");
     let check = view.checks.iter().find(|check| check.detail == read.text).unwrap();
-    assert_eq!(check.status, fwit_report::checks::CheckStatus::Inconclusive);
+    assert_eq!(check.status, fwit_analysis::checks::CheckStatus::Inconclusive);
 }
 
 #[test]

@@ -1,12 +1,12 @@
 //! Short periods on slow clusters: effects at a period's edges must not influence the comparison.
 
 use super::*;
-use fwit_model::plan::{ArrivalDistribution, LoadModel};
-use fwit_report::experiment::format::VariantFile;
+use fwit_analysis::experiment::format::VariantFile;
+use fwit_plan::plan::{ArrivalDistribution, LoadModel};
 
 /// An experiment with two variants, on clusters with these latencies in milliseconds.
 fn run_variants_with_latencies(
-    plan: &fwit_model::plan::Plan,
+    plan: &fwit_plan::plan::Plan,
     ms: [f64; 2],
     seed: u64,
     warmup_s: f64,
@@ -40,7 +40,7 @@ fn run_variants_with_latencies(
     file_with_outcome(file, &outcome)
 }
 
-fn read_only_plan() -> fwit_model::plan::Plan {
+fn read_only_plan() -> fwit_plan::plan::Plan {
     let mut plan = preset_plan("quick").unwrap();
     plan.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get"));
     plan.subscribers = 0;

@@ -5,8 +5,8 @@ mod parts;
 mod recorded;
 mod rejected_parts;
 
-use fwit_report::run::merge::{ClockOffset, RunPart};
-use fwit_run::format::RunFile;
+use fwit_analysis::run::merge::{ClockOffset, RunPart};
+use fwit_run_file::format::RunFile;
 
 /// A part from a browser without clock offset.
 pub fn browser_part(number: u32, run: RunFile) -> RunPart {

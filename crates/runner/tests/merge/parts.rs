@@ -4,16 +4,16 @@
 use std::cell::RefCell;
 
 use futures_util::future::join_all;
+use fwit_analysis::run::merge::{ClockOffset, MergeError, RunMerger, RunPart};
+use fwit_analysis::run::recovery::{RunCheckpoint, recover_run};
+use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::{HealthVerdict, RunEndReason};
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{Plan, preset_plan, split::split_plan, threshold};
+use fwit_plan::plan::{Plan, preset_plan, split::split_plan, threshold};
 use fwit_quantities::units::Micros;
-use fwit_report::run::merge::{ClockOffset, MergeError, RunMerger, RunPart};
-use fwit_report::run::recovery::{RunCheckpoint, recover_run};
-use fwit_report::run::summary::build_run_view;
-use fwit_report::run::view::{HealthVerdict, RunEndReason};
-use fwit_run::format::RunFile;
+use fwit_run_file::format::RunFile;
 use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::browser_part;
@@ -101,7 +101,7 @@ fn a_merged_run_is_an_ordinary_one_in_any_order() {
     assert_eq!(serde_json::to_vec(&merge_all_parts(list)).unwrap(), json);
 
     // The merged run can be read like any other.
-    let (read, view) = fwit_report::run::open_run(&json).unwrap();
+    let (read, view) = fwit_analysis::run::open_run(&json).unwrap();
     assert_eq!(read, file);
     assert!(view.warnings.is_empty() && view.headlines.is_empty(), "{:?}", view.headlines);
     assert_eq!((view.total.issued, view.subscribers.published), (issued, published));

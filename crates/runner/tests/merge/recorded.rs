@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use fwit_analysis::run::merge::RunMerger;
 use fwit_engine::live_run::{LiveRun, LiveRunPhase, StopHandle};
 use fwit_engine::recorder::Recorder;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_model::plan::{Plan, preset_plan, split::split_plan};
+use fwit_plan::plan::{Plan, preset_plan, split::split_plan};
 use fwit_quantities::sample::{
     BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
 };
 use fwit_quantities::units::Micros;
-use fwit_report::run::merge::RunMerger;
-use fwit_run::format::RunEndReason;
-use fwit_run::format::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
-use fwit_run::latencies::EncodedHistogram;
+use fwit_run_file::format::RunEndReason;
+use fwit_run_file::format::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
+use fwit_run_file::latencies::EncodedHistogram;
 use fwit_runner::report::{RunMetadata, RunReport};
 use fwit_stats::error_groups::{ErrorKey, ErrorSample};
 use fwit_stats::random::RandomStream;

@@ -1,9 +1,9 @@
 //! Parts that do not belong to the run, or are damaged, are rejected with a message, and change
 //! nothing.
 
-use fwit_model::plan::split::split_plan;
-use fwit_report::run::merge::{MergeError, RunMerger};
-use fwit_run::format::RunFile;
+use fwit_analysis::run::merge::{MergeError, RunMerger};
+use fwit_plan::plan::split::split_plan;
+use fwit_run_file::format::RunFile;
 
 use super::browser_part;
 use super::parts::{plan_to_split, simulate_browser_run};

@@ -12,9 +12,9 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Headers, Performance};
 
 use fwit_engine::environment::{EventStream, StreamItem, TransportError};
-use fwit_model::protocol::stream_splitter::{SplitterOutput, StreamSplitter};
-use fwit_model::protocol::{EventStreamKind, EventSubscription};
-use fwit_model::secret::ApiKeyRedactor;
+use fwit_plan::protocol::stream_splitter::{SplitterOutput, StreamSplitter};
+use fwit_plan::protocol::{EventStreamKind, EventSubscription};
+use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
 #[wasm_bindgen(module = "/src/browser/body_stream.js")]

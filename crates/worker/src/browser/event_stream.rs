@@ -12,7 +12,7 @@ use web_sys::Performance;
 
 use super::body_events::HttpBodyEventStream;
 use fwit_engine::environment::{EventStream, StreamItem, TransportError};
-use fwit_model::secret::ApiKeyRedactor;
+use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
 /// How long a node may take to confirm the first message, ms.

@@ -16,7 +16,7 @@ use std::task::{Context, Poll, Waker};
 use wasm_bindgen::prelude::*;
 use web_sys::Headers;
 
-use fwit_model::plan::ClusterConfig;
+use fwit_plan::plan::ClusterConfig;
 
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {

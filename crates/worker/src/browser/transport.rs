@@ -17,9 +17,9 @@ use fwit_engine::diagnostics::preflights::{
 use fwit_engine::environment::{
     TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
-use fwit_model::plan::{BaseUrl, ClusterConfig};
-use fwit_model::protocol::{EventStreamKind, EventSubscription, HeaderSet, HttpMethod};
-use fwit_model::secret::ApiKeyRedactor;
+use fwit_plan::plan::{BaseUrl, ClusterConfig};
+use fwit_plan::protocol::{EventStreamKind, EventSubscription, HeaderSet, HttpMethod};
+use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::{Micros, parse_decimal};
 

@@ -15,14 +15,14 @@ use super::PagePort;
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::now_rfc3339;
 use crate::browser::transport::FetchTransport;
+use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
-use fwit_model::plan::Plan;
-use fwit_model::protocol::ProtocolRequest;
-use fwit_present::run::browser_overhead;
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::BrowserCalibration;
 use fwit_stats::histogram::new_histogram;
+use fwit_view_model::run::browser_overhead;
 
 /// How long the first requests are sent, to open connections and wake the machine up.
 const WARM_UP_DURATION: Micros = Micros(300_000);

@@ -15,7 +15,7 @@ use crate::browser::transport::FetchTransport;
 use fwit_engine::diagnostics::connection_check::{AddressProbeResult, NodeConnectionCheck};
 use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, TimingAvailability, Transport, TransportRequest};
-use fwit_model::plan::{BaseUrl, Plan};
+use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 

@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use super::DisturbanceQueue;
 use crate::browser::pressure::CpuPressureObserver;
+use fwit_analysis::run::view::DisturbanceKind;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
-use fwit_report::run::view::DisturbanceKind;
 
 /// Watches until it is dropped. Disturbances that last longer than a run, such as a hidden tab, are
 /// reported to the next run too.

@@ -10,19 +10,19 @@ use super::{PagePort, RunHandle};
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::now_rfc3339;
 use crate::browser::transport::FetchTransport;
+use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::{
+    self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
+};
+use fwit_analysis::run::view::{BrowserCalibration, RunEndReason};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::TICK_INTERVAL;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::variants::transports_for_variants;
-use fwit_messages::{FromWorker, OpenedExperiment, RunFailure, StartRequest};
-use fwit_model::plan::ClusterConfig;
+use fwit_plan::plan::ClusterConfig;
 use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_report::experiment::format::PeriodFile;
-use fwit_report::experiment::{
-    self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
-};
-use fwit_report::run::view::{BrowserCalibration, RunEndReason};
 use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_worker_protocol::{FromWorker, OpenedExperiment, RunFailure, StartRequest};
 
 /// Runs an experiment, and reports a failure to the page.
 pub(super) async fn run_experiment_task(port: PagePort, start: StartRequest, running: RunHandle) {
@@ -128,7 +128,7 @@ async fn execute_experiment(
     about.finished_at = now_rfc3339();
     let (file, view) =
         experiment::finish_experiment(&experiment, outcome, about).map_err(|e| e.to_string())?;
-    let json = fwit_model::json::to_compact_string(&file);
+    let json = fwit_plan::json::to_compact_string(&file);
     port.send_message(&FromWorker::ExperimentFinished(Box::new(OpenedExperiment { json, view })));
     Ok(())
 }
@@ -148,7 +148,7 @@ fn send_experiment_checkpoint(
     let mut about = about.clone();
     about.finished_at = now_rfc3339();
     if let Ok((file, view)) = experiment::finish_experiment(experiment, outcome, about) {
-        let json = fwit_model::json::to_compact_string(&file);
+        let json = fwit_plan::json::to_compact_string(&file);
         port.send_message(&FromWorker::ExperimentCheckpoint(Box::new(OpenedExperiment {
             json,
             view,

@@ -2,14 +2,14 @@
 
 use std::cell::RefCell;
 
+use fwit_analysis::run::operation_aliases::{OperationAliases, rename_operations};
+use fwit_analysis::run::select::{RunSelection, SelectionView, extract_selection, view_selection};
+use fwit_analysis::run::{link, summary};
 use fwit_export::{ExportFormat, ExportOutput, ExportSelection, export_run};
-use fwit_messages::run_cache::RunCache;
-use fwit_messages::{ExportedFile, LINK_FORMAT, OpenedRun, RunKey};
-use fwit_report::run::operation_aliases::{OperationAliases, rename_operations};
-use fwit_report::run::select::{RunSelection, SelectionView, extract_selection, view_selection};
-use fwit_report::run::{link, summary};
-use fwit_run::format::RunFile;
-use fwit_run::read_run_file;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::read_run_file;
+use fwit_worker_protocol::run_cache::RunCache;
+use fwit_worker_protocol::{ExportedFile, LINK_FORMAT, OpenedRun, RunKey};
 
 /// The files that were used most recently. If a file is missing here, the page sends it with the
 /// request.

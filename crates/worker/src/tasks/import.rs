@@ -6,7 +6,7 @@ use web_sys::Blob;
 use super::PagePort;
 use crate::browser::blob::BlobReader;
 use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, Interpretation};
-use fwit_messages::{FromWorker, OpenedExperiment, OpenedItem};
+use fwit_worker_protocol::{FromWorker, OpenedExperiment, OpenedItem};
 
 /// Sends the page each item of the file, and a last message at the end. A page that needs no more
 /// items ends the worker.
@@ -44,8 +44,8 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
         ImportedItem::Run(file) => Ok(OpenedItem::Run(Box::new(super::to_opened_run(&file)))),
         ImportedItem::Experiment(bytes) => {
             let (file, view) =
-                fwit_report::experiment::open_experiment(&bytes).map_err(|e| e.to_string())?;
-            let json = fwit_model::json::to_compact_string(&file);
+                fwit_analysis::experiment::open_experiment(&bytes).map_err(|e| e.to_string())?;
+            let json = fwit_plan::json::to_compact_string(&file);
             Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))
         }
         ImportedItem::Plan(text) => Ok(OpenedItem::Plan(text)),
@@ -55,7 +55,7 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
 
 pub(super) fn import_protocol(draft_json: &str, text: &str) -> Result<(String, String), String> {
     let mut draft =
-        fwit_model::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
-    let message = fwit_form::protocol::import_protocol_into_draft(&mut draft, text)?;
-    Ok((fwit_model::json::to_compact_string(&draft), message))
+        fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
+    let message = fwit_page_forms::protocol::import_protocol_into_draft(&mut draft, text)?;
+    Ok((fwit_plan::json::to_compact_string(&draft), message))
 }

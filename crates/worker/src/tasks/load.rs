@@ -11,18 +11,18 @@ use super::{PagePort, RunHandle};
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::{now_rfc3339, rfc3339_ago};
 use crate::browser::transport::FetchTransport;
+use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint};
+use fwit_analysis::run::view::LiveRunPhase;
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{LiveRun, TICK_INTERVAL};
 use fwit_engine::load::controls::RunControl;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_messages::{FromWorker, RunCheckpointData, RunFailure, StartRequest};
-use fwit_model::plan;
+use fwit_plan::plan;
 use fwit_quantities::units::Micros;
-use fwit_report::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint};
-use fwit_report::run::view::LiveRunPhase;
 use fwit_runner::early_stop::EarlyStopState;
 use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_worker_protocol::{FromWorker, RunCheckpointData, RunFailure, StartRequest};
 
 /// Time between two checkpoints of a run. They are sent with the next snapshot, which comes once
 /// per second.

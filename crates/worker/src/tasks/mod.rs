@@ -26,19 +26,19 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
 
+use fwit_analysis::experiment::ExperimentError;
+use fwit_analysis::run::view::DisturbanceKind;
+use fwit_analysis::run::{self};
 use fwit_engine::live_run::StopHandle;
 use fwit_engine::load::controls::RunControl;
-use fwit_messages::{
+use fwit_plan::plan::{Plan, ValidationProblem};
+use fwit_run_file::RunFileError;
+use fwit_run_file::format::RunFile;
+use fwit_worker_protocol::{
     Calibrate, Check, Export, FindAddresses, FromWorker, Identify, ImportProtocol, K6Script, Open,
     OpenedExperiment, OpenedItem, OpenedRun, Paired, Part, Question, Recover, Select, ToWorker,
     Try, WorkerQuery,
 };
-use fwit_model::plan::{Plan, ValidationProblem};
-use fwit_report::experiment::ExperimentError;
-use fwit_report::run::view::DisturbanceKind;
-use fwit_report::run::{self};
-use fwit_run::RunFileError;
-use fwit_run::format::RunFile;
 
 const CONTROL_CHANNEL_CAPACITY: usize = 64;
 
@@ -61,7 +61,7 @@ impl PagePort {
 
     /// Returns whether it could be sent.
     fn try_post_message(&self, message: &FromWorker) -> bool {
-        let sent = fwit_messages::encode_message(message).ok().and_then(|bytes| {
+        let sent = fwit_worker_protocol::encode_message(message).ok().and_then(|bytes| {
             let buffer = Uint8Array::from(bytes.as_slice()).buffer();
             self.scope.post_message_with_transfer(&buffer, &Array::of1(&buffer)).ok()
         });
@@ -108,7 +108,7 @@ pub fn start_message_loop() {
             Err(message) => (message, None),
         };
         let bytes = Uint8Array::new(&message).to_vec();
-        match fwit_messages::decode_message::<ToWorker>(&bytes) {
+        match fwit_worker_protocol::decode_message::<ToWorker>(&bytes) {
             Ok(ToWorker::Import { name, readings }) => {
                 import::import_file(&listener_port, &name, &readings, file);
             }
@@ -121,7 +121,7 @@ pub fn start_message_loop() {
     scope.set_onmessage(Some(listener.as_ref().unchecked_ref()));
     // Never removed, because the worker listens until it ends.
     listener.forget();
-    port.send_message(&FromWorker::Ready { build: fwit_messages::BUILD_ID.into() });
+    port.send_message(&FromWorker::Ready { build: fwit_worker_protocol::BUILD_ID.into() });
 }
 
 /// The current or last run, for messages to it.
@@ -298,11 +298,11 @@ fn parse_plan(json: &str) -> Result<Plan, String> {
     let join_problems = |problems: Vec<ValidationProblem>| {
         problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
     };
-    fwit_model::plan::serialization::parse_plan(json).map_err(join_problems)
+    fwit_plan::plan::serialization::parse_plan(json).map_err(join_problems)
 }
 
 fn to_opened_run(file: &RunFile) -> OpenedRun {
-    OpenedRun::new(fwit_model::json::to_compact_string(file), run::summary::build_run_view(file))
+    OpenedRun::new(fwit_plan::json::to_compact_string(file), run::summary::build_run_view(file))
 }
 
 /// Reads a run's or an experiment's file.
@@ -312,21 +312,22 @@ fn open_saved_file(
 ) -> Result<OpenedItem, String> {
     match run::open_run(bytes) {
         Ok((file, view)) => {
-            let opened = OpenedRun::new(fwit_model::json::to_compact_string(&file), view);
-            comparisons.cache_run_seconds(fwit_messages::RunKey::from_run(&opened), &file);
+            let opened = OpenedRun::new(fwit_plan::json::to_compact_string(&file), view);
+            comparisons.cache_run_seconds(fwit_worker_protocol::RunKey::from_run(&opened), &file);
             Ok(OpenedItem::Run(Box::new(opened)))
         }
-        Err(RunFileError::NotARun(reason)) => match fwit_report::experiment::open_experiment(bytes)
-        {
-            Ok((file, view)) => {
-                let json = fwit_model::json::to_compact_string(&file);
-                Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))
+        Err(RunFileError::NotARun(reason)) => {
+            match fwit_analysis::experiment::open_experiment(bytes) {
+                Ok((file, view)) => {
+                    let json = fwit_plan::json::to_compact_string(&file);
+                    Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))
+                }
+                Err(ExperimentError::NotAnExperiment(_)) => {
+                    Err(RunFileError::NotARun(reason).to_string())
+                }
+                Err(error) => Err(error.to_string()),
             }
-            Err(ExperimentError::NotAnExperiment(_)) => {
-                Err(RunFileError::NotARun(reason).to_string())
-            }
-            Err(error) => Err(error.to_string()),
-        },
+        }
         Err(error) => Err(error.to_string()),
     }
 }

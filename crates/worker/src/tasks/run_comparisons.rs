@@ -10,10 +10,10 @@ use std::rc::Rc;
 use gloo_timers::future::TimeoutFuture;
 
 use super::PagePort;
-use fwit_messages::{FromWorker, RunKey};
-use fwit_report::run::intervals::{IntervalJob, PerSecondLatencies, RunIntervals};
-use fwit_report::run::view::Measure;
-use fwit_run::format::RunFile;
+use fwit_analysis::run::intervals::{IntervalJob, PerSecondLatencies, RunIntervals};
+use fwit_analysis::run::view::Measure;
+use fwit_run_file::format::RunFile;
+use fwit_worker_protocol::{FromWorker, RunKey};
 
 /// Length of a slice before other messages are read, ms.
 const SLICE_MS: f64 = 50.0;
@@ -111,7 +111,7 @@ impl RunComparisonQueue {
             .and_then(|w| w.keys.get(index as usize).cloned());
         // The comparison was cancelled in the meantime.
         let Some(key) = key else { return };
-        let seconds = match fwit_run::read_run_file(json.as_bytes()) {
+        let seconds = match fwit_run_file::read_run_file(json.as_bytes()) {
             Ok(file) => self.cache_run_seconds(key, &file),
             Err(error) => {
                 self.cancel_comparison(request);

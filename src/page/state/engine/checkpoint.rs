@@ -2,7 +2,7 @@
 
 use crate::browser::locks::{WebLockGuard, acquire_in_background};
 use crate::page::state::LibraryItem;
-use fwit_messages::RunCheckpointData;
+use fwit_worker_protocol::RunCheckpointData;
 
 /// A checkpoint of the run or experiment in progress.
 pub enum ProgressCheckpoint {

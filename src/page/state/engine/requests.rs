@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::{AddressSearchCallback, CalibrationCallback, EngineClient, EngineClientInner};
 use crate::browser::document;
+use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::diagnostics::trial::TrialStep;
-use fwit_messages::{Calibrate, FindAddresses, Try};
-use fwit_model::plan::{Plan, serialization};
-use fwit_present::run::browser_overhead;
-use fwit_report::run::view::BrowserCalibration;
+use fwit_plan::plan::{Plan, serialization};
+use fwit_view_model::run::browser_overhead;
+use fwit_worker_protocol::{Calibrate, FindAddresses, Try};
 
 /// The state of the connection check.
 #[derive(Clone, Debug, PartialEq)]
@@ -63,7 +63,7 @@ impl EngineClient {
         }
         self.check.set(ConnectionCheckState::Running);
         let request =
-            fwit_messages::Check { plan_json: serialization::plan_to_json(plan), api_key };
+            fwit_worker_protocol::Check { plan_json: serialization::plan_to_json(plan), api_key };
         static LATEST_CHECK_ID: AtomicU32 = AtomicU32::new(0);
         let check_id = LATEST_CHECK_ID.fetch_add(1, Ordering::Relaxed) + 1;
         self.send_request(request, move |result| {

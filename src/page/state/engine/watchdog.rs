@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::{EngineClient, EngineStatus};
 use crate::browser::environment::monotonic_now_s;
-use fwit_report::run::view::LiveRunPhase;
+use fwit_analysis::run::view::LiveRunPhase;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A gap between two polls longer than this means that the whole page was suspended (for example,

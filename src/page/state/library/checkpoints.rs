@@ -5,7 +5,7 @@ use crate::browser::environment::{now_rfc3339, rfc3339_in_days, seconds_since};
 use crate::browser::locks;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredCheckpoint};
 use crate::page::state::{LibraryItem, run_name_from_lock};
-use fwit_messages::RunCheckpointData;
+use fwit_worker_protocol::RunCheckpointData;
 
 use leptos::prelude::*;
 
@@ -22,7 +22,7 @@ fn checkpoint_saved_at(head: &str) -> Option<String> {
     struct HeadTimestamp {
         finished_at: String,
     }
-    fwit_model::json::parse_object::<HeadTimestamp>(head.as_bytes())
+    fwit_plan::json::parse_object::<HeadTimestamp>(head.as_bytes())
         .ok()
         .map(|timestamp| timestamp.finished_at)
 }

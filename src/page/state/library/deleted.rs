@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::RunLibrary;
 use crate::browser::run_store::RemovedRun;
 use crate::page::state::LibraryItem;
-use fwit_present::library::LibraryCard;
+use fwit_view_model::library::LibraryCard;
 
 /// How long deleted items can be restored. Longer than the Undo notice is shown.
 const UNDO_WINDOW: Duration = Duration::from_secs(60);

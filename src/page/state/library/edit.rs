@@ -10,10 +10,10 @@ use leptos::prelude::*;
 use super::RunLibrary;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
 use crate::page::state::LibraryItem;
-use fwit_messages::OpenedRun;
-use fwit_present::library::LibraryCard;
-use fwit_present::library::edit::LibraryEdit;
-use fwit_run::labels::UserLabels;
+use fwit_run_file::labels::UserLabels;
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::edit::LibraryEdit;
+use fwit_worker_protocol::OpenedRun;
 
 /// Why an item was not changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -8,9 +8,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
+use fwit_analysis::run::link::encode_run_link;
 use fwit_e2e::npm;
 use fwit_e2e::pypi;
-use fwit_report::run::link::encode_run_link;
 use fwit_test_support::simulated;
 use xtask::{process, tools};
 

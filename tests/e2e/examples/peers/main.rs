@@ -9,11 +9,11 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::{LatencyBreakdown, RunView};
 use fwit_e2e::bench::median;
 use fwit_e2e::reference_loop::{self, LoopConfig};
 use fwit_e2e::{Browser, K6Runner, PageServer, TestCluster};
-use fwit_report::run::summary;
-use fwit_report::run::view::{LatencyBreakdown, RunView};
 use serde_json::{Value, json};
 
 const CLIENTS: usize = 6;
@@ -155,7 +155,7 @@ fn measure_page(
 ) -> Result<(ToolResult, LatencyBreakdown)> {
     let run = browser.eval("return fwit.start(args[0]);", &[benchmark_plan(base, seconds)])?;
     let (_, view) =
-        fwit_report::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
+        fwit_analysis::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
     let parts = view.total.parts.context("the run has no parts")?;
     Ok((result_from_view(&view)?, parts))
 }

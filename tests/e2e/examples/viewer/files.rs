@@ -78,7 +78,8 @@ impl ResultFiles {
             generate_locust_and_k6_reports(&cache, &locust, &k6)?;
         }
         let report = cache.join("fwit.html");
-        let (file, view) = fwit_report::run::open_run(run.as_bytes()).context("the run is none")?;
+        let (file, view) =
+            fwit_analysis::run::open_run(run.as_bytes()).context("the run is none")?;
         fs::write(
             &report,
             export_run(ExportFormat::HtmlReport, &file, &view, &ExportSelection::default())?.text,

@@ -97,7 +97,7 @@ fn measure_engine_rate(
     });
     let run = browser.eval("return fwit.start(args[0]);", &[plan])?;
     let (_, view) =
-        fwit_report::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
+        fwit_analysis::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
     if view.total.errors() > 0 {
         bail!("requests failed: {:?}", view.errors);
     }

@@ -3,11 +3,11 @@
 
 use std::time::{Duration, Instant};
 
+use fwit_analysis::run::view::RunView;
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions, RedirectMode};
 use fwit_e2e::{Browser, PageServer};
-use fwit_model::plan::{encode_plan_link, serialization};
+use fwit_plan::plan::{encode_plan_link, serialization};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_report::run::view::RunView;
 use serde_json::{Value, json};
 
 use super::open_page;

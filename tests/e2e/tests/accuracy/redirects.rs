@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use fwit_analysis::run::view::RunView;
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions, RedirectMode};
 use fwit_e2e::{Browser, PageServer};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_report::run::view::RunView;
 use serde_json::{Value, json};
 
 use super::{ROUND_MEASURED, ROUND_WARMUP, RUN_TIMEOUT, open_page};

@@ -1,6 +1,6 @@
 //! The steps of a search: sets the rate, waits, and evaluates the recorded seconds.
 
-use fwit_model::plan::threshold::ThresholdMetric;
+use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_stats::sparse::{SparseHistogram, bucket_range};
@@ -9,7 +9,7 @@ use super::bottleneck::{LatencyTotals, StepMeasurements};
 use super::{CapacityResult, CapacitySearch, CapacityStep, MAX_FAILURE_FRACTION, to_search_step};
 use crate::environment::{Clock, Transport};
 use crate::live_run::{LiveRun, TICK_INTERVAL};
-use fwit_run::health::DisturbanceKind;
+use fwit_run_file::health::DisturbanceKind;
 
 /// The start of a step, in which the cluster adapts to the rate, s. It is not measured.
 const SETTLE_TIME_S: u64 = 1;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use fwit_model::protocol::OperationKind;
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::draft::{classify_failure, url_origin};

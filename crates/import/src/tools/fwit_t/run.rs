@@ -7,10 +7,10 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use fwit_model::protocol::OperationKind;
+use fwit_analysis::run::view::{SubscriberResults, SubscriberStats};
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_report::run::view::{SubscriberResults, SubscriberStats};
-use fwit_run::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
 use super::lines::{
     OPERATIONS, TableColumn, flag_value, is_cancellation_error, operation_from_error,

@@ -3,10 +3,10 @@
 
 use std::time::{Duration, Instant};
 
+use fwit_analysis::run::view::DisturbanceKind;
 use fwit_e2e::reference_loop::LoopConfig;
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer, reference_loop};
-use fwit_report::run::view::DisturbanceKind;
 use serde_json::json;
 
 use super::super::{await_recorded_run, get_only_plan, open_page, start_run};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use fwit_analysis::run::view::Measure;
 use fwit_e2e::server::{LatencyProfile, MockServerOptions, RequestRecord};
-use fwit_report::run::view::Measure;
 use serde_json::json;
 
 use super::super::{RELATIVE_TOLERANCE, percentile, run_against_mock_server};

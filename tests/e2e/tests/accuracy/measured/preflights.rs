@@ -9,7 +9,7 @@ use fwit_e2e::{Browser, PageServer};
 use fwit_engine::diagnostics::preflights::{
     DEFAULT_PREFLIGHT_AGE, ForecastAssumptions, forecast_preflights,
 };
-use fwit_model::plan::serialization;
+use fwit_plan::plan::serialization;
 use fwit_quantities::units::Micros;
 use serde_json::{Value, json};
 

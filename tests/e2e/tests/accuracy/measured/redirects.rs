@@ -1,9 +1,9 @@
 //! Redirects: every part of a response time is attributed correctly, whichever node received the
 //! request first.
 
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_e2e::reference_loop::{self, LoopConfig};
 use fwit_e2e::{Browser, PageServer};
-use fwit_report::run::view::{Measure, RunView};
 use serde_json::{Value, json};
 
 use super::super::redirects::{MockCluster, non_sticky_write_plan};

@@ -1,0 +1,118 @@
+//! Builds the list of checks from a plan, and evaluates it with the evidence in a run file.
+//!
+//! The page and the CLI both use this list for every verdict. This module does not handle exit
+//! codes or the output formats of checks. No rule depends on human-readable text.
+//!
+//! cli/tests/cli/checks.rs tests every command against every kind of broken server.
+
+mod correctness;
+mod events;
+mod planned;
+mod requests;
+
+use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
+use fwit_run_file::count_format::format_count;
+use fwit_run_file::faults::FaultResult;
+use fwit_run_file::format::{RunEndReason, RunFile};
+use fwit_run_file::health::ThresholdResult;
+
+pub use self::planned::{default_check, planned_checks};
+
+/// A status, and the evidence for it.
+type CheckEvaluation = (CheckStatus, String);
+
+/// The checks that were planned for this run, with their results. Failed faults come first.
+pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
+    let mut checks = if file.checks.is_empty() {
+        planned::infer_checks_from_evidence(file)
+    } else {
+        file.checks.clone()
+    };
+    // The user may inject faults that are not in the plan, and a violation counts even if the plan
+    // has no check for it.
+    let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
+    for check in faults.chain(correctness::violated_check_kinds(file).map(default_check)) {
+        if !checks.iter().any(|known| (known.kind, &known.name) == (check.kind, &check.name)) {
+            checks.push(check);
+        }
+    }
+    let mut checks: Vec<Check> =
+        checks.into_iter().map(|check| evaluate_check(check, file)).collect();
+    checks.sort_by_key(|check| !check.is_failed_fault());
+    checks
+}
+
+fn evaluate_check(check: Check, file: &RunFile) -> Check {
+    let evaluation = match check.kind {
+        CheckKind::Fault => file.faults.iter().find(|f| f.text == check.name).map(evaluate_fault),
+        CheckKind::LoadCompleted => Some(evaluate_load_completed(file)),
+        CheckKind::Requests => Some(requests::evaluate_error_share(file)),
+        CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
+        CheckKind::ReadsReturnValues => Some(requests::evaluate_reads_return_values(file)),
+        CheckKind::EventsDelivered => Some(events::evaluate_event_delivery(&file.subscribers)),
+        CheckKind::Threshold => {
+            file.thresholds.iter().find(|t| t.text == check.name).map(evaluate_threshold)
+        }
+        CheckKind::CapacityLimit => {
+            file.capacity.as_ref().and_then(requests::evaluate_capacity_limit)
+        }
+        kind if kind.is_correctness() => correctness::evaluate_correctness_check(kind, file),
+        _ => return check,
+    };
+    let (status, detail) =
+        evaluation.unwrap_or_else(|| (NotChecked, "the run has no result for it".into()));
+    check.with_result(status, detail)
+}
+
+/// The check of a threshold, also for a run in progress.
+pub fn threshold_check(result: &ThresholdResult) -> Check {
+    let (status, detail) = evaluate_threshold(result);
+    Check::new(CheckKind::Threshold, &result.text).with_result(status, detail)
+}
+
+fn evaluate_threshold(result: &ThresholdResult) -> CheckEvaluation {
+    let status = result.pass.map_or(NotChecked, |passed| if passed { Passed } else { Failed });
+    let suffix = if result.stopped { "; it ended the run" } else { "" };
+    (status, format!("{}{suffix}", result.value_text))
+}
+
+/// A fault that did not happen says nothing about the cluster, so it never counts as failed.
+fn evaluate_fault(fault: &FaultResult) -> CheckEvaluation {
+    let error = fault.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
+    match fault {
+        FaultResult { failed: 1.., injected: 0, .. } => {
+            (NotChecked, format!("the fault could not be injected{error}"))
+        }
+        FaultResult { failed: 1.., .. } => {
+            let attempts = fault.failed.saturating_add(fault.injected);
+            (NotChecked, format!("{} of {attempts} injections failed{error}", fault.failed))
+        }
+        FaultResult { not_undone: 1.., .. } => {
+            (NotChecked, format!("the fault could not be undone, and may still be active{error}"))
+        }
+        FaultResult { injected: 1.., .. } => {
+            (Passed, format!("injected {}", format_count(fault.injected.into(), "time")))
+        }
+        FaultResult { is_random: true, .. } => {
+            (Inconclusive, "by chance, the fault was never injected".into())
+        }
+        _ => (NotChecked, "the load ended before the fault was injected".into()),
+    }
+}
+
+fn evaluate_load_completed(file: &RunFile) -> CheckEvaluation {
+    let lost = file.browsers.iter().filter(|browser| !browser.is_complete()).count();
+    let is_aborted = file.thresholds.iter().any(|threshold| threshold.stopped);
+    match file.ended {
+        _ if lost > 0 => {
+            (NotChecked, format!("{lost} of {} browsers did not finish", file.browsers.len()))
+        }
+        RunEndReason::Recovered => {
+            (NotChecked, "the page was closed or crashed during the run".into())
+        }
+        RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
+        RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
+        RunEndReason::Completed => (Passed, "it ran as planned".into()),
+    }
+}

@@ -1,0 +1,140 @@
+//! The checks that a plan's mix and protocol can exercise.
+
+use fwit_plan::plan::chaos::ChaosAction;
+use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
+use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
+use fwit_run_file::format::RunFile;
+
+use super::{Check, CheckKind};
+
+/// The checks of a plan, before there is any evidence.
+pub fn planned_checks(plan: &Plan) -> Vec<Check> {
+    let faults = plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. }));
+    let mut checks: Vec<Check> =
+        faults.map(|line| Check::new(CheckKind::Fault, &line.text)).collect();
+    checks.extend(DEFAULT_CHECK_KINDS.map(default_check));
+    if plan.verify {
+        checks.extend(applicable_correctness_kinds(plan).map(default_check));
+    }
+    checks.extend(plan.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text)));
+    checks
+}
+
+const DEFAULT_CHECK_KINDS: [CheckKind; 3] =
+    [CheckKind::LoadCompleted, CheckKind::Requests, CheckKind::Operations];
+
+/// A check with the default name of its kind. These names are JUnit test names and must not change.
+pub fn default_check(kind: CheckKind) -> Check {
+    let name = match kind {
+        CheckKind::LoadCompleted => "the load is complete",
+        CheckKind::Requests => "requests are answered",
+        CheckKind::Operations => "no operation always fails",
+        CheckKind::ReadsReturnValues => "reads return values",
+        CheckKind::WritesKept => "acknowledged writes are kept",
+        CheckKind::NodesAgree => "nodes have the same values",
+        CheckKind::RefusedWrites => "refused writes have no effect",
+        CheckKind::ValuesMatch => "values are as written",
+        CheckKind::ReadsAreFresh => "reads find the newest value",
+        CheckKind::Counters => "counters add up",
+        CheckKind::Linearizable => "keys are linearizable",
+        CheckKind::EventsDelivered => "events are delivered",
+        CheckKind::BenchmarkNumbers => "the compared numbers vary",
+        CheckKind::Bisection => "the commit is confirmed",
+        // These are named after their text in the plan or on the command line.
+        CheckKind::Fault
+        | CheckKind::Threshold
+        | CheckKind::CapacityLimit
+        | CheckKind::BaselineRule
+        | CheckKind::Comparison
+        | CheckKind::Unknown => "",
+    };
+    Check::new(kind, name)
+}
+
+fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> {
+    let protocol = &plan.cluster.protocol;
+    let mix: Vec<&Operation> = plan.operations_in_mix().collect();
+    let stores = |pool| mix.iter().any(|op| op.written_key_pool() == Some(pool));
+    let reads = |pool| mix.iter().any(|op| op.read_key_pool() == Some(pool));
+    let pools = [KeyPool::Values, KeyPool::Blobs];
+    let is_read_back =
+        pools.iter().any(|p| stores(*p) && protocol.read_back_operation_index(*p).is_some());
+    let increments =
+        mix.iter().any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
+    let has_fresh_reads =
+        protocol.supports_leader_discovery() || mix.iter().any(|op| op.linearizable);
+    let has_unique_values = plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES;
+    let publishes = mix.iter().any(|op| op.kind == OperationKind::Publish);
+    let exercised = [
+        (CheckKind::ReadsReturnValues, mix.iter().any(|op| op.kind == OperationKind::Read)),
+        (CheckKind::WritesKept, is_read_back),
+        (
+            CheckKind::NodesAgree,
+            is_read_back && !protocol.supports_leader_discovery() && plan.cluster.nodes.len() > 1,
+        ),
+        (CheckKind::ValuesMatch, is_read_back),
+        (CheckKind::ReadsAreFresh, pools.iter().any(|pool| stores(*pool) && reads(*pool))),
+        (
+            CheckKind::Counters,
+            increments && protocol.read_back_operation_index(KeyPool::Values).is_some(),
+        ),
+        (
+            CheckKind::Linearizable,
+            stores(KeyPool::Values)
+                && reads(KeyPool::Values)
+                && has_fresh_reads
+                && has_unique_values,
+        ),
+        (CheckKind::EventsDelivered, publishes && plan.subscribers > 0),
+    ];
+    let mut kinds: Vec<CheckKind> =
+        exercised.into_iter().filter(|(_, is_on)| *is_on).map(|(kind, _)| kind).collect();
+    // If `verify` can compare nothing with what was written, the result must say so.
+    if kinds.iter().all(|kind| *kind == CheckKind::ReadsReturnValues) {
+        kinds.push(CheckKind::WritesKept);
+    }
+    kinds.into_iter()
+}
+
+/// Infers the checks of a file that lists none, because it comes from an earlier release or another
+/// tool. Its protocol may have changed since, so the list is derived from the evidence in the file.
+pub(super) fn infer_checks_from_evidence(file: &RunFile) -> Vec<Check> {
+    let has_counts = file.source.is_none() || file.totals.values().any(|counts| counts.issued > 0);
+    let has_kind = |kind| {
+        let mut operations = file.operations.iter().filter(|op| op.kind == kind);
+        operations.any(|op| file.totals.get(&op.name).is_some_and(|counts| counts.issued > 0))
+    };
+    let verification = file.verification.as_ref();
+    let verifies = file.plan.verify && file.source.is_none();
+    let has = |is_there: fn(&fwit_run_file::verification::VerificationResult) -> bool| {
+        verification.is_some_and(is_there)
+    };
+    let has_counters = has(|v| {
+        let counters = &v.counters;
+        counters.right > 0 || !counters.unchecked.is_empty()
+    });
+    let has_keys = has(|v| v.read_back_key_count() > 0 || v.unchecked > 0);
+    let kinds = [
+        (CheckKind::LoadCompleted, file.source.is_none()),
+        (CheckKind::Requests, has_counts && file.capacity.is_none()),
+        (CheckKind::Operations, has_counts),
+        (CheckKind::ReadsReturnValues, verifies && has_kind(OperationKind::Read)),
+        (CheckKind::WritesKept, has_keys || verifies && !has_counters),
+        (CheckKind::ValuesMatch, has(|v| v.present > v.not_compared)),
+        (CheckKind::ReadsAreFresh, has(|v| v.reads.iter().any(|reads| reads.checked > 0))),
+        (CheckKind::Counters, has_counters),
+        (
+            CheckKind::Linearizable,
+            has(|v| v.linearizable.as_ref().is_some_and(|order| order.not_checked.is_none())),
+        ),
+        (
+            CheckKind::EventsDelivered,
+            verifies && !file.subscribers.list.is_empty() && has_kind(OperationKind::Publish),
+        ),
+    ];
+    let fixed = kinds.into_iter().filter(|(_, is_on)| *is_on).map(|(kind, _)| default_check(kind));
+    let limit =
+        file.capacity.iter().map(|found| Check::new(CheckKind::CapacityLimit, &found.limit));
+    let thresholds = file.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text));
+    fixed.chain(limit).chain(thresholds).collect()
+}

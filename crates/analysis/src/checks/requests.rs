@@ -1,0 +1,160 @@
+//! The checks on the outcomes of requests.
+
+use fwit_plan::plan::threshold::{self, ThresholdMetric};
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::units::format_three_digits;
+use fwit_run_file::capacity::{CapacityFinding, CapacityResult};
+use fwit_run_file::count_format::{format_count, format_with_commas};
+use fwit_run_file::format::{OutcomeCounts, RunFile};
+
+use super::CheckEvaluation;
+use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use crate::run::headline_warnings::MOSTLY_FAILED_SHARE;
+
+/// With fewer requests, an operation's failures may be due to chance.
+const MIN_REQUESTS_TO_FAIL: u64 = 20;
+/// Maximum number of operations named in a message.
+const MAX_LISTED_OPERATIONS: usize = 5;
+
+const NOTHING_MEASURED_MESSAGE: &str = "no request was measured";
+
+/// The operation of each error threshold; `None` for one that covers all operations.
+fn error_threshold_operations(file: &RunFile) -> Vec<Option<String>> {
+    let ops: Vec<&str> = file.operations.iter().map(|op| op.name.as_str()).collect();
+    // A capacity search skips the plan's thresholds, but they still say which errors are expected.
+    let skipped = file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
+    let texts = file.thresholds.iter().map(|threshold| &threshold.text).chain(skipped);
+    let parsed = texts.filter_map(|text| threshold::parse_threshold(text, &ops).ok());
+    parsed.filter(|t| t.metric == ThresholdMetric::Errors).map(|t| t.op).collect()
+}
+
+fn sum_counts<'a>(counts: impl Iterator<Item = &'a OutcomeCounts>) -> OutcomeCounts {
+    counts.fold(OutcomeCounts::default(), |mut sum, counts| {
+        sum.merge(counts);
+        sum
+    })
+}
+
+/// `, most often “HTTP 500” at n1`, for the errors of these operations.
+fn describe_most_frequent_error(file: &RunFile, is_included: impl Fn(&str) -> bool) -> String {
+    let groups = file.errors.iter().filter(|group| is_included(&group.op));
+    let most = groups.max_by_key(|group| group.count);
+    most.map(|group| format!(", most often “{}” at {}", group.text, group.node)).unwrap_or_default()
+}
+
+fn describe_failure_count(counts: &OutcomeCounts) -> String {
+    let ended = counts.successes().saturating_add(counts.errors());
+    format!("{} of {} failed", format_with_commas(counts.errors()), format_count(ended, "request"))
+}
+
+/// Fails if no request succeeded, or more than half of those without an error threshold failed.
+pub(super) fn evaluate_error_share(file: &RunFile) -> CheckEvaluation {
+    let total = sum_counts(file.totals.values());
+    // Requests of the warm-up may have ended in the measured time.
+    if total.issued == 0 && file.counts.iter().all(|counts| counts.completed_count() == 0) {
+        return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
+    }
+    if total.successes() == 0 {
+        return (
+            Failed,
+            format!("no request succeeded{}", describe_most_frequent_error(file, |_| true)),
+        );
+    }
+    let thresholds = error_threshold_operations(file);
+    let has_no_threshold =
+        |op: &str| !thresholds.iter().any(|of| of.as_ref().is_none_or(|name| name == op));
+    let rest =
+        sum_counts(file.totals.iter().filter(|(op, _)| has_no_threshold(op)).map(|(_, c)| c));
+    let ended = rest.successes().saturating_add(rest.errors());
+    let has_enough = thresholds.is_empty() || ended >= MIN_REQUESTS_TO_FAIL;
+    if has_enough && rest.errors() as f64 > MOSTLY_FAILED_SHARE * ended as f64 {
+        let scope = if thresholds.is_empty() { "" } else { " in operations without a threshold" };
+        let error = describe_most_frequent_error(file, has_no_threshold);
+        return (Failed, format!("{}{scope}{error}", describe_failure_count(&rest)));
+    }
+    let (not_found, conflicts) =
+        (format_with_commas(total.not_found), format_with_commas(total.conflict));
+    (
+        Passed,
+        format!("{}; not found {not_found}, conflict {conflicts}", describe_failure_count(&total)),
+    )
+}
+
+/// Fails if all requests of an operation failed, unless the plan has `OPERATION.errors` for it.
+pub(super) fn evaluate_failing_operations(file: &RunFile) -> CheckEvaluation {
+    if file.totals.values().all(|counts| counts.successes() == 0 && counts.errors() == 0) {
+        return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
+    }
+    let thresholds = error_threshold_operations(file);
+    let failing = file.totals.iter().filter(|(op, counts)| {
+        let has_threshold = thresholds.iter().flatten().any(|name| name == *op);
+        counts.successes() == 0 && counts.errors() > 0 && !has_threshold
+    });
+    let (certain, rare): (Vec<_>, Vec<_>) =
+        failing.partition(|(_, counts)| counts.errors() >= MIN_REQUESTS_TO_FAIL);
+    let describe = |list: &[(&String, &OutcomeCounts)]| {
+        let each = list.iter().take(MAX_LISTED_OPERATIONS).map(|(op, counts)| {
+            let error = describe_most_frequent_error(file, |name| name == *op);
+            format!(
+                "“{op}” failed in all of its {}{error}",
+                format_count(counts.errors(), "request")
+            )
+        });
+        let more = list.len().checked_sub(MAX_LISTED_OPERATIONS).filter(|more| *more > 0);
+        each.chain(more.map(|more| format!("and {more} more"))).collect::<Vec<_>>().join("; ")
+    };
+    let has_only_conflicts = |(_, counts): &(&String, &OutcomeCounts)| {
+        counts.conflict >= MIN_REQUESTS_TO_FAIL && counts.conflict == counts.successes()
+    };
+    if !certain.is_empty() {
+        (Failed, describe(&certain))
+    } else if !rare.is_empty() {
+        (
+            Inconclusive,
+            format!("{}. It takes {MIN_REQUESTS_TO_FAIL} to fail the run", describe(&rare)),
+        )
+    } else if let Some((op, counts)) = file.totals.iter().find(has_only_conflicts) {
+        (
+            Inconclusive,
+            format!("“{op}” never succeeded: {}", format_count(counts.conflict, "conflict")),
+        )
+    } else {
+        let succeeded = file.totals.values().filter(|counts| counts.successes() > 0).count();
+        (Passed, format!("{} had successful requests", format_count(succeeded as u64, "operation")))
+    }
+}
+
+/// The counts of all operations of a kind. Includes the warm-up, because `verify` covers it too.
+pub(super) fn total_counts_for_kind(file: &RunFile, kind: OperationKind) -> OutcomeCounts {
+    let is_of_kind = |name: &str| file.operations.iter().any(|o| o.name == name && o.kind == kind);
+    let all = file.totals.iter().chain(&file.warmup_totals);
+    sum_counts(all.filter(|(op, _)| is_of_kind(op)).map(|(_, counts)| counts))
+}
+
+pub(super) fn evaluate_reads_return_values(file: &RunFile) -> CheckEvaluation {
+    let reads = total_counts_for_kind(file, OperationKind::Read);
+    let all = format_count(reads.issued, "read");
+    match (reads.ok, reads.issued) {
+        (0, 0) => (Inconclusive, "no read was sent".into()),
+        (0, _) => {
+            let not_found = format_with_commas(reads.not_found);
+            let advice = "Do the reads ask for the keys that the writes store?";
+            (
+                NotChecked,
+                format!("none of {all} returned a value ({not_found} not found). {advice}"),
+            )
+        }
+        (found, _) => (Passed, format!("{} of {all}", format_with_commas(found))),
+    }
+}
+
+pub(super) fn evaluate_capacity_limit(capacity: &CapacityResult) -> Option<CheckEvaluation> {
+    let rate = format_three_digits(capacity.per_s);
+    match capacity.found {
+        CapacityFinding::Between | CapacityFinding::AtLeast => {
+            Some((Passed, format!("met at {rate} requests/s")))
+        }
+        CapacityFinding::Missed => Some((Failed, format!("not met even at {rate} requests/s"))),
+        CapacityFinding::Nothing => None,
+    }
+}

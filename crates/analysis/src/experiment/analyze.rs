@@ -1,0 +1,461 @@
+//! Computes the view of an experiment from its file.
+
+use std::collections::BTreeMap;
+
+use super::compare::{VariantComparisons, compare_variants};
+use super::format::{ExperimentFile, PeriodFile, VariantFile};
+use super::half_load::with_half_load;
+use super::merge::merge_periods;
+use super::metrics::{
+    LatencyDistribution, OPERATION_GROUP_NAMES, count_successes_and_errors, primary_metrics,
+};
+use super::model::{MIN_PAIRS, min_pairs_for_significance};
+use super::outlier_detection;
+use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
+use crate::run::summary;
+use fwit_quantities::units::format_three_digits;
+use fwit_run_file::RunFileError;
+use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::format::OutcomeCounts;
+use fwit_stats::drift::mann_kendall_test;
+use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
+use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
+
+/// The percentiles at which the curves have points.
+const CURVE_QUANTILES: [f64; 23] = [
+    0.0, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.75, 0.8, 0.85, 0.9, 0.93, 0.95, 0.97, 0.98,
+    0.985, 0.99, 0.995, 0.998, 0.999, 0.9999,
+];
+
+/// Computes the view of an experiment.
+///
+/// # Errors
+/// If a period's run is inconsistent or can't be read.
+pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFileError> {
+    let compared = compare_variants(file)?;
+    let mut variants = Vec::with_capacity(file.variants.len());
+    let mut curves = Vec::new();
+    for (i, variant) in file.variants.iter().enumerate() {
+        let periods: Vec<&PeriodFile> =
+            compared.pairs.iter().filter_map(|p| file.periods.get(*p.get(i)?)).collect();
+        let run = merge_periods(&periods, &variant.name);
+        curves.extend(variant_percentile_curves(i, &compared));
+        variants.push(VariantView {
+            name: variant.name.clone(),
+            changes: variant
+                .changes
+                .iter()
+                .map(|(path, value)| (path.clone(), fwit_plan::json::to_compact_string(value)))
+                .collect(),
+            run: run.as_ref().map(summary::build_run_view),
+        });
+    }
+    let metrics = primary_metrics();
+    let text =
+        |map: &BTreeMap<String, String>| map.iter().map(|(k, v)| (k.clone(), v.clone())).collect();
+    let periods =
+        file.periods.iter().zip(&compared.period_metrics).map(|(p, measured)| PeriodView {
+            pair: p.pair,
+            attempt: p.attempt,
+            variant: p.variant,
+            started_s: p.started_s,
+            values: metrics.iter().map(|w| w.value_in_period(measured)).collect(),
+            excluded: exclusion_reason(file, &compared, p),
+            leader: p.leader[1].clone(),
+            error_share: measured.error_share,
+            run_id: p.run.id.clone(),
+        });
+    let mut view = ExperimentView {
+        checks: Vec::new(),
+        is_benchmark: file.benchmark.is_some(),
+        id: file.id.clone(),
+        name: file.name.clone(),
+        labels: file.labels.clone(),
+        started_at: file.started_at.clone(),
+        finished_at: file.finished_at.clone(),
+        ended: file.ended,
+        trouble: file.trouble.clone(),
+        half_load_setup: compared
+            .is_generator_overloaded
+            .then(|| with_half_load(file))
+            .flatten()
+            .map(|(half, description)| (fwit_plan::json::to_compact_string(&half), description)),
+        pairs: file.design.pairs,
+        pairs_used: compared.pairs.len() as u32,
+        min_pairs: min_pairs_for_significance(file.variants.len()),
+        extendable: file.design.extendable,
+        period_s: file.design.period_s,
+        settle_s: file.design.settle_s,
+        metrics: metrics.iter().map(|w| (w.to_metric(&file.margins).name, w.unit())).collect(),
+        periods: periods.collect(),
+        drift: detect_drift(file, &compared),
+        notes: build_experiment_notes(file, &compared),
+        environment: text(&file.environment),
+        calibration: text(&file.calibration),
+        plan: file.base.clone(),
+        comparisons: compared.comparisons,
+        variants,
+        curves,
+    };
+    let benchmark_checks = match &file.benchmark {
+        Some(benchmark) => super::benchmark::fill_benchmark_view(file, benchmark, &mut view)?,
+        None => Vec::new(),
+    };
+    view.checks = super::checks::evaluate_experiment_checks(file, &view, benchmark_checks);
+    Ok(view)
+}
+
+/// Why a period is excluded from the comparison: it is invalid itself, or its pair is unusable.
+fn exclusion_reason(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+    period: &PeriodFile,
+) -> Option<String> {
+    let of_pair = |p: &&PeriodFile| (p.pair, p.attempt) == (period.pair, period.attempt);
+    let used =
+        compared.pairs.iter().flatten().filter_map(|i| file.periods.get(*i)).any(|p| of_pair(&p));
+    if used {
+        return None;
+    }
+    let other = || file.periods.iter().filter(of_pair).find_map(|p| p.invalid.as_ref());
+    Some(period.invalid.clone().unwrap_or_else(|| match other() {
+        Some(_) => "the other period of its pair is excluded".into(),
+        None => "its pair was not finished".into(),
+    }))
+}
+
+fn detect_drift(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<DriftView> {
+    let period_indexes: Vec<usize> =
+        compared.pairs.iter().filter_map(|p| p.first().copied()).collect();
+    let start_times_s: Vec<f64> =
+        period_indexes.iter().filter_map(|i| Some(file.periods.get(*i)?.started_s)).collect();
+    // One step of the series is the mean time between two periods.
+    let span = start_times_s.last().copied().unwrap_or_default()
+        - start_times_s.first().copied().unwrap_or_default();
+    let minutes = span / start_times_s.len().saturating_sub(1).max(1) as f64 / 60.0;
+    let drift_view = |metric: super::metrics::MetricSelector| {
+        let values: Option<Vec<f64>> = period_indexes
+            .iter()
+            .map(|i| metric.value_in_period(compared.period_metrics.get(*i)?))
+            .collect();
+        let d = mann_kendall_test(&values?).ok()?;
+        let name = metric.to_metric(&file.margins).name;
+        Some(DriftView {
+            name,
+            p: d.p,
+            drifts: d.is_significant(),
+            per_minute: d.relative_slope / minutes,
+        })
+    };
+    primary_metrics().into_iter().filter_map(drift_view).collect()
+}
+
+/// The percentile curves of a variant, as described at [`CurveView`].
+fn variant_percentile_curves(
+    variant: usize,
+    compared: &VariantComparisons,
+) -> Vec<PercentileCurveView> {
+    let group_curve = |(group, name): (usize, &&str)| {
+        let period =
+            |pair: &Vec<usize>| compared.period_metrics.get(*pair.get(variant)?)?.groups.get(group);
+        let periods: Vec<&LatencyDistribution> = compared.pairs.iter().filter_map(period).collect();
+        let count: u64 = periods.iter().map(|l| l.successes.total()).sum();
+        let points = percentile_curve_points(&periods);
+        let view = PercentileCurveView {
+            variant: variant as u32,
+            group: (*name).to_string(),
+            count,
+            points,
+        };
+        (!view.points.is_empty()).then_some(view)
+    };
+    OPERATION_GROUP_NAMES.iter().enumerate().filter_map(group_curve).collect()
+}
+
+/// The points of [`CurveView`], up to the highest percentile for which every period has enough
+/// successful requests.
+fn percentile_curve_points(periods: &[&LatencyDistribution]) -> Vec<[f64; 4]> {
+    let point = |&p: &f64| {
+        let log = |l: &&LatencyDistribution| l.quantile(p).filter(|q| *q > 0.0).map(libm::log);
+        let logs: Vec<f64> = periods.iter().map(log).collect::<Option<_>>()?;
+        let value = libm::exp(hodges_lehmann_estimate(&logs).ok()?);
+        let band = hodges_lehmann_interval(&logs, 0.95).ok().flatten();
+        let [low, high] = band.map_or([f64::NAN; 2], |i| [libm::exp(i.low), libm::exp(i.high)]);
+        Some([p, value, low, high])
+    };
+    CURVE_QUANTILES.iter().filter_map(point).collect()
+}
+
+fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Some(shares) = &compared.page_clock_shares {
+        let variants: Vec<_> = file
+            .variants
+            .iter()
+            .zip(shares)
+            .map(|(variant, share)| format!("{}: {:.1} %", variant.name, 100.0 * share))
+            .collect();
+        notes.push(format!(
+            "The variants were not timed by the same clock (share of the answers on the page's clock, \
+             {}). So latencies are compared as response times, which the page's clock takes for \
+             all variants: they include the wait for slots and the browser's part.",
+            variants.join("; ")
+        ));
+    }
+    let (used, claim) = (compared.pairs.len(), min_pairs_for_significance(file.variants.len()));
+    if file.ended.is_some() && (MIN_PAIRS as usize..claim as usize).contains(&used) {
+        notes.push(format!(
+            "With {used} pairs no difference can be claimed, however large: corrected over all \
+             comparisons, the randomization test needs {claim}."
+        ));
+    }
+    for c in &compared.comparisons {
+        let [ab, ba] = c.orders;
+        if used >= claim as usize && (ab.min(ba) as usize) < MIN_PAIRS_PER_ORDER {
+            notes.push(format!(
+                "{} ran first in {ab} pairs and {} in {ba}, by chance: too uneven to separate a \
+                 difference from a drift. Add pairs.",
+                c.a, c.b
+            ));
+        }
+    }
+    if !file.extended.is_empty() || file.design.stop_when_decided.is_some() {
+        let reason = match file.extended.as_slice() {
+            [] => "It was looked at after every pair".to_string(),
+            [pairs] => format!("Pairs were added after a look at {pairs}"),
+            many => format!("Pairs were added {} times after a look", many.len()),
+        };
+        notes.push(format!(
+            "{reason}, so p-values of one fixed size do not hold. Verdicts and intervals are by \
+             e-values, which hold at any time."
+        ));
+    }
+    notes.extend(outlier_detection::outlier_period_notes(file, compared));
+    notes.extend(outlier_detection::carryover_effect_note(file, compared));
+    notes.extend(failures_note(file));
+    notes.extend(event_delivery_note(file));
+    let counted: Vec<_> =
+        compared.pairs.iter().flatten().filter_map(|i| compared.period_metrics.get(*i)).collect();
+    let bounds =
+        primary_metrics().into_iter().filter(|w| counted.iter().any(|m| w.is_lower_bound(m)));
+    let bounds: Vec<String> = bounds.map(|w| w.to_metric(&file.margins).name).collect();
+    if !bounds.is_empty() {
+        notes.push(format!(
+            "In some periods {} fell among requests that were given up: the longest wait is used \
+             instead, so the variant that fails is really slower than shown.",
+            bounds.join(", ")
+        ));
+    }
+    if !compared.missing_metrics.is_empty() {
+        notes.push(format!(
+            "Not compared, because a period had too few answers for it: {}. Longer periods or more \
+             clients bring more.",
+            compared.missing_metrics.join(", ")
+        ));
+    }
+    notes.extend(excluded_periods_note(file, compared));
+    notes.extend(file.trouble.clone().map(|t| format!("It ended before its time: {t}.")));
+    let plans: Vec<_> = file.variants.iter().map(|a| &a.changes).collect();
+    if plans.windows(2).all(|w| w[0] == w[1]) {
+        notes.push(
+            "All variants run the same plan: this shows how much results vary without a change."
+                .into(),
+        );
+    }
+    notes
+}
+
+/// A note on failures and leader changes per variant. They are included in the numbers.
+fn failures_note(file: &ExperimentFile) -> Option<String> {
+    let periods_of =
+        |variant: usize| file.periods.iter().filter(move |p| p.variant as usize == variant);
+    let mut parts = Vec::new();
+    for (i, variant) in file.variants.iter().enumerate() {
+        let (mut failed, mut all) = (0_u64, 0_u64);
+        for [answers, errors] in periods_of(i).map(|p| count_successes_and_errors(&p.run)) {
+            failed = failed.saturating_add(errors);
+            all = all.saturating_add(answers).saturating_add(errors);
+        }
+        let moved =
+            |p: &&PeriodFile| matches!(&p.leader, [Some(before), Some(after)] if before != after);
+        let elections = periods_of(i).filter(moved).count();
+        if failed > 0 {
+            let share = 100.0 * failed as f64 / all.max(1) as f64;
+            let mut counts = OutcomeCounts::default();
+            periods_of(i).flat_map(|p| p.run.totals.values()).for_each(|more| counts.merge(more));
+            parts.push(format!(
+                "{}: {} % of the requests failed (not found {}, conflict {})",
+                variant.name,
+                format_three_digits(share),
+                format_with_commas(counts.not_found),
+                format_with_commas(counts.conflict)
+            ));
+        }
+        if elections > 0 {
+            let periods = if elections == 1 { "period" } else { "periods" };
+            parts.push(format!("{}: the leader changed in {elections} {periods}", variant.name));
+        }
+    }
+    let list = parts.join("; ");
+    (!parts.is_empty()).then(|| format!("In the numbers, as they are the cluster’s: {list}."))
+}
+
+/// A note on the delivered and lost events of each variant, if there were subscribers.
+fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
+    let of_variant = |(index, variant): (usize, &VariantFile)| {
+        let periods = file.periods.iter().filter(|p| p.variant as usize == index);
+        let events = periods.map(|p| &p.run.subscribers);
+        let counts = events.filter(|e| e.published > 0 && !e.list.is_empty());
+        let (delivered, lost) = counts
+            .map(|events| (events.total_delivered(), events.total_lost()))
+            .reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))?;
+        let (delivered, lost) = (format_with_commas(delivered), format_with_commas(lost));
+        Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
+    };
+    let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();
+    (!parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
+}
+
+/// The category of an exclusion reason, without its details. Only older files have reasons.
+fn exclusion_category(reason: &str) -> &str {
+    const KNOWN_CATEGORIES: [&str; 2] = ["the leader changed", "the browser made the numbers"];
+    let known = KNOWN_CATEGORIES.into_iter().find(|class| reason.starts_with(class));
+    let failed = reason.contains("of the requests failed").then_some("too many requests failed");
+    known.or(failed).unwrap_or(reason)
+}
+
+/// A note on the number of excluded periods, the reasons, and what happened to their pairs.
+fn excluded_periods_note(file: &ExperimentFile, compared: &VariantComparisons) -> Option<String> {
+    let periods: Vec<String> =
+        file.periods.iter().filter_map(|p| exclusion_reason(file, compared, p)).collect();
+    let mut reasons: Vec<(&str, u32)> = Vec::new();
+    for reason in &periods {
+        let class = exclusion_category(reason);
+        match reasons.iter_mut().find(|(known, _)| *known == class) {
+            Some((_, n)) => *n += 1,
+            None => reasons.push((class, 1)),
+        }
+    }
+    let are = if periods.len() == 1 { "is" } else { "are" };
+    let list: Vec<_> = reasons.iter().map(|(reason, n)| format!("{reason} ({n})")).collect();
+    let repeated = file.periods.iter().filter(|p| p.attempt > 1).map(|p| p.pair);
+    let repeated = repeated.collect::<std::collections::BTreeSet<_>>().len();
+    let then = match repeated {
+        0 => "No pair was repeated.".to_string(),
+        1 => "One pair was repeated.".to_string(),
+        n => format!("{n} pairs were repeated."),
+    };
+    (!periods.is_empty()).then(|| {
+        let (out, all) = (periods.len(), file.periods.len());
+        format!("{out} of {all} periods {are} excluded: {}. {then}", list.join(", "))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::compare::tests::experiment_with_slowdown;
+    use super::super::merge::tests::sample_period;
+    use super::*;
+    use fwit_quantities::sample::{Measure, TimeSourceCounts};
+    use fwit_stats::histogram::new_histogram;
+
+    #[test]
+    fn variants_with_different_clocks_are_compared_by_response_time() {
+        let has_clock_note =
+            |view: &ExperimentView| view.notes.iter().any(|n| n.contains("the same clock"));
+        let mut file = experiment_with_slowdown(1.2);
+        assert!(!has_clock_note(&analyze_experiment(&file).unwrap()));
+        for period in &mut file.periods {
+            let page_clock = 100 * u64::from(period.variant);
+            period.run.time_sources = TimeSourceCounts { wire: 1_000 - page_clock, page_clock };
+            // Keeps only response times for the comparison.
+            period.run.latency.retain(|l| l.measure == Measure::Response);
+        }
+        let view = analyze_experiment(&file).unwrap();
+        assert!(has_clock_note(&view), "{:?}", view.notes);
+        assert!(view.comparisons[0].primaries.iter().any(|m| m.name.ends_with("p50")));
+    }
+
+    #[test]
+    fn the_view_has_every_period_and_the_reasons_for_excluded_ones() {
+        let mut file = experiment_with_slowdown(1.2);
+        file.periods[4].invalid = Some("the leader changed from n1 to n2".into());
+        let view = analyze_experiment(&file).unwrap();
+        let note = "2 of 20 periods are excluded: the leader changed (1), the other period of its \
+                    pair is excluded (1). No pair was repeated.";
+        assert!(view.notes.iter().any(|n| n == note), "{:?}", view.notes);
+        assert_eq!((view.periods.len(), view.pairs_used, view.min_pairs), (20, 9, 6));
+        let out: Vec<_> = view.periods.iter().filter_map(|p| p.excluded.as_deref()).collect();
+        assert_eq!(
+            out,
+            ["the leader changed from n1 to n2", "the other period of its pair is excluded"]
+        );
+        assert_eq!(view.variants[0].run.as_ref().unwrap().total.successes(), 9 * 2_000);
+        assert_eq!(view.curves.len(), 6);
+        let curve = &view.curves[0];
+        assert_eq!((curve.group.as_str(), curve.count), ("reads", 9_000));
+        assert!(curve.points.iter().all(|[_, v, low, high]| low <= v && v <= high));
+        assert!(view.notes.iter().any(|n| n.contains("2 of 20 periods")), "{:?}", view.notes);
+        // The view can be sent between worker and page.
+        let bytes = postcard::to_stdvec(&view).unwrap();
+        assert_eq!(postcard::from_bytes::<ExperimentView>(&bytes).unwrap().periods, view.periods);
+    }
+
+    #[test]
+    fn reports_variant_with_occasional_stalls() {
+        let mut file = experiment_with_slowdown(1.0);
+        let outlier_note = |file: &ExperimentFile| {
+            let notes = analyze_experiment(file).unwrap().notes;
+            notes.into_iter().find(|n| n.contains("were much worse than its others"))
+        };
+        assert_eq!(outlier_note(&file), None);
+        for index in 0..file.periods.len() {
+            let (pair, variant) = (file.periods[index].pair, file.periods[index].variant);
+            if variant == 1 && [2, 7].contains(&pair) {
+                file.periods[index] = sample_period(pair, 1, index as u32, 6.0);
+            }
+        }
+        let note = outlier_note(&file).unwrap();
+        assert!(note.starts_with("2 of 10 periods of “sticky” were much worse"), "{note}");
+        assert!(note.contains("pair 3 (read p50 ") && note.contains("pair 8 ("), "{note}");
+    }
+
+    #[test]
+    fn detects_drift_and_its_rate() {
+        let mut file = experiment_with_slowdown(1.0);
+        for (i, period) in file.periods.iter_mut().enumerate() {
+            let started_s = i as f64 * 60.0;
+            period.run.window.measured_s = 10.0 * (1.0 + 0.01 * i as f64);
+            period.started_s = started_s;
+        }
+        let view = analyze_experiment(&file).unwrap();
+        let throughput = &view.drift[0];
+        assert!(
+            throughput.drifts && (throughput.per_minute + 0.009).abs() < 0.001,
+            "{throughput:?}"
+        );
+        assert!(!view.drift[1].drifts);
+    }
+
+    #[test]
+    fn percentile_curve_lies_within_its_confidence_band() {
+        // In one of ten periods, a fifth of the requests take 100 ms. The p99 of all requests
+        // together is 100 ms then, but the centre of the periods' p99 is not.
+        let period = |slow: u64| {
+            let mut h = new_histogram();
+            (0..1_000).for_each(|i| h.record(if i < slow { 100_000 } else { 9_000 + i }).unwrap());
+            LatencyDistribution::from_histograms(&h, &new_histogram())
+        };
+        let list: Vec<LatencyDistribution> =
+            (0..10).map(|i| period(if i == 3 { 200 } else { 0 })).collect();
+        let points = percentile_curve_points(&list.iter().collect::<Vec<_>>());
+        assert!(points.iter().all(|[_, value, low, high]| low <= value && value <= high));
+        let p99 = points.iter().find(|p| p[0] == 0.99).unwrap();
+        assert!((p99[1] - 9_990.0).abs() < 20.0, "{p99:?}");
+        // With 1,000 samples per period, fewer than three are above the p99.9, so it is not shown.
+        assert_eq!(points.last().unwrap()[0], 0.995);
+        assert!(points.windows(2).all(|w| w[0][1] <= w[1][1]));
+        let five = percentile_curve_points(&list.iter().take(5).collect::<Vec<_>>());
+        assert!(five.iter().all(|[_, value, low, _]| *value > 0.0 && low.is_nan()));
+    }
+}

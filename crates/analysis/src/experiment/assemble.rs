@@ -1,0 +1,84 @@
+//! Builds periods from their runs, and an experiment file from its periods.
+
+use std::collections::BTreeMap;
+
+use fwit_run_file::RunFileError;
+use fwit_run_file::checks::Check;
+use fwit_run_file::format::RunFile;
+use fwit_stats::sparse::SparseHistogram;
+
+use super::format::{ExperimentFile, PeriodFile};
+use super::view::ExperimentView;
+use super::{Experiment, ExperimentOutcome, analyze_experiment};
+
+/// Identifies a period.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PeriodId {
+    /// Index of the pair.
+    pub pair: usize,
+    /// Attempt at this pair, from 1.
+    pub attempt: u32,
+    /// Index of the variant.
+    pub variant: usize,
+}
+
+/// Creates a period from its run. `started_s` is relative to the start of the experiment. `leader`
+/// contains the leader at the start and at the end of the period.
+pub fn period_from_run(
+    id: PeriodId,
+    started_s: f64,
+    leader: [Option<String>; 2],
+    mut run: RunFile,
+) -> PeriodFile {
+    strip_unused_run_data(&mut run);
+    let number = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
+    let (pair, variant) = (number(id.pair), number(id.variant));
+    PeriodFile { pair, attempt: id.attempt, variant, started_s, leader, invalid: None, run }
+}
+
+/// Removes data that the analysis does not use, because an experiment's file has twenty or more
+/// runs.
+fn strip_unused_run_data(run: &mut RunFile) {
+    for op in run.series.seconds.iter_mut().flat_map(|s| s.ops.values_mut()) {
+        op.response = SparseHistogram::default();
+    }
+    run.environment.clear();
+    // Checks are evaluated over all periods of a variant.
+    run.checks = run.checks.iter().map(|check| Check::new(check.kind, &check.name)).collect();
+}
+
+/// Metadata of an experiment that the caller provides.
+#[derive(Clone, Debug, Default)]
+pub struct ExperimentMetadata {
+    /// The experiment's id.
+    pub id: String,
+    /// RFC 3339, UTC.
+    pub started_at: String,
+    /// RFC 3339, UTC.
+    pub finished_at: String,
+    /// Label and text.
+    pub environment: Vec<(String, String)>,
+    /// Results of a calibration before the start: label and text.
+    pub calibration: Vec<(String, String)>,
+}
+
+/// The file and the view of a finished experiment.
+///
+/// # Errors
+/// If a period can't be analyzed. This does not happen for periods that fwit itself ran.
+pub fn finish_experiment(
+    experiment: &Experiment,
+    outcome: ExperimentOutcome,
+    metadata: ExperimentMetadata,
+) -> Result<(ExperimentFile, ExperimentView), RunFileError> {
+    let mut file = experiment.file.clone();
+    (file.id, file.started_at, file.finished_at) =
+        (metadata.id, metadata.started_at, metadata.finished_at);
+    file.environment = BTreeMap::from_iter(metadata.environment);
+    file.calibration = BTreeMap::from_iter(metadata.calibration);
+    (file.ended, file.trouble, file.periods) =
+        (Some(outcome.ended), outcome.error, outcome.periods);
+    let view = analyze_experiment(&file)?;
+    file.comparisons.clone_from(&view.comparisons);
+    Ok((file, view))
+}

@@ -1,0 +1,432 @@
+//! The file format of experiments: the set-up and the results, described in docs/format.md. A
+//! change of meaning needs a new version with an upgrade step.
+//!
+//! A file without periods is an experiment that has not been run yet.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use fwit_plan::json;
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_quantities::ratio::ChangeWording;
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_run_file::format::RunEndReason;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::labels::UserLabels;
+
+/// The newest version of the file format.
+pub const EXPERIMENT_FORMAT_VERSION: u32 = 4;
+/// The version written for files that use no later feature, so that earlier releases can read them.
+pub(super) const BASE_VERSION: u32 = 3;
+/// Maximum number of benchmark metrics in the base version.
+const MAX_METRICS_IN_BASE_VERSION: usize = 32;
+
+/// An experiment, in the format of its file.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ExperimentFile {
+    /// Always `fwit-experiment`.
+    #[serde(default = "default_format_name")]
+    pub format: String,
+    /// Version of the format.
+    #[serde(default = "default_version")]
+    pub version: u32,
+    /// Letters, digits and `-`; empty until it is run.
+    #[serde(default)]
+    pub id: String,
+    #[serde(default)]
+    pub name: String,
+    /// The user's tags and note; omitted if empty.
+    #[serde(default, skip_serializing_if = "UserLabels::is_empty")]
+    pub labels: UserLabels,
+    /// Determines the order of periods, and the seeds of all pairs.
+    #[serde(default = "default_seed")]
+    pub seed: u64,
+    /// The plan that the variants share. The experiment sets its seed and its lengths.
+    pub base: PlanFile,
+    #[serde(rename = "arms")]
+    pub variants: Vec<VariantFile>,
+    #[serde(default)]
+    pub design: ExperimentDesign,
+    #[serde(default)]
+    pub margins: MarginsFile,
+    /// RFC 3339, UTC; empty until it is run.
+    #[serde(default)]
+    pub started_at: String,
+    #[serde(default)]
+    pub finished_at: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended: Option<RunEndReason>,
+    /// The error that ended it early, if it was not stopped on request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trouble: Option<String>,
+    /// Browser and machine: label to text.
+    #[serde(default)]
+    pub environment: BTreeMap<String, String>,
+    /// Results of a calibration before the start: label to text. Empty without one.
+    #[serde(default)]
+    pub calibration: BTreeMap<String, String>,
+    /// The number of planned pairs before each extension, that is, before pairs were added to
+    /// finished ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub extended: Vec<u32>,
+    /// The results that fwit computed from the periods, for scripts. They are computed again
+    /// whenever the file is opened.
+    #[serde(default)]
+    pub comparisons: Vec<VariantComparison>,
+    /// Every period that ran to its end, in time order, also excluded ones.
+    #[serde(default)]
+    pub periods: Vec<PeriodFile>,
+    /// In place of `periods`, if a command sent the load. `base` has no meaning then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub benchmark: Option<super::benchmark::BenchmarkResults>,
+}
+
+impl ExperimentFile {
+    /// Sets the lowest version that supports everything in this file. Version 4 adds plans of
+    /// version 2, and benchmarks with zeros, absent values, or more than 32 metrics.
+    pub fn set_required_version(&mut self) {
+        self.base.version = self.base.required_version();
+        let mut plans = self.variants.iter().filter_map(|variant| self.variant_plan(variant));
+        let has_new_plan = self.base.version > 1 || plans.any(|plan| plan.required_version() > 1);
+        let has_new_benchmark = self.benchmark.as_ref().is_some_and(|benchmark| {
+            let measured = benchmark.periods.iter().filter(|period| period.failure.is_none());
+            let mut values = measured.flat_map(|period| &period.values);
+            benchmark.numbers.len() > MAX_METRICS_IN_BASE_VERSION
+                || values.any(|value| value.is_none_or(|value| value == 0.0))
+        });
+        self.version = if has_new_plan || has_new_benchmark {
+            EXPERIMENT_FORMAT_VERSION
+        } else {
+            BASE_VERSION
+        };
+    }
+
+    /// The base plan with a variant's changes; `None` if the result is not a plan file.
+    pub fn variant_plan(&self, variant: &VariantFile) -> Option<PlanFile> {
+        let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
+        super::apply_changes::apply_plan_changes(&mut plan, &variant.changes);
+        json::from_value(&plan).ok()
+    }
+}
+
+/// One of `arms`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct VariantFile {
+    pub name: String,
+    /// Path in the plan file, to this variant's value.
+    #[serde(default)]
+    pub changes: BTreeMap<String, Value>,
+}
+
+/// `design`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct ExperimentDesign {
+    pub pairs: u32,
+    pub period_s: f64,
+    /// Settle time: the start of a period, which is excluded.
+    pub settle_s: f64,
+    /// For each pair, the indexes (from 0) of the variants in the order of their periods. If empty,
+    /// the order is drawn from the seed.
+    pub order: Vec<Vec<u32>>,
+    /// Whether each pair's order is random, so that pairs may be added after seeing results.
+    /// Otherwise the order is balanced, and there are no e-values.
+    pub extendable: bool,
+    /// The experiment ends early when this primary metric, such as `throughput`, is decided. Needs
+    /// `extendable`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stop_when_decided: Option<String>,
+}
+
+impl Default for ExperimentDesign {
+    fn default() -> Self {
+        ExperimentDesign {
+            pairs: 10,
+            period_s: 30.0,
+            settle_s: 5.0,
+            order: Vec::new(),
+            extendable: false,
+            stop_when_decided: None,
+        }
+    }
+}
+
+/// `margins`: for each metric, the smallest ratio that matters, minus 1.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct MarginsFile {
+    pub throughput: f64,
+    pub p50: f64,
+    pub p90: f64,
+    pub p99: f64,
+}
+
+impl Default for MarginsFile {
+    fn default() -> Self {
+        MarginsFile { throughput: 0.05, p50: 0.05, p90: 0.1, p99: 0.2 }
+    }
+}
+
+/// One of `periods`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PeriodFile {
+    /// Index of the pair, from 0.
+    pub pair: u32,
+    /// Attempt at this pair, from 1.
+    pub attempt: u32,
+    /// Index of the variant, from 0.
+    #[serde(rename = "arm")]
+    pub variant: u32,
+    /// Start of the period, s since the experiment's start.
+    pub started_s: f64,
+    /// The leaders at the start and at the end; null if no node reported that it leads.
+    pub leader: [Option<String>; 2],
+    /// Why it was excluded; null if it is included.
+    pub invalid: Option<String>,
+    /// Its run, without the sparse histograms of response times.
+    pub run: RunFile,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MetricUnit {
+    /// Successful requests per second.
+    PerSecond,
+    /// Microseconds.
+    Micros,
+    /// Any other benchmark metric.
+    Plain,
+}
+
+impl MetricUnit {
+    /// A value with this unit.
+    pub fn format(self, value: f64) -> String {
+        match self {
+            Self::PerSecond => format!("{}/s", format_three_digits(value)),
+            Self::Micros if value > 0.0 && value < 1.0 => {
+                format!("{} ns", format_three_digits(value * 1e3))
+            }
+            Self::Micros => Micros(value.round() as u64).to_string(),
+            Self::Plain => format_three_digits(value),
+        }
+    }
+
+    /// A difference with this unit, with its sign.
+    pub fn format_signed(self, value: f64) -> String {
+        format!("{}{}", if value < 0.0 { "−" } else { "+" }, self.format(value.abs()))
+    }
+
+    /// The wording for a change in a value of this unit.
+    pub fn ratio_wording(self) -> ChangeWording {
+        if self == Self::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
+    }
+}
+
+/// One of the five fixed verdicts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReportedVerdict {
+    /// B differs from A by more than the margin.
+    Different,
+    /// There is a difference, but it may be smaller or larger than the margin.
+    DifferentMarginOpen,
+    /// There is a difference, and it is smaller than the margin.
+    SmallerThanMargin,
+    /// Equivalent within the margin.
+    NoRelevantDifference,
+    /// There are not enough pairs yet, or they vary too much.
+    Inconclusive,
+}
+
+impl ReportedVerdict {
+    /// Whether it means that there is a difference, of any size.
+    pub fn is_difference(self) -> bool {
+        !matches!(self, ReportedVerdict::NoRelevantDifference | ReportedVerdict::Inconclusive)
+    }
+
+    pub fn label(self) -> &'static str {
+        match self {
+            ReportedVerdict::Different => "different",
+            ReportedVerdict::DifferentMarginOpen => "different, margin open",
+            ReportedVerdict::SmallerThanMargin => "different, smaller than the margin",
+            ReportedVerdict::NoRelevantDifference => "no relevant difference",
+            ReportedVerdict::Inconclusive => "inconclusive",
+        }
+    }
+}
+
+/// The comparison of one metric between two variants.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct MetricComparison {
+    /// Stable identifier for scripts: `throughput`, `read.p50`, `op.get.p99`. For a benchmark
+    /// metric, it is the name. Absent in older files.
+    #[serde(default)]
+    pub id: String,
+    /// Display name: `throughput`, `read p50`.
+    pub name: String,
+    pub unit: MetricUnit,
+    /// Geometric mean over A's periods.
+    pub a: f64,
+    /// Geometric mean over B's periods.
+    pub b: f64,
+    /// The ratio of B to A: from the mean of two mean log ratios, one over the pairs in which A ran
+    /// first, one over those in which B did. With `difference`, it is `b / a`, which is
+    /// infinite (null in JSON) if only `a` is zero.
+    #[serde(with = "infinite_as_null")]
+    pub ratio: f64,
+    /// For a number that is zero in some periods, the test is on paired differences. `a` and `b`
+    /// are arithmetic means then, and the ratio has no confidence interval.
+    #[serde(default)]
+    pub difference: Option<AbsoluteDifference>,
+    /// Whether the verdict is inconclusive because of client-side delay.
+    #[serde(default)]
+    pub masked_by_delay: bool,
+    /// Its 95 % confidence interval; null below 6 pairs. If pairs were added after seeing results,
+    /// an interval that is valid at any time.
+    pub ci95: Option<[f64; 2]>,
+    /// Its 90 % confidence interval.
+    pub ci90: Option<[f64; 2]>,
+    /// Two-sided p-value of the randomization test.
+    pub p: f64,
+    /// The p-value, corrected for the number of primary metrics (Westfall and Young) and of
+    /// comparisons; equal to `p` if there is no correction.
+    pub p_corrected: f64,
+    /// Whether the p-values are valid. They are not if pairs were added after seeing results.
+    #[serde(default = "default_true")]
+    pub p_valid: bool,
+    /// p-value of the equivalence test, corrected in the same way.
+    pub p_equivalence: Option<f64>,
+    /// The largest e-value so far, which is valid at any time. Null with balanced order.
+    #[serde(default)]
+    pub e: Option<f64>,
+    /// The smallest ratio that matters, minus 1.
+    pub margin: f64,
+    pub verdict: ReportedVerdict,
+    /// Estimated number of additional pairs that would show a difference of `planned_effect`; null
+    /// if the pairs do not allow an estimate.
+    pub more_pairs: Option<u64>,
+    /// The same, if the spread is as large as its upper 80 % limit.
+    #[serde(default)]
+    pub more_pairs_at_most: Option<u64>,
+    /// The difference that `more_pairs` is for, as a ratio minus 1.
+    #[serde(default)]
+    pub planned_effect: Option<f64>,
+    /// The verdict as a sentence, without a full stop.
+    pub text: String,
+    /// Number of pairs.
+    pub pairs: u32,
+    /// Standard deviation of the pairs' log ratios, with drift removed.
+    #[serde(default)]
+    pub sd: f64,
+    /// Only in files of earlier versions: the ratio of B to A over all periods, excluded ones too.
+    #[serde(default)]
+    pub all_periods: Option<f64>,
+    /// Whether B is better, according to `ratio`.
+    pub improves: bool,
+    /// Whether it is a latency, so that lower is better.
+    #[serde(default)]
+    pub latency: bool,
+}
+
+/// B minus A, in the metric's unit.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct AbsoluteDifference {
+    pub mean: f64,
+    /// Its 95 % confidence interval; null below 6 pairs.
+    pub ci95: Option<[f64; 2]>,
+}
+
+impl AbsoluteDifference {
+    /// The confidence interval as text; a dash if there is none.
+    pub fn format_interval(self, unit: MetricUnit) -> String {
+        let ends = self.ci95.map(|ends| ends.map(|end| unit.format_signed(end)));
+        ends.map_or_else(|| "–".into(), |[low, high]| format!("{low} to {high}"))
+    }
+}
+
+mod infinite_as_null {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(value: &f64, serializer: S) -> Result<S::Ok, S::Error> {
+        Some(*value).filter(|value| value.is_finite()).serialize(serializer)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<f64, D::Error> {
+        Ok(Option::deserialize(deserializer)?.unwrap_or(f64::INFINITY))
+    }
+}
+
+fn default_true() -> bool {
+    true
+}
+
+/// B against A at one percentile.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PercentileShift {
+    /// The percentile as a share.
+    pub p: f64,
+    /// Number of pairs with enough successful requests.
+    pub pairs: u32,
+    /// Estimate of the ratio.
+    pub ratio: Option<f64>,
+    /// 95 % confidence interval for this percentile alone.
+    pub ci95: Option<[f64; 2]>,
+    /// Simultaneous confidence band over all percentiles.
+    pub band: Option<[f64; 2]>,
+    /// p-value of the sign-flip test, corrected for the number of percentiles (Hochberg); null
+    /// without included pairs.
+    pub p_corrected: Option<f64>,
+}
+
+/// One variant compared with the first.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct VariantComparison {
+    /// The first variant's name.
+    pub a: String,
+    /// The other variant's name.
+    pub b: String,
+    /// Index of the other variant.
+    #[serde(rename = "arm")]
+    pub variant: u32,
+    /// The verdict in one sentence, followed by its warnings.
+    pub headline: String,
+    /// The caveats at the end of the headline.
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// The number of included pairs in which A ran first, and in which B did.
+    #[serde(default)]
+    pub orders: [u32; 2],
+    /// For A and for B: the number of excluded periods, and of all periods.
+    #[serde(default)]
+    pub excluded: [[u32; 2]; 2],
+    /// The primary metrics, with p-values corrected for their number.
+    pub primaries: Vec<MetricComparison>,
+    /// Further, exploratory metrics. Their p-values are not corrected.
+    pub exploratory: Vec<MetricComparison>,
+    /// The A-A control: neighbouring periods of the same variant are compared, with the same
+    /// analysis.
+    pub control: Vec<MetricComparison>,
+    /// The shift function of reads, writes and all operations.
+    pub shift: Vec<(String, Vec<PercentileShift>)>,
+}
+
+impl VariantComparison {
+    pub fn headline_without_warnings(&self) -> &str {
+        self.headline.strip_suffix(&self.warnings.join(" ")).unwrap_or(&self.headline).trim_end()
+    }
+}
+
+fn default_format_name() -> String {
+    "fwit-experiment".into()
+}
+fn default_version() -> u32 {
+    BASE_VERSION
+}
+fn default_seed() -> u64 {
+    1
+}

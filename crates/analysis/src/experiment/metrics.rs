@@ -1,0 +1,278 @@
+//! Extracts the metrics that are compared from a period's run.
+
+use std::collections::BTreeMap;
+
+use hdrhistogram::Histogram;
+
+use super::format::MarginsFile;
+use super::model::PRIMARY_METRIC_COUNT;
+use super::view::MetricUnit;
+use crate::run::compare::percentile_name;
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_run_file::format::RunFile;
+use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
+use fwit_stats::histogram::new_histogram;
+use fwit_stats::survival;
+use fwit_stats::verdict::ComparedMetric;
+
+/// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
+/// service), or response times if the variants' clocks differ.
+#[derive(Clone, Debug)]
+pub(super) struct PeriodMetrics {
+    /// Successful requests per second.
+    pub throughput: f64,
+    /// Reads, writes, all operations.
+    pub groups: [LatencyDistribution; 3],
+    /// One entry per operation.
+    pub by_op: BTreeMap<String, LatencyDistribution>,
+    /// Fraction of requests that failed.
+    pub error_share: f64,
+    /// Client-side delay: mean and p99, µs.
+    pub client_delay_us: [f64; 2],
+    /// Closed load: the mean time from one request of a client to its next one, µs.
+    pub cycle_us: Option<f64>,
+}
+
+/// Latencies of some operations, µs.
+#[derive(Clone, Debug)]
+pub(super) struct LatencyDistribution {
+    /// Latencies of successful requests.
+    pub successes: BucketedSample,
+    censored: Option<Box<CensoredHistograms>>,
+    /// The timeout, µs, if more requests failed than succeeded.
+    timeout_if_mostly_failed: Option<f64>,
+}
+
+/// Exact latencies and lower bounds, if some latencies are censored (only a lower bound is known).
+#[derive(Clone, Debug)]
+struct CensoredHistograms {
+    successes: Histogram<u64>,
+    lower_bounds: Histogram<u64>,
+}
+
+impl LatencyDistribution {
+    pub(super) fn from_histograms(
+        successes: &Histogram<u64>,
+        bounds: &Histogram<u64>,
+    ) -> LatencyDistribution {
+        let censored = || {
+            Box::new(CensoredHistograms {
+                successes: successes.clone(),
+                lower_bounds: bounds.clone(),
+            })
+        };
+        let censored = (!bounds.is_empty()).then(censored);
+        LatencyDistribution {
+            successes: BucketedSample::from_histogram(successes),
+            censored,
+            timeout_if_mostly_failed: None,
+        }
+    }
+
+    /// A percentile, interpolated so that periods with different counts are comparable. With too
+    /// few samples, it is the timeout if most requests failed, otherwise `None`.
+    pub(super) fn quantile(&self, p: f64) -> Option<f64> {
+        let bounds = self.censored.as_ref().map_or(0, |censored| censored.lower_bounds.len());
+        if percentile_visibility(p, self.successes.total().saturating_add(bounds))
+            == PercentileVisibility::Hidden
+        {
+            return self.timeout_if_mostly_failed;
+        }
+        let Some(censored) = &self.censored else { return self.successes.interpolated_quantile(p) };
+        // If the percentile falls among latencies with only a lower bound, the largest known time
+        // is used. Excluding the period instead would exclude the worst failures.
+        let found = survival::interpolated_censored_quantile(
+            &censored.successes,
+            &censored.lower_bounds,
+            p,
+        );
+        Some(
+            found.unwrap_or_else(|| {
+                censored.successes.max().max(censored.lower_bounds.max()) as f64
+            }),
+        )
+    }
+
+    /// Whether the percentile is only a lower bound.
+    fn is_lower_bound(&self, p: f64) -> bool {
+        let bound = |censored: &CensoredHistograms| {
+            survival::interpolated_censored_quantile(&censored.successes, &censored.lower_bounds, p)
+                .is_none()
+        };
+        self.censored.as_deref().is_some_and(bound)
+            || self.timeout_if_mostly_failed.is_some()
+                && self.quantile(p) == self.timeout_if_mostly_failed
+    }
+}
+
+/// Names of the operation groups, in the order of [`PeriodMetrics::groups`].
+pub(super) const OPERATION_GROUP_NAMES: [&str; 3] = ["reads", "writes", "all operations"];
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum MetricSelector {
+    /// Successful requests per second.
+    Throughput,
+    /// A percentile of reads (0), writes (1) or all (2).
+    Group(usize, f64),
+    /// A percentile of one operation.
+    Op(String, f64),
+}
+
+/// The names of the primary metrics, in the order of tables.
+pub const PRIMARY_METRIC_NAMES: [&str; PRIMARY_METRIC_COUNT] =
+    ["throughput", "read p50", "read p99", "write p50", "write p99"];
+
+/// The primary metrics, in the order of tables.
+pub(super) fn primary_metrics() -> [MetricSelector; PRIMARY_METRIC_COUNT] {
+    use MetricSelector::{Group, Throughput};
+    [Throughput, Group(0, 0.5), Group(0, 0.99), Group(1, 0.5), Group(1, 0.99)]
+}
+
+/// Further, exploratory metrics. Their p-values are not corrected.
+pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<MetricSelector> {
+    let mut list = vec![
+        MetricSelector::Group(0, 0.9),
+        MetricSelector::Group(1, 0.9),
+        MetricSelector::Group(2, 0.5),
+        MetricSelector::Group(2, 0.99),
+    ];
+    let mut names: Vec<&String> = Vec::new();
+    for name in periods.iter().flat_map(|p| p.by_op.keys()) {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    for name in names {
+        list.extend([0.5, 0.99].map(|p| MetricSelector::Op(name.clone(), p)));
+    }
+    list
+}
+
+impl MetricSelector {
+    /// The metric's value in a period; `None` if the period has too few successful requests.
+    pub(super) fn value_in_period(&self, period: &PeriodMetrics) -> Option<f64> {
+        let value = match self {
+            MetricSelector::Throughput => Some(period.throughput),
+            MetricSelector::Group(group, p) => period.groups.get(*group)?.quantile(*p),
+            MetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
+        };
+        value.filter(|v| v.is_finite() && *v > 0.0)
+    }
+
+    /// Whether its value in a period is only a lower bound.
+    pub(super) fn is_lower_bound(&self, period: &PeriodMetrics) -> bool {
+        match self {
+            MetricSelector::Throughput => false,
+            MetricSelector::Group(group, p) => {
+                period.groups.get(*group).is_some_and(|g| g.is_lower_bound(*p))
+            }
+            MetricSelector::Op(op, p) => period.by_op.get(op).is_some_and(|o| o.is_lower_bound(*p)),
+        }
+    }
+
+    pub(super) fn to_metric(&self, margins: &MarginsFile) -> ComparedMetric {
+        match self {
+            MetricSelector::Throughput => margins.apply_to(ComparedMetric::throughput(), None),
+            MetricSelector::Group(group, p) => {
+                let name = ["read", "write", "all"].get(*group).copied().unwrap_or_default();
+                margins.apply_to(ComparedMetric::latency(name, *p), Some(*p))
+            }
+            MetricSelector::Op(op, p) => {
+                margins.apply_to(ComparedMetric::latency(op, *p), Some(*p))
+            }
+        }
+    }
+
+    /// Its identifier in JSON, which never changes.
+    pub(super) fn id(&self) -> String {
+        match self {
+            MetricSelector::Throughput => "throughput".into(),
+            MetricSelector::Group(group, p) => {
+                let name = ["read", "write", "all"].get(*group).copied().unwrap_or_default();
+                format!("{name}.{}", percentile_name(*p))
+            }
+            MetricSelector::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),
+        }
+    }
+
+    pub(super) fn unit(&self) -> MetricUnit {
+        if *self == MetricSelector::Throughput { MetricUnit::PerSecond } else { MetricUnit::Micros }
+    }
+}
+
+/// The numbers of successful and of failed requests in a run.
+pub(super) fn count_successes_and_errors(run: &RunFile) -> [u64; 2] {
+    count_successes_and_errors_where(run, |_| true)
+}
+
+/// The numbers of successful and of failed requests of the selected operations.
+fn count_successes_and_errors_where(run: &RunFile, is_included: impl Fn(&str) -> bool) -> [u64; 2] {
+    let (mut successes, mut errors) = (0_u64, 0_u64);
+    for (_, counts) in run.totals.iter().filter(|(op, _)| is_included(op)) {
+        for (outcome, count) in RequestOutcome::ALL.into_iter().zip(counts.outcomes()) {
+            successes = successes.saturating_add(if outcome.is_success() { count } else { 0 });
+            errors = errors.saturating_add(if outcome.is_error() { count } else { 0 });
+        }
+    }
+    [successes, errors]
+}
+
+/// Extracts the metrics of a period, using the given latency measure.
+pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodMetrics {
+    // One histogram for exact latencies, one for lower bounds.
+    let empty = || [new_histogram(), new_histogram()];
+    let mut groups: [[Histogram<u64>; 2]; 3] = std::array::from_fn(|_| empty());
+    let mut by_op: BTreeMap<String, [Histogram<u64>; 2]> = BTreeMap::new();
+    let successful = run.latency.iter().map(|e| (0, &e.op, e.measure, &e.hist));
+    let censored = run.censored.iter().map(|e| (1, &e.op, e.measure, &e.hist));
+    for (side, op, entry_measure, latencies) in successful.chain(censored) {
+        if entry_measure != measure {
+            continue;
+        }
+        let kind = run.operations.iter().find(|o| o.name == *op).map(|o| o.kind);
+        let group = match kind {
+            Some(OperationKind::Read) => groups.first_mut(),
+            Some(OperationKind::Write) => groups.get_mut(1),
+            _ => None,
+        };
+        if let Some(group) = group {
+            latencies.add_to(&mut group[side]);
+        }
+        latencies.add_to(&mut groups[2][side]);
+        latencies.add_to(&mut by_op.entry(op.clone()).or_insert_with(empty)[side]);
+    }
+    let [successes, errors] = count_successes_and_errors(run);
+    let completed = run.counts.iter().fold(0_u64, |sum, c| sum.saturating_add(c.completed_count()));
+    let seconds = run.window.measured_s;
+    let ended = successes.saturating_add(errors);
+    let failed = |kind: Option<OperationKind>| {
+        let has_kind = |op: &str| {
+            let op_kind = run.operations.iter().find(|o| o.name == *op).map(|o| o.kind);
+            kind.is_none() || op_kind == kind
+        };
+        let [successes, errors] = count_successes_and_errors_where(run, has_kind);
+        (errors > successes).then_some(run.plan.load.timeout_ms * 1e3)
+    };
+    let kinds = [Some(OperationKind::Read), Some(OperationKind::Write), None];
+    let mut latencies = groups
+        .each_ref()
+        .map(|[successes, bounds]| LatencyDistribution::from_histograms(successes, bounds));
+    latencies
+        .iter_mut()
+        .zip(kinds)
+        .for_each(|(group, kind)| group.timeout_if_mostly_failed = failed(kind));
+    let is_closed = run.plan.load.model == "closed" && completed > 0;
+    PeriodMetrics {
+        client_delay_us: run.health.own_delay_us.unwrap_or_default().map(|us| us as f64),
+        cycle_us: is_closed
+            .then(|| 1e6 * f64::from(run.plan.load.clients) * seconds / completed as f64),
+        // If no request succeeded, count half a request, because a rate of 0 has no ratio.
+        throughput: if seconds > 0.0 { (completed as f64).max(0.5) / seconds } else { 0.0 },
+        groups: latencies,
+        by_op: BTreeMap::from_iter(by_op.iter().map(|(op, [successes, bounds])| {
+            (op.clone(), LatencyDistribution::from_histograms(successes, bounds))
+        })),
+        error_share: if ended == 0 { 0.0 } else { errors as f64 / ended as f64 },
+    }
+}

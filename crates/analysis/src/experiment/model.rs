@@ -1,0 +1,204 @@
+//! An experiment that can be run: the plans of its variants, the order of its periods, its
+//! defaults.
+
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+use super::format::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
+use fwit_plan::plan::Plan;
+use fwit_plan::plan::serialization::to_plan_file;
+use fwit_quantities::units::Micros;
+use fwit_stats::design::draw_random_order;
+use fwit_stats::random::RandomStream;
+use fwit_stats::randomization::smallest_attainable_p;
+use fwit_stats::verdict::{ComparedMetric, SIGNIFICANCE_LEVEL};
+
+/// The smallest number of pairs of an experiment: a pilot, which shows how many are needed.
+pub const PILOT_PAIRS: u32 = 2;
+/// The smallest number of pairs that gives a 95 % confidence interval.
+pub const MIN_PAIRS: u32 = 6;
+pub const MAX_PAIRS: u32 = 200;
+pub const MAX_VARIANTS: usize = 8;
+pub const PRIMARY_METRIC_COUNT: usize = 5;
+
+/// An experiment that can be run. It is always valid.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Experiment {
+    /// Its file without results. The results are added to a copy of it.
+    pub file: ExperimentFile,
+    /// The variants. The others are compared with the first.
+    pub variants: Vec<ExperimentVariant>,
+    /// For each pair, the indexes of the variants in the order of their periods.
+    pub order: Vec<Vec<usize>>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct ExperimentVariant {
+    pub name: String,
+    /// Its plan: the settle time is the warm-up, and the rest of a period is the measured window.
+    pub plan: Plan,
+}
+
+impl Experiment {
+    pub fn pair_count(&self) -> usize {
+        self.order.len()
+    }
+
+    pub fn period_duration(&self) -> Micros {
+        Micros::from_secs(self.file.design.period_s)
+    }
+
+    /// Estimated duration: the periods, plus a second each for connections and last
+    /// events.
+    pub fn estimated_duration(&self) -> Micros {
+        let periods = (self.pair_count() * self.variants.len()) as u64;
+        Micros((self.period_duration().0 + 1_000_000).saturating_mul(periods))
+    }
+
+    /// The order of a pair's periods in this attempt. With random order, it is drawn again for a
+    /// repeated pair.
+    pub fn variant_order(&self, pair: usize, attempt: u32) -> Vec<usize> {
+        if self.file.design.extendable && attempt > 1 {
+            return draw_random_order(self.variants.len(), pair, attempt, self.file.seed);
+        }
+        self.order.get(pair).cloned().unwrap_or_default()
+    }
+
+    /// The seed of both variants of a pair. It is below 2^53, so that JavaScript can represent it.
+    pub fn pair_seed(&self, pair: usize) -> u64 {
+        RandomStream::new(self.file.seed, "experiment-pair", pair as u64).next_u64() >> 11
+    }
+
+    pub fn period_plan(&self, variant: usize, pair: usize) -> Option<Plan> {
+        let mut plan = self.variants.get(variant)?.plan.clone();
+        plan.seed = self.pair_seed(pair);
+        Some(plan)
+    }
+}
+
+impl MarginsFile {
+    /// Sets the metric's margin to the one for percentile `p`, or for throughput if `p` is `None`.
+    pub fn apply_to(&self, mut metric: ComparedMetric, p: Option<f64>) -> ComparedMetric {
+        metric.margin = match p {
+            None => self.throughput,
+            Some(p) if p <= 0.5 => self.p50,
+            Some(p) if p <= 0.95 => self.p90,
+            Some(_) => self.p99,
+        };
+        metric
+    }
+}
+
+/// The smallest number of pairs that can show a significant difference with this number of
+/// variants: the smallest possible p-value, times the number of comparisons, must be at most 0.05.
+pub fn min_pairs_for_significance(variants: usize) -> u32 {
+    let comparisons = variants.saturating_sub(1).max(1) as f64;
+    let fails = |n: &u32| {
+        comparisons * smallest_attainable_p(*n as usize, *n as usize / 2) > SIGNIFICANCE_LEVEL
+    };
+    (MIN_PAIRS..30).rev().find(fails).map_or(MIN_PAIRS, |n| n + 1)
+}
+
+/// The number of pairs that is enough to show a difference. With balanced order, it is
+/// [`min_pairs_for_significance`]. With random order, it is the number at which the orders are
+/// balanced enough in 95 % of experiments.
+pub fn min_pairs_for_order(variants: usize, random_order: bool) -> u32 {
+    /// Required share of random orders that can show a difference.
+    const MIN_USABLE_ORDER_SHARE: f64 = 0.95;
+    let fewest = min_pairs_for_significance(variants);
+    if !random_order {
+        return fewest;
+    }
+    let comparisons = variants.saturating_sub(1).max(1) as f64;
+    let allowed = |n: u32| -> f64 {
+        let n = n as usize;
+        let mut combinations = 1.0;
+        let mut share = 0.0;
+        for ab in 0..=n {
+            if comparisons * smallest_attainable_p(n, ab) <= SIGNIFICANCE_LEVEL {
+                share += combinations / libm::exp2(n as f64);
+            }
+            combinations *= (n - ab) as f64 / (ab + 1) as f64;
+        }
+        share
+    };
+    (fewest..60).find(|n| allowed(*n) >= MIN_USABLE_ORDER_SHARE).unwrap_or(60)
+}
+
+/// An experiment with the default design and this base plan.
+pub fn default_experiment_file(
+    plan: &Plan,
+    name: &str,
+    variants: Vec<VariantFile>,
+) -> ExperimentFile {
+    let mut file = ExperimentFile {
+        format: "fwit-experiment".into(),
+        version: super::format::EXPERIMENT_FORMAT_VERSION,
+        id: String::new(),
+        name: name.into(),
+        labels: fwit_run_file::labels::UserLabels::default(),
+        seed: plan.seed,
+        base: to_plan_file(plan),
+        variants,
+        design: ExperimentDesign { extendable: true, ..ExperimentDesign::default() },
+        margins: MarginsFile::default(),
+        started_at: String::new(),
+        finished_at: String::new(),
+        ended: None,
+        trouble: None,
+        environment: BTreeMap::new(),
+        calibration: BTreeMap::new(),
+        extended: Vec::new(),
+        comparisons: Vec::new(),
+        periods: Vec::new(),
+        benchmark: None,
+    };
+    file.set_required_version();
+    file
+}
+
+/// The fields in which the variants of “Sticky or not?” differ.
+pub const STICKINESS_PATHS: [&str; 2] = ["disable_leader_stickiness", "send_to_leader"];
+
+/// The experiment “Sticky or not?”: one plan, run with clients that send everything to the leader
+/// and with clients that stay on their chosen node. Many systems never redirect, so sticky clients
+/// use the leader that the nodes report.
+pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
+    let variant = |name: &str, off: bool| {
+        let values = [off, !off && plan.cluster.protocol.supports_leader_discovery()];
+        let changes = STICKINESS_PATHS.iter().zip(values);
+        let changes = changes.filter(|(path, value)| *value || **path == STICKINESS_PATHS[0]);
+        let changes = changes.map(|(path, value)| (path.to_string(), Value::Bool(value)));
+        VariantFile { name: name.into(), changes: changes.collect() }
+    };
+    let variants = vec![variant("not sticky", true), variant("sticky", false)];
+    let mut file = default_experiment_file(plan, "Sticky or not?", variants);
+    file.design = template_design();
+    file
+}
+
+/// The design of a template experiment, which takes about three minutes. Files without a design
+/// have longer periods.
+pub(super) fn template_design() -> ExperimentDesign {
+    ExperimentDesign {
+        period_s: 8.0,
+        settle_s: 2.0,
+        extendable: true,
+        ..ExperimentDesign::default()
+    }
+}
+
+impl Experiment {
+    /// Whether the variants differ only in whether clients stick to the leader.
+    pub fn compares_only_stickiness(&self) -> bool {
+        let neutral = |variant: &ExperimentVariant| {
+            let mut plan = variant.plan.clone();
+            (plan.disable_leader_stickiness, plan.send_to_leader) = (false, false);
+            plan
+        };
+        let sticky = |variant: &ExperimentVariant| !variant.plan.disable_leader_stickiness;
+        let Some((first, others)) = self.variants.split_first() else { return false };
+        let same = neutral(first);
+        others.iter().all(|variant| sticky(variant) != sticky(first) && neutral(variant) == same)
+    }
+}

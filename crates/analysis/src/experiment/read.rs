@@ -1,0 +1,240 @@
+//! Reads an experiment file: untrusted bytes become an experiment, or an error that says what is
+//! wrong.
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::format::{EXPERIMENT_FORMAT_VERSION, ExperimentFile};
+use super::model::{Experiment, MAX_PAIRS, MAX_VARIANTS};
+use super::view::ExperimentView;
+use fwit_plan::plan::ValidationProblem;
+use fwit_run_file::upgrade_run;
+use fwit_run_file::validation;
+use fwit_run_file::{MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode};
+
+/// Earlier versions repeated up to this many pairs with an excluded period.
+const MAX_REPEATED_PAIRS: u32 = MAX_PAIRS / 2;
+
+/// Why a file can't be opened as an experiment.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ExperimentError {
+    /// The file has another format.
+    #[error("This is not a fwit experiment: {0}.")]
+    NotAnExperiment(String),
+    /// It was written by a newer fwit.
+    #[error(
+        "This experiment has version {found}; this fwit reads up to version {known}. Open it with \
+         a newer fwit."
+    )]
+    TooNew {
+        /// The file's version.
+        found: u64,
+        /// The newest version that this build supports.
+        known: u32,
+    },
+    /// It is larger than anything fwit writes.
+    #[error("This file is too large: more than {} MB unpacked.", MAX_RUN_FILE_BYTES / 1024 / 1024)]
+    TooLarge,
+    /// It is a damaged experiment.
+    #[error("This experiment is damaged at {location}: {reason}.")]
+    Broken {
+        /// Where in the file the error is.
+        location: String,
+        reason: String,
+    },
+    /// It can't be run.
+    #[error("{}", format_problems(.0))]
+    Invalid(Vec<ValidationProblem>),
+}
+
+impl From<RunFileError> for ExperimentError {
+    fn from(error: RunFileError) -> Self {
+        match error {
+            RunFileError::TooLarge => ExperimentError::TooLarge,
+            RunFileError::Corrupt { location, message: reason } => {
+                ExperimentError::Broken { location, reason }
+            }
+            other => ExperimentError::Broken {
+                location: "a run in it".into(),
+                reason: other.to_string(),
+            },
+        }
+    }
+}
+
+fn format_problems(problems: &[ValidationProblem]) -> String {
+    problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+}
+
+/// Fields that all of fwit's files have.
+#[derive(Deserialize)]
+struct FileHeader {
+    format: Option<Value>,
+    version: Option<Value>,
+}
+
+/// Reads an experiment file, with or without results; gzip is unpacked.
+pub fn read_experiment(bytes: &[u8]) -> Result<(ExperimentFile, Experiment), ExperimentError> {
+    parse_and_validate(bytes, |file| match file.benchmark {
+        Some(_) => Err(vec![ValidationProblem::new(
+            "benchmark",
+            "only `fwit ab --load` can run this experiment",
+        )]),
+        None => Experiment::from_file(file),
+    })
+}
+
+/// Like `Experiment::from_file`, but accepts an experiment that was already run even if sending
+/// load to its nodes' addresses is no longer allowed.
+fn experiment_for_viewing(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
+    let read = Experiment::from_file(file);
+    let is_about_nodes =
+        |problem: &ValidationProblem| problem.field.starts_with("base.cluster.nodes");
+    match read {
+        Err(problems) if !file.periods.is_empty() && problems.iter().all(is_about_nodes) => {
+            let mut with_placeholder_nodes = file.clone();
+            for (i, node) in with_placeholder_nodes.base.cluster.nodes.iter_mut().enumerate() {
+                node.url = format!("http://node-{i}.invalid");
+                node.extra_addresses.clear();
+            }
+            Experiment::from_file(&with_placeholder_nodes).map_err(|_| problems)
+        }
+        read => read,
+    }
+}
+
+fn parse_and_validate(
+    bytes: &[u8],
+    build_experiment: impl Fn(&ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>>,
+) -> Result<(ExperimentFile, Experiment), ExperimentError> {
+    let mut file = parse_experiment_json(&decompress_and_decode(bytes)?)?;
+    // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
+    // pairs were added.
+    file.set_required_version();
+    fwit_run_file::timestamp::convert_to_utc(&mut file.started_at);
+    fwit_run_file::timestamp::convert_to_utc(&mut file.finished_at);
+    let experiment = build_experiment(&file).map_err(ExperimentError::Invalid)?;
+    let broken = |location: String, reason: &str| ExperimentError::Broken {
+        location,
+        reason: reason.into(),
+    };
+    if file.periods.len() > (MAX_PAIRS + MAX_REPEATED_PAIRS) as usize * MAX_VARIANTS {
+        return Err(broken("periods".into(), "there are more than any experiment has"));
+    }
+    if let Some(problem) = file.labels.limit_violation() {
+        return Err(broken("labels".into(), problem.trim_end_matches('.')));
+    }
+    let mut last = f64::NEG_INFINITY;
+    for (i, period) in file.periods.iter().enumerate() {
+        let location = || format!("periods[{i}]");
+        if period.variant as usize >= file.variants.len() || period.pair >= file.design.pairs {
+            return Err(broken(location(), "this experiment has no such variant or pair"));
+        }
+        if !period.started_s.is_finite() || period.started_s <= last {
+            return Err(broken(location(), "it does not start after the one before"));
+        }
+        last = period.started_s;
+        if period.run.format != "fwit-run"
+            || period.run.version > fwit_run_file::format::RUN_FORMAT_VERSION
+        {
+            return Err(broken(location(), "its run has a version that this fwit does not know"));
+        }
+    }
+    for (i, period) in file.periods.iter_mut().enumerate() {
+        upgrade_run(&mut period.run);
+        validation::validate_run(&period.run).map_err(|error| {
+            broken(format!("periods[{i}].run.{}", error.location), &error.message)
+        })?;
+    }
+    Ok((file, experiment))
+}
+
+fn parse_experiment_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentError> {
+    let clip = |text: String| text.chars().take(200).collect::<String>();
+    let head: FileHeader = fwit_plan::json::parse_object(bytes)
+        .map_err(|e| ExperimentError::NotAnExperiment(format!("it is not valid JSON: {e}")))?;
+    match head.format.as_ref().map(|f| f.as_str().unwrap_or("?")) {
+        Some("fwit-experiment") => {}
+        Some(other) => {
+            return Err(ExperimentError::NotAnExperiment(format!(
+                "it calls itself “{}”",
+                clip(other.into())
+            )));
+        }
+        None => return Err(ExperimentError::NotAnExperiment("it has no “format”".into())),
+    }
+    match head.version.as_ref().map(Value::as_u64) {
+        Some(Some(v)) if v > u64::from(EXPERIMENT_FORMAT_VERSION) => {
+            return Err(ExperimentError::TooNew { found: v, known: EXPERIMENT_FORMAT_VERSION });
+        }
+        None | Some(Some(1..)) => {}
+        _ => {
+            return Err(ExperimentError::Broken {
+                location: "version".into(),
+                reason: "it is not a version".into(),
+            });
+        }
+    }
+    fwit_plan::json::parse_json(bytes)
+        .map_err(|e| ExperimentError::Broken { location: e.location, reason: clip(e.message) })
+}
+
+/// Reads an experiment file and computes its view.
+pub fn open_experiment(bytes: &[u8]) -> Result<(ExperimentFile, ExperimentView), ExperimentError> {
+    let (mut file, _) = parse_and_validate(bytes, experiment_for_viewing)?;
+    let view = super::analyze_experiment(&file)?;
+    file.comparisons.clone_from(&view.comparisons);
+    Ok((file, view))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::compare::tests::experiment_with_slowdown;
+    use super::*;
+
+    #[test]
+    fn experiment_file_round_trips() {
+        let file = experiment_with_slowdown(1.1);
+        let json = serde_json::to_vec(&file).unwrap();
+        let (mut again, view) = open_experiment(&json).unwrap();
+        assert!(again.comparisons == view.comparisons && view.comparisons.len() == 1);
+        let written = serde_json::to_vec(&again).unwrap();
+        assert!(serde_json::to_vec(&open_experiment(&written).unwrap().0).unwrap() == written);
+        again.comparisons.clear();
+        assert!(again == file);
+        // The file has twenty runs with two operations.
+        assert!(json.len() < 1_000_000, "{}", json.len());
+    }
+
+    #[test]
+    fn rejects_malformed_files() {
+        let json = serde_json::to_string(&experiment_with_slowdown(1.0)).unwrap();
+        for cut in (0..json.len()).step_by(json.len() / 40) {
+            assert!(read_experiment(&json.as_bytes()[..cut]).is_err());
+        }
+        let change = |from: &str, to: &str| {
+            assert!(json.contains(from), "{from}");
+            read_experiment(json.replacen(from, to, 1).as_bytes()).unwrap_err()
+        };
+        assert!(matches!(
+            change("\"version\":3", "\"version\":9"),
+            ExperimentError::TooNew { found: 9, .. }
+        ));
+        assert!(matches!(
+            change("fwit-experiment", "fwit-plan"),
+            ExperimentError::NotAnExperiment(_)
+        ));
+        assert!(matches!(change("\"pairs\":10", "\"pairs\":1"), ExperimentError::Invalid(_)));
+        assert!(matches!(change("\"pair\":9", "\"pair\":10"), ExperimentError::Broken { .. }));
+        assert!(matches!(
+            change("\"started_s\":11.0", "\"started_s\":-1.0"),
+            ExperimentError::Broken { .. }
+        ));
+        assert!(matches!(change("\"id\":\"\"", "\"idd\":\"\""), ExperimentError::Broken { .. }));
+        let mut broken = experiment_with_slowdown(1.0);
+        broken.periods[3].run.latency[0].hist =
+            fwit_run_file::latencies::EncodedHistogram::default();
+        let error = open_experiment(&serde_json::to_vec(&broken).unwrap()).unwrap_err();
+        assert!(matches!(error, ExperimentError::Broken { .. }), "{error:?}");
+    }
+}

@@ -1,0 +1,176 @@
+//! Runs an experiment's periods in order. Every completed period is included in the result. The
+//! caller provides the function that runs a single period.
+
+use std::fmt::Display;
+
+use super::assemble::PeriodId;
+use super::compare;
+use super::format::{ExperimentFile, PeriodFile};
+use super::model::Experiment;
+use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
+use crate::run::view::LiveSnapshot;
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::RunEndReason;
+
+/// An event during an experiment.
+#[allow(missing_debug_implementations, reason = "holds a closure")]
+pub enum ExperimentEvent<'a> {
+    /// A period begins.
+    PeriodStarted(ExperimentProgress),
+    /// A pair has ended. Contains all periods so far.
+    PairFinished(&'a [PeriodFile]),
+    /// Sent about once a second. The state of the period's run is computed when the function is
+    /// called.
+    Snapshot(&'a dyn Fn() -> LiveSnapshot),
+}
+
+/// The result of running an experiment.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ExperimentOutcome {
+    /// Every period that ran to its end.
+    pub periods: Vec<PeriodFile>,
+    /// Completed, or stopped early.
+    pub ended: RunEndReason,
+    /// The error that ended it early, if it was not stopped on request.
+    pub error: Option<String>,
+}
+
+/// The state from which an experiment begins or continues.
+#[allow(missing_debug_implementations, reason = "holds closures")]
+pub struct ExperimentStart<'a> {
+    /// Periods that have already been run.
+    pub finished_periods: Vec<PeriodFile>,
+    /// Time since its start.
+    pub since_start: Micros,
+    /// Returns the time since this call.
+    pub elapsed: &'a dyn Fn() -> Micros,
+    /// Returns whether a stop was requested. Finished pairs are kept.
+    pub is_stopped: &'a dyn Fn() -> bool,
+}
+
+/// Runs all remaining periods with `period`. Its arguments are the period and the time since the
+/// experiment's start; it returns `None` if it was stopped. The experiment ends early when the
+/// metric in `stop_when_decided` is decided.
+///
+/// # Errors
+/// Errors of the first period. Later errors end the experiment, and its finished periods are
+/// returned.
+pub async fn run_periods_in_order<E: Display>(
+    experiment: &Experiment,
+    start: ExperimentStart<'_>,
+    period: impl AsyncFn(PeriodId, Micros) -> Result<Option<PeriodFile>, E>,
+    on_event: &dyn Fn(ExperimentEvent<'_>),
+) -> Result<ExperimentOutcome, E> {
+    let last = start.finished_periods.iter().map(|p| p.started_s).fold(0.0, f64::max);
+    // A new period never starts before the finished ones.
+    let offset = start.since_start.max(Micros::from_secs(last + 1.0));
+    let fresh = start.finished_periods.is_empty();
+    let elapsed = || {
+        let since_call = (start.elapsed)();
+        if fresh { since_call } else { Micros(since_call.0.saturating_add(offset.0)) }
+    };
+    let mut file = experiment.file.clone();
+    // Older files may have excluded periods, and pairs of which only a part was run.
+    let last_attempt = |pair: usize| {
+        let periods = start.finished_periods.iter().filter(|p| p.pair as usize == pair);
+        periods.map(|p| p.attempt).max().unwrap_or(0)
+    };
+    let is_complete = |pair: usize, attempt: u32| {
+        let periods = start
+            .finished_periods
+            .iter()
+            .filter(|p| (p.pair as usize, p.attempt) == (pair, attempt));
+        periods.filter(|p| p.invalid.is_none()).count() == experiment.variants.len()
+    };
+    let queue: Vec<(usize, u32)> = (0..experiment.pair_count())
+        .map(|pair| (pair, last_attempt(pair)))
+        .filter(|(pair, tried)| !(1..=*tried).any(|attempt| is_complete(*pair, attempt)))
+        .map(|(pair, tried)| (pair, tried + 1))
+        .collect();
+    let mut outcome = ExperimentOutcome {
+        periods: start.finished_periods.clone(),
+        ended: RunEndReason::Completed,
+        error: None,
+    };
+    let mut verdicts = Vec::new();
+    let done_before = outcome.periods.len();
+    for (next, &(pair, attempt)) in queue.iter().enumerate() {
+        let order = experiment.variant_order(pair, attempt);
+        for (position, variant) in order.iter().copied().enumerate() {
+            on_event(ExperimentEvent::PeriodStarted(ExperimentProgress {
+                pair: pair as u32,
+                pairs: experiment.pair_count() as u32,
+                variant: variant as u32,
+                done: (done_before + next * order.len() + position) as u32,
+                planned: (done_before + queue.len() * order.len()) as u32,
+                finished_pairs: (experiment.pair_count() - queue.len() + next) as u32,
+                claims: verdicts.clone(),
+                elapsed_us: elapsed().0,
+                left_us: estimate_remaining_time(
+                    experiment,
+                    queue.len() - next - 1,
+                    order.len() - position,
+                )
+                .0,
+            }));
+            match period(PeriodId { pair, attempt, variant }, elapsed()).await {
+                Ok(Some(done)) => outcome.periods.push(done),
+                Ok(None) => {
+                    return Ok(ExperimentOutcome { ended: RunEndReason::Stopped, ..outcome });
+                }
+                Err(error) if outcome.periods.is_empty() => return Err(error),
+                Err(error) => {
+                    let reason = error.to_string().trim_end_matches('.').replace('\n', " ");
+                    return Ok(ExperimentOutcome {
+                        ended: RunEndReason::Stopped,
+                        error: Some(reason),
+                        ..outcome
+                    });
+                }
+            }
+        }
+        on_event(ExperimentEvent::PairFinished(&outcome.periods));
+        if experiment.file.design.extendable {
+            file.periods = std::mem::take(&mut outcome.periods);
+            verdicts = interim_verdicts(&file);
+            outcome.periods = std::mem::take(&mut file.periods);
+            if is_stop_metric_decided(experiment, &verdicts) {
+                return Ok(outcome);
+            }
+        }
+        if (start.is_stopped)() && next + 1 < queue.len() {
+            return Ok(ExperimentOutcome { ended: RunEndReason::Stopped, ..outcome });
+        }
+    }
+    Ok(outcome)
+}
+
+/// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
+fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
+    let Ok(compared) = compare::compare_with_e_values(file) else { return Vec::new() };
+    let verdicts_of = |c: &VariantComparison| -> Vec<InterimVerdict> {
+        c.primaries
+            .iter()
+            .map(|m| InterimVerdict {
+                metric: m.name.clone(),
+                variant: c.variant,
+                verdict: m.verdict,
+                words: m.text.clone(),
+            })
+            .collect()
+    };
+    compared.iter().flat_map(verdicts_of).collect()
+}
+
+/// Whether the metric in `stop_when_decided` is decided in every comparison.
+fn is_stop_metric_decided(experiment: &Experiment, verdicts: &[InterimVerdict]) -> bool {
+    let Some(metric) = &experiment.file.design.stop_when_decided else { return false };
+    let mut matching = verdicts.iter().filter(|c| c.metric == *metric).peekable();
+    matching.peek().is_some() && matching.all(|c| c.verdict != ReportedVerdict::Inconclusive)
+}
+
+/// Estimated remaining time for the remaining pairs, and the remaining periods of the current pair.
+fn estimate_remaining_time(experiment: &Experiment, pairs: usize, periods: usize) -> Micros {
+    let periods = (pairs * experiment.variants.len() + periods) as u64;
+    Micros((experiment.period_duration().0 + 1_000_000).saturating_mul(periods))
+}

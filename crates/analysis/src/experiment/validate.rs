@@ -1,0 +1,340 @@
+//! Validates an experiment file. The result is a runnable experiment, or a list of all problems.
+
+use std::collections::BTreeSet;
+
+use super::apply_changes::apply_plan_changes;
+use super::format::ExperimentFile;
+use super::metrics::PRIMARY_METRIC_NAMES;
+use super::model::{Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PILOT_PAIRS};
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::plan::{Plan, ValidationProblem, validate_plan};
+use fwit_quantities::units::Micros;
+use fwit_stats::design::{
+    PairOrder, balanced_block_orders, balanced_pair_orders, draw_random_order,
+};
+
+/// Longest name of an experiment or a variant, in characters.
+const MAX_NAME_CHARS: usize = 200;
+
+impl Experiment {
+    /// Creates an experiment from its file. Periods and other results in the file are ignored.
+    ///
+    /// # Errors
+    /// All problems: those of the base plan under `base.`, those of a variant under `arms.N.`.
+    pub fn from_file(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
+        validate_experiment(file)
+    }
+
+    /// The same experiment with additional trusted origins.
+    ///
+    /// # Errors
+    /// For invalid addresses, the problems as from [`Experiment::from_file`].
+    pub fn with_trusted_origins(
+        &self,
+        origins: &[String],
+    ) -> Result<Experiment, Vec<ValidationProblem>> {
+        let mut file = self.file.clone();
+        for origin in origins {
+            if !file.base.cluster.trusted_origins.contains(origin) {
+                file.base.cluster.trusted_origins.push(origin.clone());
+            }
+        }
+        Experiment::from_file(&file)
+    }
+}
+
+fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
+    let mut errors = Vec::new();
+    let mut add =
+        |field: &str, message: String| errors.push(ValidationProblem::new(field, message));
+    if file.name.chars().count() > MAX_NAME_CHARS {
+        add("name", format!("is longer than {MAX_NAME_CHARS} characters"));
+    }
+    let design = &file.design;
+    if !(PILOT_PAIRS..=MAX_PAIRS).contains(&design.pairs) {
+        let message = format!(
+            "{} is out of range: from {PILOT_PAIRS} (a pilot) to {MAX_PAIRS}",
+            design.pairs
+        );
+        add("design.pairs", message);
+    }
+    if let Some(metric) = &design.stop_when_decided {
+        if !PRIMARY_METRIC_NAMES.contains(&metric.as_str()) {
+            let message =
+                format!("“{metric}” is no primary metric: {}", PRIMARY_METRIC_NAMES.join(", "));
+            add("design.stop_when_decided", message);
+        } else if !design.extendable {
+            let message = "needs a random order: set “extendable”";
+            add("design.stop_when_decided", message.into());
+        }
+    }
+    if !(2.0..=3_600.0).contains(&design.period_s) {
+        add("design.period_s", format!("{} is out of range: from 2 to 3600", design.period_s));
+    }
+    if !(0.0..=design.period_s - 1.0).contains(&design.settle_s) {
+        let message =
+            format!("{} is out of range: from 0 to a second less than the period", design.settle_s);
+        add("design.settle_s", message);
+    }
+    let m = &file.margins;
+    for (name, value) in
+        [("throughput", m.throughput), ("p50", m.p50), ("p90", m.p90), ("p99", m.p99)]
+    {
+        if !(0.001..=1.0).contains(&value) {
+            add(
+                &format!("margins.{name}"),
+                format!("{value} is out of range: from 0.001 (0.1 %) to 1 (100 %)"),
+            );
+        }
+    }
+    let mut names = BTreeSet::new();
+    if !(2..=MAX_VARIANTS).contains(&file.variants.len()) {
+        add("arms", format!("there are {}: from 2 to {MAX_VARIANTS}", file.variants.len()));
+    }
+    for (i, variant) in file.variants.iter().enumerate() {
+        let name = variant.name.trim();
+        if name.is_empty() || name.chars().count() > MAX_NAME_CHARS {
+            add(
+                &format!("arms.{i}.name"),
+                format!("give it a name of up to {MAX_NAME_CHARS} characters"),
+            );
+        } else if !names.insert(name) {
+            add(&format!("arms.{i}.name"), format!("“{name}” is the name of another variant too"));
+        }
+    }
+    if let Err(problems) = validate_plan(&file.base) {
+        errors.extend(
+            problems
+                .into_iter()
+                .map(|p| ValidationProblem::new(format!("base.{}", p.field), p.message)),
+        );
+    }
+    // Otherwise each variant would repeat the problems of the base plan.
+    let variants = if errors.iter().any(|p| p.field.starts_with("base.")) {
+        None
+    } else {
+        build_variants(file, &mut errors)
+    };
+    let order = resolve_period_order(file, &mut errors);
+    match variants {
+        Some(variants) if errors.is_empty() => {
+            let mut setup = file.clone();
+            setup.periods = Vec::new();
+            setup.comparisons = Vec::new();
+            setup.trouble = None;
+            setup.ended = None;
+            setup.set_required_version();
+            setup.name = setup.name.trim().to_string();
+            setup.design.order =
+                order.iter().map(|row| row.iter().map(|a| *a as u32).collect()).collect();
+            Ok(Experiment { file: setup, variants, order })
+        }
+        _ => Err(errors),
+    }
+}
+
+fn build_variants(
+    file: &ExperimentFile,
+    errors: &mut Vec<ValidationProblem>,
+) -> Option<Vec<ExperimentVariant>> {
+    let mut list = Vec::with_capacity(file.variants.len());
+    for (i, variant) in file.variants.iter().enumerate().take(MAX_VARIANTS) {
+        let mut value =
+            fwit_plan::json::parse_json(fwit_plan::json::to_compact_string(&file.base).as_bytes())
+                .ok()?;
+        let invalid_paths = apply_plan_changes(&mut value, &variant.changes);
+        let clean = invalid_paths.is_empty();
+        let variant_path = |field: &str| format!("arms.{i}.{field}");
+        errors.extend(
+            invalid_paths
+                .into_iter()
+                .map(|(path, message)| ValidationProblem::new(variant_path(&path), message)),
+        );
+        let plan = match fwit_plan::json::from_value::<PlanFile>(&value) {
+            Ok(plan) => validate_plan(&plan),
+            Err(e) if clean => Err(vec![ValidationProblem::new(
+                "changes",
+                format!("The changed plan does not fit: {e}."),
+            )]),
+            Err(_) => Err(Vec::new()),
+        };
+        match plan {
+            Ok(plan) if !plan.load.stages.is_empty() => {
+                let message = "a period holds its load: take the stages out of the plan";
+                errors.push(ValidationProblem::new(variant_path("load.stages"), message));
+            }
+            Ok(plan) => {
+                list.push(ExperimentVariant {
+                    name: variant.name.trim().to_string(),
+                    plan: with_period_timing(plan, file),
+                });
+            }
+            Err(problems) => {
+                errors.extend(
+                    problems
+                        .into_iter()
+                        .map(|p| ValidationProblem::new(variant_path(&p.field), p.message)),
+                );
+            }
+        }
+    }
+    let simulated = |variant: &ExperimentVariant| variant.plan.cluster.sim.is_some();
+    if let Some(i) =
+        list.iter().position(|variant| Some(simulated(variant)) != list.first().map(simulated))
+    {
+        let message = "variants on a simulated and on a real cluster can't be compared";
+        errors.push(ValidationProblem::new(format!("arms.{i}.cluster"), message));
+    }
+    (list.len() == file.variants.len()).then_some(list)
+}
+
+fn with_period_timing(mut plan: Plan, file: &ExperimentFile) -> Plan {
+    plan.load.warmup = Micros::from_secs(file.design.settle_s);
+    plan.load.duration = Micros::from_secs(file.design.period_s - file.design.settle_s);
+    // Thresholds are evaluated once, over all periods of the variant.
+    plan.thresholds = Vec::new();
+    plan
+}
+
+fn resolve_period_order(
+    file: &ExperimentFile,
+    errors: &mut Vec<ValidationProblem>,
+) -> Vec<Vec<usize>> {
+    let (variants, pairs) =
+        (file.variants.len().min(MAX_VARIANTS), file.design.pairs.min(MAX_PAIRS) as usize);
+    if file.design.order.is_empty() {
+        if file.design.extendable {
+            return (0..pairs)
+                .map(|pair| draw_random_order(variants, pair, 1, file.seed))
+                .collect();
+        }
+        if variants != 2 {
+            return balanced_block_orders(variants, pairs, file.seed);
+        }
+        let orders = balanced_pair_orders(pairs, file.seed);
+        return orders
+            .into_iter()
+            .map(|o| if o == PairOrder::Ab { vec![0, 1] } else { vec![1, 0] })
+            .collect();
+    }
+    let complete = |row: &Vec<u32>| {
+        row.len() == variants && (0..variants).all(|a| row.iter().any(|b| *b as usize == a))
+    };
+    if file.design.order.len() != pairs || !file.design.order.iter().all(complete) {
+        let message = format!(
+            "must be {pairs} lists that hold every variant's number (from 0) once, or empty"
+        );
+        errors.push(ValidationProblem::new("design.order", message));
+    }
+    file.design.order.iter().map(|row| row.iter().map(|a| *a as usize).collect()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::format::VariantFile;
+    use super::super::model::{
+        min_pairs_for_order, min_pairs_for_significance, stickiness_experiment,
+    };
+    use super::*;
+    use fwit_plan::plan::preset_plan;
+    use serde_json::json;
+
+    fn sample_experiment_file() -> ExperimentFile {
+        stickiness_experiment(&preset_plan("quick").unwrap())
+    }
+
+    fn invalid_fields(file: &ExperimentFile) -> Vec<String> {
+        Experiment::from_file(file).unwrap_err().into_iter().map(|p| p.field).collect()
+    }
+
+    #[test]
+    fn template_has_ten_pairs_of_8_s_in_random_or_balanced_order() {
+        let random_order = Experiment::from_file(&sample_experiment_file()).unwrap();
+        assert_eq!(
+            random_order.order,
+            (0..10).map(|i| random_order.variant_order(i, 1)).collect::<Vec<_>>()
+        );
+        assert!(
+            (0..10)
+                .any(|pair| random_order.variant_order(pair, 2)
+                    != random_order.variant_order(pair, 1))
+        );
+        let mut file = sample_experiment_file();
+        file.design.extendable = false;
+        let experiment = Experiment::from_file(&file).unwrap();
+        assert_eq!(experiment.variant_order(3, 2), experiment.variant_order(3, 1));
+        assert_eq!(
+            (experiment.pair_count(), experiment.period_duration()),
+            (10, Micros(8_000_000))
+        );
+        assert_eq!(experiment.order.iter().filter(|o| **o == [0, 1]).count(), 5);
+        assert_eq!(experiment.order.iter().filter(|o| **o == [1, 0]).count(), 5);
+        let plans = [0, 1].map(|variant| experiment.period_plan(variant, 3).unwrap());
+        assert_eq!(plans[0].seed, plans[1].seed);
+        assert_ne!(plans[0].seed, experiment.period_plan(0, 4).unwrap().seed);
+        assert!(plans[0].disable_leader_stickiness && !plans[1].disable_leader_stickiness);
+        assert_eq!(plans[0].load.warmup, Micros(2_000_000));
+        assert_eq!(plans[0].load.duration, Micros(6_000_000));
+        // The random order is saved in the file, and is the same when the file is read again.
+        let again = Experiment::from_file(&experiment.file).unwrap();
+        assert_eq!(again, experiment);
+    }
+
+    #[test]
+    fn reports_all_problems_with_their_fields() {
+        let mut file = sample_experiment_file();
+        file.design.pairs = 1;
+        file.design.stop_when_decided = Some("speed".into());
+        file.design.period_s = 10.0;
+        file.design.settle_s = 9.5;
+        file.margins.p99 = 0.0;
+        file.variants[1].name = "not sticky".into();
+        file.variants[1].changes.insert("load.entities".into(), json!(0));
+        file.variants[0].changes.insert("load.fly".into(), json!(1));
+        file.design.order = vec![vec![0, 0]];
+        let reported = invalid_fields(&file);
+        for field in [
+            "design.pairs",
+            "design.stop_when_decided",
+            "design.settle_s",
+            "margins.p99",
+            "arms.1.name",
+            "arms.1.load.entities",
+            "arms.0.changes",
+            "design.order",
+        ] {
+            assert!(reported.iter().any(|f| f == field), "{field} in {reported:?}");
+        }
+        file.base.load.timeout_ms = -1.0;
+        assert!(invalid_fields(&file).contains(&"base.load.timeout_ms".to_string()));
+    }
+
+    #[test]
+    fn orders_three_variants_by_a_latin_square() {
+        let mut file = sample_experiment_file();
+        file.variants.push(VariantFile {
+            name: "more".into(),
+            changes: [("load.entities".to_string(), json!(30))].into(),
+        });
+        (file.design.pairs, file.design.extendable) = (6, false);
+        let experiment = Experiment::from_file(&file).unwrap();
+        for position in 0..3 {
+            for variant in 0..3 {
+                assert_eq!(
+                    experiment.order.iter().filter(|row| row[position] == variant).count(),
+                    2
+                );
+            }
+        }
+        assert_eq!(experiment.variants[2].plan.load.clients, 30);
+        assert_eq!(
+            (
+                min_pairs_for_significance(2),
+                min_pairs_for_significance(3),
+                min_pairs_for_significance(8)
+            ),
+            (6, 9, 11)
+        );
+        assert_eq!((min_pairs_for_order(2, false), min_pairs_for_order(2, true)), (6, 10));
+    }
+}

@@ -1,0 +1,98 @@
+//! A few numbers on a run or an experiment in progress, for scripts (`window.fwit.live()`), and for
+//! programs that control many browsers.
+//!
+//! Invariant: its format is public (docs/automation.md).
+
+use serde::{Deserialize, Serialize};
+
+use crate::experiment::view::ExperimentProgress;
+use crate::run::view::{LatencySummary, LiveRunPhase, LiveSnapshot};
+
+/// A run in progress: the numbers of the live view's tiles.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LiveSummary {
+    /// The id of the run or the experiment.
+    pub id: String,
+    /// Its current phase.
+    pub phase: LiveRunPhase,
+    /// Since the load began, s.
+    pub elapsed_s: f64,
+    /// Warm-up and measured window, s.
+    pub total_s: f64,
+    /// Successful requests so far in the measured window, or in the warm-up while that is running.
+    /// The same scope applies to the fields below.
+    pub answers: u64,
+    /// Successful requests per second.
+    pub rate_per_s: f64,
+    /// Requests that failed.
+    pub errors: u64,
+    /// p50 of the cluster latency, µs. `None` if there are no samples.
+    pub p50_us: Option<u64>,
+    /// The same, p99.
+    pub p99_us: Option<u64>,
+    /// Requests in flight now.
+    pub in_flight: u32,
+    /// Requests waiting for a connection now.
+    pub waiting: u32,
+    /// The current period, if it is an experiment.
+    pub period: Option<ExperimentProgress>,
+}
+
+impl LiveSummary {
+    pub fn from_snapshot(
+        id: String,
+        live: &LiveSnapshot,
+        period: Option<ExperimentProgress>,
+    ) -> LiveSummary {
+        let [p50_us, p99_us] = p50_and_p99(&live.total.cluster);
+        LiveSummary {
+            id,
+            phase: live.phase,
+            elapsed_s: live.elapsed_us as f64 / 1e6,
+            total_s: live.total_us as f64 / 1e6,
+            answers: live.total.successes(),
+            rate_per_s: live.total.rate_per_s,
+            errors: live.total.errors(),
+            p50_us,
+            p99_us,
+            in_flight: live.in_flight,
+            waiting: live.waiting,
+            period,
+        }
+    }
+}
+
+/// p50 and p99, µs; `None` without samples.
+pub fn p50_and_p99(summary: &LatencySummary) -> [Option<u64>; 2] {
+    // Indexes in `fwit_run_file::percentiles::PERCENTILES`.
+    [0, 3].map(|i| summary.at_us.get(i).copied().filter(|_| summary.sample_count() > 0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::view::StatsRow;
+    use fwit_quantities::sample::RequestOutcome;
+
+    #[test]
+    fn summary_matches_the_live_view_totals() {
+        let mut total = StatsRow { rate_per_s: 12.5, ..StatsRow::default() };
+        total.outcomes[RequestOutcome::Ok.index()] = 20;
+        total.outcomes[RequestOutcome::Timeout.index()] = 2;
+        total.cluster =
+            LatencySummary { count: 20, at_us: [1, 2, 3, 4, 5], ..LatencySummary::default() };
+        let mut live =
+            LiveSnapshot { elapsed_us: 1_500_000, in_flight: 3, ..LiveSnapshot::default() };
+        live.total = total;
+        let summary = LiveSummary::from_snapshot("r1".into(), &live, None);
+        assert_eq!((summary.answers, summary.errors, summary.elapsed_s), (20, 2, 1.5));
+        assert_eq!((summary.p50_us, summary.p99_us), (Some(1), Some(4)));
+        let text = fwit_plan::json::to_compact_string(&summary);
+        assert!(text.contains(r#""phase":"Starting""#), "{text}");
+        assert_eq!(fwit_plan::json::parse_json::<LiveSummary>(text.as_bytes()), Ok(summary));
+        assert_eq!(
+            LiveSummary::from_snapshot(String::new(), &LiveSnapshot::default(), None).p50_us,
+            None
+        );
+    }
+}

@@ -1,0 +1,233 @@
+//! Tests of the comparison.
+
+use super::*;
+use crate::run::sample::sample_run_view;
+use crate::run::view::TimeSourceCounts;
+use fwit_plan::plan::{preset_plan, serialization};
+use fwit_quantities::sample::RequestOutcome;
+
+fn find_metric<'a>(c: &'a RunComparison, op: Option<&str>, name: &str) -> &'a ComparedMetric {
+    c.metrics.iter().find(|m| m.op.as_deref() == op && m.name == name).unwrap()
+}
+
+#[test]
+fn reports_changes_relative_to_the_first_run() {
+    let (a, b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
+    let throughput = find_metric(&c, None, "throughput");
+    let change = throughput.changes[1].as_ref().unwrap();
+    assert_eq!((change.difference, change.ratio), (100.0, Some(2.0)));
+    assert_eq!(
+        (change.tendency, change.words.as_str()),
+        (ChangeAssessment::Better, "2.00 times as high")
+    );
+    let p99 = find_metric(&c, Some("get"), "p99").changes[1].as_ref().unwrap();
+    assert_eq!(
+        (p99.tendency, p99.words.as_str()),
+        (ChangeAssessment::Better, "2.00 times as fast")
+    );
+    assert_eq!(throughput.changes[0], None);
+    let swapped = build_run_comparison(&[&b, &a], &[], Measure::Cluster);
+    assert_eq!(
+        find_metric(&swapped, None, "p50").changes[1].as_ref().unwrap().tendency,
+        ChangeAssessment::Worse
+    );
+}
+
+#[test]
+fn percentile_changes_with_few_samples_are_neutral() {
+    let (a, b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
+    // With 2,000 samples, two are above the p99.9, which is too few to show it at all.
+    assert_eq!(find_metric(&c, None, "p99.9").values, [None, None]);
+    let mut few = sample_run_view("b", 0.5);
+    few.total.cluster.count = 400;
+    let c = build_run_comparison(&[&a, &few], &[], Measure::Cluster);
+    let p99 = find_metric(&c, None, "p99");
+    assert_eq!(p99.reliable, [true, false]);
+    assert_eq!(p99.changes[1].as_ref().unwrap().tendency, ChangeAssessment::Neutral);
+}
+
+#[test]
+fn compared_percentiles_match_the_run_table() {
+    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 1.0));
+    b.total.cluster.at_us[0] = 4_400;
+    let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
+    let p50 = find_metric(&c, None, "p50");
+    let table =
+        [&a, &b].map(|run| StatColumn::Percentile(0).table_value(&run.total, Measure::Cluster));
+    assert_eq!((&p50.values[..], table), (&table[..], [Some(4_000.0), Some(4_400.0)]));
+    assert_eq!(p50.changes[1].as_ref().unwrap().words, "10.0 % slower");
+}
+
+#[test]
+fn lists_each_plan_difference_once() {
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 1.0);
+    let mut plan = preset_plan("quick").unwrap();
+    plan.name = "another".into();
+    plan.disable_leader_stickiness = true;
+    plan.cluster.nodes.truncate(2);
+    b.plan = serialization::to_plan_file(&plan);
+    let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
+    let fields: Vec<_> = c.plan_differences.iter().map(|d| d.field.as_str()).collect();
+    assert_eq!(
+        fields,
+        ["cluster.nodes.2.name", "cluster.nodes.2.url", "disable_leader_stickiness"]
+    );
+    assert_eq!(c.plan_differences[2].values, ["false", "true"]);
+    assert_eq!(c.plan_differences[0].values[1], "–");
+}
+
+#[test]
+fn notes_mention_clocks_durations_and_health_warnings() {
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 1.0);
+    assert_eq!(build_run_comparison(&[&a, &b], &[], Measure::Cluster).notes.len(), 1);
+    b.time_sources = TimeSourceCounts { wire: 0, page_clock: 5 };
+    b.window.measured_s = 40.0;
+    b.health.timing_warnings.push("the tab froze".into());
+    let c = build_run_comparison(&[&a, &b], &["before".into(), " ".into()], Measure::Cluster);
+    assert_eq!((c.runs[0].label.as_str(), c.runs[1].label.as_str()), ("before", "B"));
+    assert_eq!(c.notes.len(), 4);
+    assert_eq!(c.notes[3], "B: the tab froze");
+}
+
+#[test]
+fn distinguishes_simulated_from_real_runs() {
+    let simulated = |id| {
+        let mut run = sample_run_view(id, 1.0);
+        run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+        run
+    };
+    let (a, b, real) = (simulated("a"), simulated("b"), sample_run_view("c", 0.5));
+    let only = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
+    assert_eq!(only.simulation_mix(), SimulationMix::Simulated);
+    assert!(only.notes[0].starts_with("These runs are simulated"), "{:?}", only.notes);
+    assert!(only.notes.iter().all(|n| !n.contains("hour") && !n.contains("wire")));
+    assert_eq!(only.runs[0].time_source, "simulated");
+    assert!(only.metrics.iter().all(|m| !m.name.contains("browser")));
+    let both = build_run_comparison(&[&a, &real], &[], Measure::Cluster);
+    assert_eq!(
+        (both.simulation_mix(), both.notes.len()),
+        (SimulationMix::Both, 1),
+        "{:?}",
+        both.notes
+    );
+    assert!(both.notes[0].starts_with("Simulated runs (A) are compared with real ones (B)"));
+    let two_real =
+        build_run_comparison(&[&real, &a, &sample_run_view("d", 1.0)], &[], Measure::Cluster);
+    assert!(two_real.notes[0].starts_with("Simulated runs (B)"), "{:?}", two_real.notes);
+    assert!(
+        two_real.notes[1]
+            .starts_with("A, C: Weak evidence: these runs were made one after the other")
+    );
+}
+
+#[test]
+fn reports_share_changes_in_points_even_from_zero() {
+    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 1.0));
+    b.total.outcomes[RequestOutcome::Timeout.index()] = 20;
+    let c = build_run_comparison(&[&a, &b], &[], Measure::Response);
+    let errors = find_metric(&c, None, "errors").changes[1].clone().unwrap();
+    assert_eq!(
+        (errors.ratio, errors.tendency, errors.words.as_str()),
+        (None, ChangeAssessment::Worse, "+0.99 points")
+    );
+    assert_eq!(
+        find_metric(&c, Some("get"), "errors").changes[1].as_ref().unwrap().words,
+        "the same"
+    );
+    let waiting = compute_change(0.0, 3.0, ValueUnit::Count, BetterDirection::Lower, true);
+    assert_eq!((waiting.ratio, waiting.words.as_str()), (None, "up from 0"));
+}
+
+#[test]
+fn run_letters_continue_after_z() {
+    assert_eq!([run_letter(0), run_letter(25), run_letter(26)], ["A", "Z", "A2"]);
+}
+
+#[test]
+fn run_with_more_errors_is_not_reported_as_better() {
+    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    b.total.outcomes[RequestOutcome::Timeout.index()] = 40;
+    let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
+    for name in ["throughput", "p50", "p99"] {
+        let change = find_metric(&c, None, name).changes[1].as_ref().unwrap();
+        assert_eq!(change.tendency, ChangeAssessment::Neutral, "{name}");
+        assert!(change.words.ends_with(", but more failed"), "{}", change.words);
+    }
+    let errors = find_metric(&c, None, "errors").changes[1].as_ref().unwrap();
+    assert_eq!(errors.tendency, ChangeAssessment::Worse);
+    let back = build_run_comparison(&[&b, &a], &[], Measure::Cluster);
+    assert_eq!(
+        find_metric(&back, None, "p50").changes[1].as_ref().unwrap().tendency,
+        ChangeAssessment::Neutral
+    );
+}
+
+#[test]
+fn runs_with_different_clocks_are_compared_by_response_time() {
+    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    assert_eq!(build_run_comparison(&[&a, &b], &[], Measure::Cluster).measure, Measure::Cluster);
+    b.time_sources = TimeSourceCounts { wire: 1_900, page_clock: 100 };
+    let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
+    assert_eq!(c.measure, Measure::Response);
+    assert!(c.notes.iter().any(|n| n.contains("by the same clock")), "{:?}", c.notes);
+}
+
+#[test]
+fn notes_explain_limits_of_comparing_imported_runs() {
+    use fwit_run_file::import_source::{
+        ImportSource, LatencyDetail, OmissionCorrection, ReportedSummary, to_latency_summary,
+    };
+    let source = |tool: &str, corrected, unit: &str| ImportSource {
+        tool: tool.into(),
+        version: None,
+        form: "summary".into(),
+        file: "a.json".into(),
+        unit: unit.into(),
+        carries: LatencyDetail::Percentiles,
+        corrected,
+        latency: format!("what {tool} calls one"),
+        warnings: Vec::new(),
+        readings: Vec::new(),
+    };
+    let imported = |id: &str, source: ImportSource| {
+        let percentiles = vec![(0.5, 4_000), (0.99, 20_000)];
+        let reported = ReportedSummary {
+            count: 2_000,
+            max_us: Some(90_000),
+            percentiles,
+            ..ReportedSummary::default()
+        };
+        let mut run = sample_run_view(id, 1.0);
+        run.source = Some(source);
+        run.total.cluster = to_latency_summary(&reported);
+        run.by_op.clear();
+        run
+    };
+    let from_fwit = sample_run_view("own", 1.0);
+    let k6 = imported("k6", source("k6", OmissionCorrection::Uncorrected, "ms"));
+    let wrk = imported("wrk", source("wrk2", OmissionCorrection::Corrected, "ms"));
+    let c = build_run_comparison(&[&k6, &wrk, &from_fwit], &[], Measure::Cluster);
+    let all = c.notes.join("\n");
+    for part in
+        ["made by different tools", "A: what k6 calls one; B:", "due or sent", "different steps"]
+    {
+        assert!(all.contains(part), "{part}: {all}");
+    }
+    // A number that a file does not have is missing; one that no file has gets no row.
+    assert_eq!(
+        find_metric(&c, None, "p99").values,
+        [Some(20_000.0), Some(20_000.0), Some(20_000.0)]
+    );
+    assert_eq!(find_metric(&c, None, "p90").values, [None, None, Some(8_000.0)]);
+    assert_eq!(find_metric(&c, None, "mean").values, [None, None, Some(5_000.0)]);
+    let c = build_run_comparison(&[&k6, &wrk], &[], Measure::Cluster);
+    assert!(c.metrics.iter().all(|m| m.name != "p90" && m.name != "waiting in the browser"));
+    assert_eq!(c.plan_differences, []);
+    // Two runs from the same tool do not get this note.
+    let notes = build_run_comparison(&[&k6, &k6], &[], Measure::Cluster).notes.join("\n");
+    assert!(!notes.contains("different"), "{notes}");
+}

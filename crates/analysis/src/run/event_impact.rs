@@ -1,0 +1,273 @@
+//! Compares a run before, during and after each of its events: faults, notes, changes of the load,
+//! elections.
+
+use serde::{Deserialize, Serialize};
+
+use fwit_run_file::format::{PerSecondRecord, RunFile};
+use fwit_run_file::histogram_codec::p50_and_p99;
+use fwit_run_file::leadership::LeadershipHistory;
+use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
+use fwit_stats::sparse::SparseHistogram;
+
+/// Longest time span before and after an event, s.
+const MAX_CONTEXT_S: u32 = 30;
+/// Measuring recovery needs at least this many seconds before the event, and this many successful
+/// requests in them.
+const MIN_BASELINE_S: u32 = 3;
+const MIN_BASELINE_SUCCESSES: u64 = 30;
+/// Throughput has recovered when its mean over this many seconds reaches this share of its value
+/// before.
+const RECOVERY_WINDOW_S: usize = 3;
+const RECOVERED_SHARE: f64 = 0.9;
+/// If the run ends sooner than this after an event, and the rate is above this share of its value
+/// before, it is unknown whether the throughput would have recovered.
+const MIN_OBSERVED_S: u32 = 10;
+const OUTAGE_SHARE: f64 = 0.5;
+/// Maximum number of events that are analyzed.
+const MAX_EVENTS: usize = 100;
+
+/// An event, with the statistics before, during and after it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct EventImpact {
+    /// What happened.
+    pub words: String,
+    /// `None` for an election.
+    pub kind: Option<TimelineEventKind>,
+    /// Since the start, s.
+    pub at_s: f64,
+    /// Since the start, s; for a single moment, the same as `at_s`.
+    pub until_s: f64,
+    /// Up to half a minute before it, but not before the previous event.
+    pub before: Option<TimeRangeStats>,
+    /// While it lasted; `None` for a single moment.
+    pub during: Option<TimeRangeStats>,
+    /// Up to half a minute after it, but not beyond the next event.
+    pub after: Option<TimeRangeStats>,
+    /// Whether the throughput recovered.
+    pub recovery: ThroughputRecovery,
+}
+
+/// Statistics of a range of whole seconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TimeRangeStats {
+    /// Number of seconds.
+    pub seconds: u32,
+    /// Successful requests per second.
+    pub rate_per_s: f64,
+    /// Failed requests.
+    pub errors: u64,
+    /// p50 and p99 of the latency at the cluster, µs.
+    pub cluster_us: Option<[u32; 2]>,
+}
+
+/// Whether the throughput recovered.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub enum ThroughputRecovery {
+    /// Not measured: there was too little data before the event, or the load itself was changed.
+    #[default]
+    Unknown,
+    /// No three-second mean fell below 90 % of the earlier throughput.
+    Undisturbed,
+    /// Throughput was back at 90 % of its earlier value this many seconds after the event began.
+    After(f64),
+    /// It had not recovered by the end of the measured time.
+    Never,
+}
+
+/// The events of a run, in order.
+pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
+    let elections = file.leadership.iter().flat_map(LeadershipHistory::elections);
+    let mut all: Vec<(f64, f64, Option<TimelineEventKind>, String)> = elections
+        .map(|e| {
+            let description = match e.to {
+                Some(to) if to == e.from => format!("{to} leads again"),
+                Some(to) => format!("leader changes from {} to {to}", e.from),
+                None => format!("{} leads no more", e.from),
+            };
+            (e.at_s, e.at_s + e.no_leader_s, None, description)
+        })
+        .chain(file.timeline.iter().map(|event: &TimelineEvent| {
+            (event.at_s, event.until_s, Some(event.kind), event.description.clone())
+        }))
+        .filter(|(at, until, ..)| at.is_finite() && until.is_finite() && *at >= 0.0)
+        .collect();
+    all.sort_by(|a, b| a.0.total_cmp(&b.0));
+    all.truncate(MAX_EVENTS);
+    let end = floor_seconds(file.window.warmup_s + file.window.measured_s);
+    let begin = file.window.warmup_s.ceil().max(0.0) as u32;
+    // If the load itself changes, throughput says nothing about the cluster.
+    let changed = |from_s: f64| {
+        !file.plan.load.stages.is_empty()
+            || file.timeline.iter().any(|e| e.kind == TimelineEventKind::Level && e.at_s >= from_s)
+    };
+    let seconds: Vec<&PerSecondRecord> =
+        file.series.seconds.iter().filter(|s| s.t_s < end).collect();
+    (0..all.len())
+        .map(|i| {
+            let (at_s, until_s, kind, description) = &all[i];
+            let from = floor_seconds(*at_s).min(end);
+            let until = until_s.ceil().min(f64::from(end)) as u32;
+            let last = all[..i].iter().map(|e| e.1.ceil() as u32).filter(|s| *s <= from).max();
+            // If this event happens during others, the time before it ends where the first of them
+            // began.
+            let within = all[..i].iter().filter(|e| e.1.ceil() as u32 > from);
+            let edge = within.map(|e| floor_seconds(e.0)).min().unwrap_or(from).min(from);
+            let next = all[i + 1..].iter().map(|e| floor_seconds(e.0)).find(|s| *s > until);
+            let before_from = from.saturating_sub(MAX_CONTEXT_S).max(last.unwrap_or(0)).max(begin);
+            let after_to = (until + MAX_CONTEXT_S).min(next.unwrap_or(end)).min(end);
+            let has_duration = until_s - at_s >= 0.5;
+            let before = time_range_stats(&seconds, before_from, edge);
+            EventImpact {
+                words: description.clone(),
+                kind: *kind,
+                at_s: *at_s,
+                until_s: *until_s,
+                before,
+                // Only the seconds that lie within it.
+                during: time_range_stats(
+                    &seconds,
+                    at_s.ceil() as u32,
+                    floor_seconds(*until_s).min(end),
+                )
+                .filter(|_| has_duration),
+                after: time_range_stats(&seconds, until, after_to),
+                recovery: match before {
+                    Some(before)
+                        if matches!(kind, None | Some(TimelineEventKind::Fault))
+                            && !changed(f64::from(before_from)) =>
+                    {
+                        measure_recovery(&seconds, before, *at_s, from, until)
+                    }
+                    _ => ThroughputRecovery::Unknown,
+                },
+            }
+        })
+        .collect()
+}
+
+fn floor_seconds(s: f64) -> u32 {
+    (s + 1e-6).floor().clamp(0.0, f64::from(u32::MAX)) as u32
+}
+
+fn count_successes(second: &PerSecondRecord) -> u64 {
+    second.ops.values().map(|op| u64::from(op.answers)).sum()
+}
+
+/// Statistics of the seconds `from..to`; `None` if there are none.
+fn time_range_stats(seconds: &[&PerSecondRecord], from: u32, to: u32) -> Option<TimeRangeStats> {
+    let list: Vec<_> = seconds.iter().filter(|s| (from..to).contains(&s.t_s)).collect();
+    let length = to.saturating_sub(from);
+    if list.is_empty() || length == 0 {
+        return None;
+    }
+    let mut cluster = SparseHistogram::default();
+    let (mut sum, mut errors) = (0, 0);
+    for second in list {
+        sum += count_successes(second);
+        for op in second.ops.values() {
+            errors += u64::from(op.errors);
+            cluster.merge(&op.cluster);
+        }
+    }
+    Some(TimeRangeStats {
+        seconds: length,
+        rate_per_s: sum as f64 / f64::from(length),
+        errors,
+        cluster_us: p50_and_p99(&cluster),
+    })
+}
+
+/// Time from `at_s` until the throughput recovered. Three-second means are compared with the mean
+/// before the event, because single seconds with few requests vary a lot.
+fn measure_recovery(
+    seconds: &[&PerSecondRecord],
+    before: TimeRangeStats,
+    at_s: f64,
+    from: u32,
+    until: u32,
+) -> ThroughputRecovery {
+    let enough = before.rate_per_s * f64::from(before.seconds) >= MIN_BASELINE_SUCCESSES as f64;
+    if before.seconds < MIN_BASELINE_S || !enough {
+        return ThroughputRecovery::Unknown;
+    }
+    let later: Vec<&&PerSecondRecord> = seconds.iter().filter(|s| s.t_s >= from).collect();
+    let limit = RECOVERED_SHARE * before.rate_per_s;
+    let means: Vec<(u32, bool)> = later
+        .windows(RECOVERY_WINDOW_S)
+        .map(|w| {
+            let mean =
+                w.iter().map(|s| count_successes(s)).sum::<u64>() as f64 / RECOVERY_WINDOW_S as f64;
+            (w[0].t_s, mean >= limit)
+        })
+        .collect();
+    // An event may take effect with a delay.
+    let dip = means.iter().position(|(t, recovered)| !recovered && *t <= until + MAX_CONTEXT_S / 3);
+    let Some(dip) = dip else {
+        return if means.is_empty() {
+            ThroughputRecovery::Unknown
+        } else {
+            ThroughputRecovery::Undisturbed
+        };
+    };
+    let recovered = means[dip..].iter().find(|(_, recovered)| *recovered);
+    if let Some((t, _)) = recovered {
+        return ThroughputRecovery::After((f64::from(*t) - at_s).max(0.0));
+    }
+    let is_short = later.last().is_some_and(|last| last.t_s < from + MIN_OBSERVED_S);
+    let final_rate = later
+        .iter()
+        .rev()
+        .take(RECOVERY_WINDOW_S)
+        .map(|s| count_successes(s) as f64 / RECOVERY_WINDOW_S as f64);
+    let is_outage = final_rate.sum::<f64>() < OUTAGE_SHARE * before.rate_per_s;
+    if is_short && !is_outage { ThroughputRecovery::Unknown } else { ThroughputRecovery::Never }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_run_file::format::OperationSecondStats;
+
+    fn second_with_successes(t_s: u32, answers: u32) -> PerSecondRecord {
+        let op = OperationSecondStats { answers, ..OperationSecondStats::default() };
+        let ops = [("get".to_string(), op)].into();
+        PerSecondRecord { t_s, ops, ..PerSecondRecord::default() }
+    }
+
+    fn recovery_for_rates(rates: &[u32], at_s: f64, until: u32) -> ThroughputRecovery {
+        let list: Vec<PerSecondRecord> =
+            (0..).zip(rates).map(|(t, n)| second_with_successes(t, *n)).collect();
+        let list: Vec<&PerSecondRecord> = list.iter().collect();
+        let from = floor_seconds(at_s);
+        measure_recovery(&list, time_range_stats(&list, 0, from).unwrap(), at_s, from, until)
+    }
+
+    #[test]
+    fn measures_recovery_to_90_percent_of_prior_throughput() {
+        let mut rates = [100; 30];
+        rates[10..14].copy_from_slice(&[40, 0, 0, 50]);
+        assert_eq!(recovery_for_rates(&rates, 10.5, 12), ThroughputRecovery::After(3.5));
+        assert_eq!(recovery_for_rates(&[100; 30], 10.0, 10), ThroughputRecovery::Undisturbed);
+        rates[10..].fill(60);
+        assert_eq!(recovery_for_rates(&rates, 10.0, 12), ThroughputRecovery::Never);
+        // Five seconds are too short to say that a dip will stay, unless it is an outage.
+        assert_eq!(recovery_for_rates(&rates[..15], 10.0, 10), ThroughputRecovery::Unknown);
+        rates[10..].fill(0);
+        assert_eq!(recovery_for_rates(&rates[..15], 10.0, 10), ThroughputRecovery::Never);
+        assert_eq!(recovery_for_rates(&[1; 30], 10.0, 12), ThroughputRecovery::Unknown);
+        assert_eq!(recovery_for_rates(&[100, 100, 0, 0, 0], 2.0, 3), ThroughputRecovery::Unknown);
+    }
+
+    #[test]
+    fn computes_stats_of_a_time_range() {
+        let list = [
+            second_with_successes(0, 10),
+            second_with_successes(1, 30),
+            second_with_successes(2, 5),
+        ];
+        let list: Vec<&PerSecondRecord> = list.iter().collect();
+        let two = time_range_stats(&list, 0, 2).unwrap();
+        assert_eq!((two.seconds, two.rate_per_s), (2, 20.0));
+        assert!(time_range_stats(&list, 3, 9).is_none() && time_range_stats(&list, 2, 2).is_none());
+    }
+}

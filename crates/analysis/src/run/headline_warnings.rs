@@ -1,0 +1,344 @@
+//! One-sentence warnings that are shown above a run's results: nothing was measured, every request
+//! failed, no request succeeded for a long time.
+
+use std::collections::BTreeMap;
+
+use super::view::{ErrorGroup, StatsRow};
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_run_file::timeline::TimelineEventKind;
+
+/// If more than this fraction of the requests failed, a warning is shown above the results.
+pub const MOSTLY_FAILED_SHARE: f64 = 0.5;
+
+/// If more than this fraction of the non-error responses is “not found” …
+const MOSTLY_NOT_FOUND_SHARE: f64 = 0.95;
+/// … and there are at least this many of them, the keys, the address or the path may be wrong.
+const MIN_RESPONSES_FOR_WARNING: u64 = 20;
+
+/// A gap without successful requests is reported if it lasts at least this many seconds …
+const MIN_GAP_S: usize = 3;
+/// … and if at least this many successful requests were expected in it.
+const MIN_EXPECTED_IN_GAP: f64 = 10.0;
+
+/// Longest run, in seconds: a day.
+const MAX_RUN_S: usize = 86_400;
+
+/// A second of the measured window.
+#[derive(Clone, Copy, Debug)]
+pub struct SecondActivity {
+    /// Seconds since the start of the run.
+    pub t_s: u32,
+    /// Requests that succeeded in this second.
+    pub successes: u32,
+    /// Requests in flight or waiting, on average.
+    pub pending_requests: f32,
+}
+
+/// The warnings for a run's file.
+pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<String> {
+    // Another tool's file may have no counts or no seconds.
+    if file.source.is_some() && (total.issued == 0 || file.series.seconds.is_empty()) {
+        return Vec::new();
+    }
+    let (from, to) = (file.window.warmup_s, file.window.warmup_s + file.window.measured_s);
+    let mut seconds: Vec<_> = file
+        .series
+        .seconds
+        .iter()
+        .filter(|s| f64::from(s.t_s) >= from.floor() && f64::from(s.t_s) + 1.0 <= to + 1e-6)
+        .map(|s| SecondActivity {
+            t_s: s.t_s,
+            successes: s.ops.values().fold(0, |sum, op| sum.saturating_add(op.answers)),
+            pending_requests: s.in_flight + s.waiting,
+        })
+        .collect();
+    if has_constant_clients(file) {
+        // The file has no seconds after the last request.
+        let next = seconds.last().map_or(from.floor() as u32, |last| last.t_s + 1);
+        let more = (next..).take_while(|t_s| f64::from(*t_s) + 1.0 <= to + 1e-6).take(MAX_RUN_S);
+        seconds.extend(more.map(|t_s| SecondActivity { t_s, successes: 0, pending_requests: 1.0 }));
+        seconds
+            .iter_mut()
+            .for_each(|second| second.pending_requests = second.pending_requests.max(1.0));
+    }
+    let mut headlines = build_headline_warnings(total, &file.errors, &seconds);
+    if mostly_not_found_warning(total).is_none() {
+        headlines.extend(
+            all_reads_not_found_warning(file).or_else(|| operation_not_found_warning(&file.totals)),
+        );
+    }
+    headlines.extend(fwit_run_file::browsers::incomplete_browsers_warning(&file.browsers));
+    if total.issued == 0 && total.completed == 0 {
+        headlines.extend(warmup_failures_warning(file));
+    }
+    headlines
+}
+
+/// Whether clients want to send requests all the time, also while they pause.
+fn has_constant_clients(file: &RunFile) -> bool {
+    let load = &file.plan.load;
+    let changed = file.timeline.iter().any(|event| event.kind == TimelineEventKind::Level);
+    file.source.is_none() && load.model == "closed" && load.stages.is_empty() && !changed
+}
+
+/// How the requests before the measured time ended, if that explains why there are none in it.
+fn warmup_failures_warning(file: &RunFile) -> Option<String> {
+    let mut sum = OutcomeCounts::default();
+    file.warmup_totals.values().for_each(|counts| sum.merge(counts));
+    let all = sum.issued;
+    let ended = RequestOutcome::ALL.into_iter().zip(sum.outcomes());
+    let failed = ended.filter(|(o, n)| o.is_error() && *n > 0);
+    let (most_frequent, count) = failed.max_by_key(|(_, n)| *n).filter(|(_, n)| 2 * n > all)?;
+    let pause = if most_frequent == RequestOutcome::RateLimited {
+        " The clients then paused for as long as the nodes asked for."
+    } else {
+        ""
+    };
+    Some(format!(
+        "Before the measured time, {} of {} requests ended as “{}”.{pause}",
+        format_with_commas(count),
+        format_with_commas(all),
+        most_frequent.label()
+    ))
+}
+
+/// The warnings, from the totals, the errors (the most frequent first), and the finished seconds of
+/// the measured window.
+pub fn build_headline_warnings(
+    total: &StatsRow,
+    errors: &[ErrorGroup],
+    seconds: &[SecondActivity],
+) -> Vec<String> {
+    if total.issued == 0 && total.completed == 0 {
+        return vec!["No request was measured.".into()];
+    }
+    if total.successes() == 0 && total.completed == 0 && total.errors() > 0 {
+        return vec![all_failed_warning(total, errors)];
+    }
+    let failures = mostly_failed_warning(total, errors).into_iter();
+    failures
+        .chain(mostly_not_found_warning(total))
+        .chain(response_gap_warning(total, seconds))
+        .collect()
+}
+
+/// A warning if nearly every response was “not found”, because a wrong path produces misleadingly
+/// good latencies.
+fn mostly_not_found_warning(total: &StatsRow) -> Option<String> {
+    let share =
+        total.outcome_count(RequestOutcome::NotFound) as f64 / total.successes().max(1) as f64;
+    (total.successes() >= MIN_RESPONSES_FOR_WARNING && share > MOSTLY_NOT_FOUND_SHARE).then(|| {
+        format!(
+            "{:.0} % of the answers were “not found”: do the keys exist, and are address and path \
+             right?",
+            100.0 * share
+        )
+    })
+}
+
+/// A warning if no read found anything. Their latencies are then those of a lookup that misses.
+fn all_reads_not_found_warning(file: &RunFile) -> Option<String> {
+    let mut reads = OutcomeCounts::default();
+    let read_ops = file.operations.iter().filter(|op| op.kind == OperationKind::Read);
+    read_ops.filter_map(|op| file.totals.get(&op.name)).for_each(|counts| reads.merge(counts));
+    (reads.not_found > 0 && reads.not_found == reads.successes()).then(|| {
+        format!(
+            "No read found anything: all {} ended as “not found”. Is the path right, and do the \
+             writes store these keys?",
+            format_with_commas(reads.not_found)
+        )
+    })
+}
+
+/// A warning about operations whose every response was “not found”. Their path may be wrong, and
+/// their short latencies distort all figures.
+fn operation_not_found_warning(totals: &BTreeMap<String, OutcomeCounts>) -> Option<String> {
+    let is_never = |counts: &OutcomeCounts| {
+        counts.successes() >= MIN_RESPONSES_FOR_WARNING && counts.not_found == counts.successes()
+    };
+    let names: Vec<String> =
+        totals.iter().filter(|(_, c)| is_never(c)).map(|(op, _)| format!("“{op}”")).collect();
+    (!names.is_empty()).then(|| {
+        format!("Every answer to {} was “not found”: is the path right?", names.join(" and "))
+    })
+}
+
+/// A warning if more requests failed than succeeded.
+fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<String> {
+    let most_frequent = errors.iter().max_by_key(|error| error.count)?;
+    let share = total.error_share();
+    (share > MOSTLY_FAILED_SHARE && total.issued > 0).then(|| {
+        format!(
+            "Most requests failed: {:.0} %, most often “{}” at {} ({}).",
+            100.0 * share,
+            most_frequent.text,
+            most_frequent.node,
+            most_frequent.outcome.label()
+        )
+    })
+}
+
+fn all_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> String {
+    let all = format_with_commas(total.errors());
+    let Some(most_frequent) = errors.iter().max_by_key(|e| e.count) else {
+        return format!("Every request failed: all {all}.");
+    };
+    let times = format!(
+        "{} times “{}” at {}",
+        format_with_commas(most_frequent.count),
+        most_frequent.text,
+        most_frequent.node
+    );
+    let class = most_frequent.outcome.label();
+    if most_frequent.count == total.errors() {
+        format!("Every request failed: {times} ({class}).")
+    } else {
+        format!("Every request failed: all {all}, most often {times} ({class}).")
+    }
+}
+
+/// A warning about the longest gap without a successful request, if some were expected in it.
+fn response_gap_warning(total: &StatsRow, seconds: &[SecondActivity]) -> Option<String> {
+    let silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
+    let mut longest = 0..0;
+    let mut from = 0;
+    for (i, second) in seconds.iter().enumerate() {
+        if !silent(second) {
+            from = i + 1;
+        } else if i + 1 - from > longest.len() {
+            longest = from..i + 1;
+        }
+    }
+    let active_seconds = seconds.len() - longest.len();
+    let usual = total.completed as f64 / active_seconds.max(1) as f64;
+    if longest.len() < MIN_GAP_S || usual * (longest.len() as f64) < MIN_EXPECTED_IN_GAP {
+        return None;
+    }
+    let length = longest.len();
+    if longest.end == seconds.len() {
+        return Some(format!("No answer came in the last {length} s of the measured time."));
+    }
+    let start_s = seconds.get(longest.start)?.t_s;
+    Some(format!(
+        "No answer came for at least {length} s, from {}:{:02} on.",
+        start_s / 60,
+        start_s % 60
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn total_row(ok: u64, network: u64) -> StatsRow {
+        let mut row = StatsRow { issued: ok + network, completed: ok, ..StatsRow::default() };
+        row.outcomes[RequestOutcome::Ok.index()] = ok;
+        row.outcomes[RequestOutcome::Network.index()] = network;
+        row
+    }
+
+    fn network_error_group(count: u64, text: &str) -> ErrorGroup {
+        ErrorGroup {
+            outcome: RequestOutcome::Network,
+            op: "get".into(),
+            node: "n1".into(),
+            text: text.into(),
+            count,
+            first_us: 0,
+            last_us: 0,
+            samples: Vec::new(),
+        }
+    }
+
+    fn seconds_with_successes(successes: &[u32]) -> Vec<SecondActivity> {
+        let second = |(t, successes): (usize, &u32)| SecondActivity {
+            t_s: t as u32,
+            successes: *successes,
+            pending_requests: 2.0,
+        };
+        successes.iter().enumerate().map(second).collect()
+    }
+
+    #[test]
+    fn warns_when_every_request_failed() {
+        let headlines = build_headline_warnings(
+            &total_row(0, 1_314),
+            &[network_error_group(1_314, "Failed to fetch")],
+            &[],
+        );
+        assert_eq!(
+            headlines,
+            ["Every request failed: 1,314 times “Failed to fetch” at n1 (network)."]
+        );
+        let headlines = build_headline_warnings(
+            &total_row(0, 30),
+            &[network_error_group(20, "HTTP 500"), network_error_group(10, "x")],
+            &[],
+        );
+        assert!(headlines[0].contains("all 30, most often 20 times “HTTP 500”"), "{headlines:?}");
+        assert_eq!(
+            build_headline_warnings(&total_row(0, 0), &[], &[]),
+            ["No request was measured."]
+        );
+        assert_eq!(
+            build_headline_warnings(&total_row(90, 10), &[network_error_group(10, "x")], &[]),
+            Vec::<String>::new()
+        );
+    }
+
+    #[test]
+    fn warns_when_most_responses_are_not_found() {
+        let warning = |found: u64, none: u64| {
+            let mut row = total_row(found, 0);
+            row.outcomes[RequestOutcome::NotFound.index()] = none;
+            (row.issued, row.completed) = (found + none, found + none);
+            build_headline_warnings(&row, &[], &[]).join(" ")
+        };
+        assert!(
+            warning(0, 500).starts_with("100 % of the answers were “not found”"),
+            "{}",
+            warning(0, 500)
+        );
+        assert_eq!(warning(50, 450) + &warning(0, 19), "");
+    }
+
+    #[test]
+    fn warns_about_an_operation_that_is_always_not_found() {
+        let counts = |ok: u64, not_found: u64| {
+            let mut outcomes = [0; RequestOutcome::COUNT];
+            outcomes[RequestOutcome::Ok.index()] = ok;
+            outcomes[RequestOutcome::NotFound.index()] = not_found;
+            OutcomeCounts::new(ok + not_found, outcomes)
+        };
+        let warning = |wrong| {
+            let totals = [("get", counts(100, 20)), ("list", wrong), ("rare", counts(0, 5))];
+            operation_not_found_warning(&totals.map(|(op, counts)| (op.to_string(), counts)).into())
+        };
+        assert_eq!(warning(counts(1, 90)), None);
+        let text = warning(counts(0, 90)).unwrap();
+        assert_eq!(text, "Every answer to “list” was “not found”: is the path right?");
+    }
+
+    #[test]
+    fn reports_a_long_response_gap_with_its_start() {
+        let mut successes = [100; 24];
+        assert_eq!(
+            response_gap_warning(&total_row(2_400, 0), &seconds_with_successes(&successes)),
+            None
+        );
+        successes[16..].fill(0);
+        let text = response_gap_warning(&total_row(1_600, 0), &seconds_with_successes(&successes))
+            .unwrap();
+        assert_eq!(text, "No answer came in the last 8 s of the measured time.");
+        successes[20] = 1;
+        let text = response_gap_warning(&total_row(1_601, 0), &seconds_with_successes(&successes))
+            .unwrap();
+        assert_eq!(text, "No answer came for at least 4 s, from 0:16 on.");
+        // At about one response per second, three seconds without one are not unusual.
+        let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
+        assert_eq!(response_gap_warning(&total_row(7, 0), &seconds_with_successes(&slow)), None);
+    }
+}

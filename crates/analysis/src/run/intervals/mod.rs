@@ -1,0 +1,287 @@
+//! Confidence intervals for separate runs and for their ratios, from six sections of each run
+//! (`fwit_stats::sections`).
+//!
+//! An interval covers the noise within the runs, never what changed between them. If there is no
+//! interval, a message says why and what to do. The same files always give the same intervals. The
+//! work is done in steps, so that a worker can report its progress and be stopped.
+
+mod control;
+mod findings;
+pub mod regression;
+pub mod view;
+
+use std::rc::Rc;
+
+pub use self::control::{have_same_settings, settings_hash};
+pub use self::findings::add_intervals_to_comparison;
+pub use self::view::{
+    CONFIDENCE_LEVEL, INTERVAL_QUANTILES, IntervalEstimate, OperationIntervals,
+    RatioIntervalEstimates, RunIntervalEstimates, RunIntervals, interval_quantile_index,
+};
+use super::view::Measure;
+use fwit_run_file::format::RunFile;
+pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
+use fwit_stats::sections::{RunEstimates, SECTION_COUNT, SectionEstimate};
+use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_range};
+
+/// A run's latencies over the measured seconds: a sparse histogram per operation and second.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct PerSecondLatencies {
+    /// Each operation, with its histogram for each second.
+    ops: Vec<(String, Vec<SparseHistogram>)>,
+    count: usize,
+}
+
+impl PerSecondLatencies {
+    /// The whole seconds of the measured window, with latencies at the cluster or response times.
+    pub fn from_run(file: &RunFile, measure: Measure) -> PerSecondLatencies {
+        let inside = |t: u32| is_in_measured_window(file, t);
+        let count = file.series.seconds.iter().filter(|s| inside(s.t_s)).count();
+        let mut out = PerSecondLatencies { ops: Vec::new(), count };
+        for (i, second) in file.series.seconds.iter().filter(|s| inside(s.t_s)).enumerate() {
+            for (name, cell) in &second.ops {
+                let latencies =
+                    if measure == Measure::Cluster { &cell.cluster } else { &cell.response };
+                let op_index = match out.ops.iter().position(|o| o.0 == *name) {
+                    Some(op_index) => op_index,
+                    None => {
+                        out.ops.push((name.clone(), vec![SparseHistogram::default(); count]));
+                        out.ops.len() - 1
+                    }
+                };
+                if let Some(slot) = out.ops.get_mut(op_index).and_then(|o| o.1.get_mut(i)) {
+                    slot.clone_from(latencies);
+                }
+            }
+        }
+        out
+    }
+
+    /// Number of seconds.
+    pub fn len(&self) -> usize {
+        self.count
+    }
+
+    /// Whether there are no seconds.
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    /// Number of histogram cells in memory, 8 bytes each.
+    pub fn stored_cell_count(&self) -> usize {
+        self.ops.iter().flat_map(|o| &o.1).map(|s| s.bucket_counts().len()).sum()
+    }
+
+    /// The histogram of every second, for one operation or for all.
+    fn histograms_per_second(&self, op: Option<&str>) -> Vec<SparseHistogram> {
+        let mut out = vec![SparseHistogram::default(); self.count];
+        for (_, seconds) in self.ops.iter().filter(|o| op.is_none_or(|op| op == o.0)) {
+            out.iter_mut().zip(seconds).for_each(|(sum, second)| sum.merge(second));
+        }
+        out
+    }
+}
+
+/// Whether a whole second, counted from the start, is in the measured window.
+fn is_in_measured_window(file: &RunFile, t_s: u32) -> bool {
+    let (from, to) = (file.window.warmup_s, file.window.warmup_s + file.window.measured_s + 0.05);
+    f64::from(t_s) >= from && f64::from(t_s) + 1.0 <= to
+}
+
+/// The intervals of a single run, from its own seconds: for all operations, latency at the cluster,
+/// and the percentiles of a summary. `None` if there are too few seconds. `times` are the latencies
+/// at the cluster in each second of the file.
+pub(super) fn single_run_intervals(
+    file: &RunFile,
+    times: &[SparseHistogram],
+) -> Option<RunIntervalEstimates> {
+    let seconds = file.series.seconds.iter().zip(times);
+    let measured = seconds.filter(|(second, _)| is_in_measured_window(file, second.t_s));
+    let cells: Vec<SparseHistogram> = measured.map(|(_, histogram)| histogram.clone()).collect();
+    let keep_summary_quantile = |p: f64| if SUMMARY_QUANTILES.contains(&p) { p } else { f64::NAN };
+    let estimates = RunEstimates::new(&cells, &INTERVAL_QUANTILES.map(keep_summary_quantile));
+    build_scope_intervals(None, &[estimates]).runs.pop().flatten()
+}
+
+/// The percentiles that [`single_run_intervals`] computes.
+const SUMMARY_QUANTILES: [f64; 3] = [0.5, 0.95, 0.99];
+
+/// A comparison in progress: first all operations together, then each one; within each, run by run.
+#[derive(Debug)]
+pub struct IntervalJob {
+    runs: Vec<Rc<PerSecondLatencies>>,
+    /// The scopes in order; `None` means all operations.
+    ops: Vec<Option<String>>,
+    scope_index: usize,
+    /// Results of the finished runs in the current scope.
+    finished_runs: Vec<Option<RunEstimates>>,
+    results: RunIntervals,
+}
+
+impl IntervalJob {
+    /// Prepares the comparison of these runs with the first one.
+    pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> IntervalJob {
+        let measure = if measure == Measure::Cluster { measure } else { Measure::Response };
+        let mut ops: Vec<Option<String>> = vec![None];
+        for (op, _) in runs.iter().flat_map(|r| &r.ops) {
+            if !ops.iter().any(|o| o.as_ref() == Some(op)) {
+                ops.push(Some(op.clone()));
+            }
+        }
+        let out = RunIntervals {
+            measure,
+            seconds: runs.iter().map(|r| r.len() as u32).collect(),
+            scopes: Vec::new(),
+            problems: Vec::new(),
+        };
+        IntervalJob { runs, ops, scope_index: 0, finished_runs: Vec::new(), results: out }
+    }
+
+    /// Processes one more run. Returns true while there is more to do.
+    pub fn process_next_run(&mut self) -> bool {
+        let Some(op) = self.ops.get(self.scope_index).cloned() else { return false };
+        if let Some(run) = self.runs.get(self.finished_runs.len()) {
+            let estimates = RunEstimates::new(
+                &run.histograms_per_second(op.as_deref()),
+                &quantiles_for_scope(op.as_deref()),
+            );
+            if op.is_none() {
+                let label = super::compare::run_letter(self.finished_runs.len());
+                self.results.problems.extend(missing_interval_message(
+                    &label,
+                    run.len(),
+                    estimates.as_ref(),
+                ));
+            }
+            self.finished_runs.push(estimates);
+        }
+        if self.finished_runs.len() >= self.runs.len() {
+            let done = std::mem::take(&mut self.finished_runs);
+            self.results.scopes.push(build_scope_intervals(op, &done));
+            self.scope_index += 1;
+        }
+        self.scope_index < self.ops.len()
+    }
+
+    /// Share of the work done, 0 to 1.
+    pub fn progress(&self) -> f64 {
+        let runs = self.finished_runs.len() as f64 / self.runs.len().max(1) as f64;
+        ((self.scope_index as f64 + runs) / self.ops.len() as f64).min(1.0)
+    }
+
+    /// The results so far, beginning with the scope of all operations.
+    pub fn partial_results(&self) -> &RunIntervals {
+        &self.results
+    }
+
+    /// The complete results.
+    pub fn into_results(self) -> RunIntervals {
+        self.results
+    }
+}
+
+/// The percentiles to compute: all of [`RANKS`] for the whole run, fewer for a single operation.
+/// NaN marks those that are not computed.
+fn quantiles_for_scope(op: Option<&str>) -> Vec<f64> {
+    let is_needed = |p: f64| op.is_none() || [0.1, 0.5, 0.9, 0.99].contains(&p);
+    INTERVAL_QUANTILES.iter().map(|p| if is_needed(*p) { *p } else { f64::NAN }).collect()
+}
+
+/// Why a run has no intervals, or not all of them, and what to do about it.
+fn missing_interval_message(
+    label: &str,
+    seconds: usize,
+    estimates: Option<&RunEstimates>,
+) -> Option<String> {
+    const ADVICE: &str = "A longer run has intervals, and an interleaved experiment says more.";
+    if seconds == 0 {
+        return Some(format!(
+            "{label} has no intervals: its file has no seconds, so its noise is unknown."
+        ));
+    }
+    let Some(estimates) = estimates else {
+        return Some(format!(
+            "{label} has no intervals: it measured {seconds} s, and {MIN_SECONDS_FOR_INTERVAL} s are \
+             needed. {ADVICE}"
+        ));
+    };
+    let affected = match (estimates.rate_correction.factor, estimates.median_correction.factor) {
+        (Some(_), Some(_)) => return None,
+        (None, Some(_)) => "throughput",
+        (Some(_), None) => "latencies",
+        (None, None) => "throughput and latencies",
+    };
+    let r = [estimates.rate_correction, estimates.median_correction]
+        .iter()
+        .filter(|w| w.factor.is_none())
+        .fold(0.0, |most, w| f64::max(most, w.correlation));
+    Some(format!(
+        "{label} has no intervals of {affected}: it drifted too slowly for its {seconds} s to average \
+         that out (correlation of one second with the next {r:.2}, longer than a section of {} \
+         s). {ADVICE}",
+        seconds / SECTION_COUNT
+    ))
+}
+
+fn build_scope_intervals(op: Option<String>, done: &[Option<RunEstimates>]) -> OperationIntervals {
+    let run = |run: &RunEstimates| RunIntervalEstimates {
+        count: run.count,
+        rate: run
+            .rate
+            .map(|e| widened_interval(e.value, e.confidence_interval(CONFIDENCE_LEVEL), 0.0)),
+        at: run
+            .percentiles
+            .iter()
+            .map(|e| {
+                e.map(|e| {
+                    widened_interval(
+                        e.value,
+                        e.confidence_interval(CONFIDENCE_LEVEL),
+                        relative_bucket_width(e.value),
+                    )
+                })
+            })
+            .collect(),
+    };
+    let ratio = |i: usize| -> Option<RatioIntervalEstimates> {
+        let (a, b) = (done.first()?.as_ref()?, done.get(i)?.as_ref()?);
+        let ratio_interval =
+            |b: Option<SectionEstimate>, a: Option<SectionEstimate>, is_bucketed: bool| {
+                let (a, b) = (a?, b?);
+                let (value, ends) = b.ratio_to(&a, CONFIDENCE_LEVEL);
+                Some(widened_interval(
+                    value,
+                    ends,
+                    if is_bucketed {
+                        relative_bucket_width(a.value).max(relative_bucket_width(b.value))
+                    } else {
+                        0.0
+                    },
+                ))
+            };
+        let at = b
+            .percentiles
+            .iter()
+            .zip(&a.percentiles)
+            .map(|(b, a)| ratio_interval(*b, *a, true))
+            .collect();
+        Some(RatioIntervalEstimates { rate: ratio_interval(b.rate, a.rate, false), at })
+    };
+    let ratios = (0..done.len()).map(|i| if i == 0 { None } else { ratio(i) }).collect();
+    OperationIntervals { op, ratios, runs: done.iter().map(|d| d.as_ref().map(run)).collect() }
+}
+
+/// Relative resolution of the seconds' histograms at a latency: the width of its bucket divided by
+/// the latency.
+fn relative_bucket_width(us: f64) -> f64 {
+    let (_, width) = bucket_range(bucket_index(us as u64));
+    width as f64 / us.max(1.0)
+}
+
+/// An interval, widened by the resolution of the buckets.
+fn widened_interval(value: f64, [low, high]: [f64; 2], resolution: f64) -> IntervalEstimate {
+    IntervalEstimate { value, low: low / (1.0 + resolution), high: high * (1.0 + resolution) }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,434 @@
+//! Rules against a baseline, such as `get.service.p95 +5 %`. A rule decides whether a run is worse
+//! than the baseline by more than the allowed change, and not only because of noise.
+//!
+//! A change is a regression only if noise can't explain why it is beyond the limit. All rules of
+//! one run together have a false-alarm rate of at most 5 %, as far as noise within the two runs is
+//! concerned. The confidence intervals do not cover what changed between the runs (time of day,
+//! other load). If client-side delay could explain the whole regression, the rule is not checked.
+
+use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_operation_and_metric};
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_quantities::sample::Measure;
+use fwit_quantities::units::{Micros, parse_decimal};
+use fwit_stats::sections::{
+    MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_values,
+};
+
+use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
+use crate::run::columns::StatColumn;
+use crate::run::compare::ERROR_SHARE_TOLERANCE;
+use crate::run::view::{PERCENTILES, RunView, StatsRow};
+use fwit_run_file::format::RunFile;
+
+/// The metric that a rule applies to.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum RuleMetric {
+    /// Successful requests per second.
+    Rate,
+    /// A percentile, 0 to 1, of one of the latencies.
+    Percentile(Measure, f64),
+}
+
+/// How much worse than the baseline a metric may be.
+#[derive(Clone, Debug, PartialEq)]
+pub struct BaselineRule {
+    /// The rule's text, trimmed.
+    pub text: String,
+    op: Option<String>,
+    metric: RuleMetric,
+    /// The largest allowed ratio, or, if below 1, the smallest.
+    limit: f64,
+}
+
+/// The result of a rule.
+#[derive(Clone, Debug, PartialEq)]
+pub enum RuleVerdict {
+    /// The metric got worse by more than the limit.
+    Regressed,
+    /// The metric did not get worse by more than the limit.
+    Passed,
+    /// Noise alone could explain a change beyond the limit. Contains the reason.
+    Inconclusive(String),
+    /// The rule can't be evaluated. Contains the reason, and what to do.
+    NotChecked(String),
+}
+
+/// A rule with its result.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RuleResult {
+    /// The rule's text.
+    pub text: String,
+    /// Its result.
+    pub verdict: RuleVerdict,
+    /// The change with its confidence interval, as text; empty if it is not known.
+    pub change_text: String,
+}
+
+/// Parses a rule for these operations: `[OPERATION.]MEASURE.PERCENTILE +N %`, or `rate -N %`.
+pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, String> {
+    let text = text.trim();
+    let error = |reason: &str| format!("“{text}”: {reason}");
+    let Some(sign_index) = text.find(['+', '-', '−']) else {
+        return Err(error("write how much worse it may be, such as “get.cluster.p95 +5 %”"));
+    };
+    let (left, right) = text.split_at(sign_index);
+    let (op, metric) =
+        parse_operation_and_metric(left.trim(), ops).map_err(|(_, reason)| error(&reason))?;
+    let rule_metric = match metric {
+        ThresholdMetric::Rate => RuleMetric::Rate,
+        ThresholdMetric::Latency(Measure::Wait, _) => {
+            return Err(error("a wait is not kept by second: choose cluster or response"));
+        }
+        ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
+            RuleMetric::Percentile(measure, p)
+        }
+        ThresholdMetric::Latency(..) => {
+            return Err(error("a mean and a maximum have no interval: choose a percentile"));
+        }
+        ThresholdMetric::Errors => {
+            return Err(error(
+                "errors need no baseline: write a threshold into the plan, such as “errors < 1%”",
+            ));
+        }
+        ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
+            return Err(error("write a threshold into the plan, such as “events.lost = 0”"));
+        }
+        ThresholdMetric::Health => return Err(error("health has no interval: write a threshold")),
+    };
+    let falls = !right.starts_with('+');
+    let number = right.trim_start_matches(['+', '-', '−']).trim();
+    match (rule_metric, falls) {
+        (RuleMetric::Rate, false) => {
+            let better = format!("more is better: write “{} -{number}”", left.trim());
+            return Err(error(&better));
+        }
+        (RuleMetric::Percentile(..), true) => {
+            let better = format!("less is better: write “{} +{number}”", left.trim());
+            return Err(error(&better));
+        }
+        _ => {}
+    }
+    let share = number.strip_suffix('%').and_then(|n| parse_decimal(n.trim())).map(|n| n / 100.0);
+    let share = share.filter(|s| *s >= 0.0 && (!falls || *s < 1.0));
+    let share = share.ok_or_else(|| error("the change is not a number of %, such as +5 %"))?;
+    let limit = if falls { 1.0 - share } else { 1.0 + share };
+    Ok(BaselineRule { text: text.into(), op, metric: rule_metric, limit })
+}
+
+/// A run's file and its view.
+#[derive(Clone, Copy, Debug)]
+pub struct RunWithView<'a> {
+    pub file: &'a RunFile,
+    pub view: &'a RunView,
+}
+
+impl RunWithView<'_> {
+    fn operation_row(&self, op: Option<&str>) -> Option<&StatsRow> {
+        match op {
+            None => Some(&self.view.total),
+            Some(op) => self.view.by_op.iter().find(|row| row.op.as_deref() == Some(op)),
+        }
+    }
+}
+
+/// Why a run can't serve as a baseline; `None` if it can.
+pub fn baseline_rejection_reason(run: RunWithView<'_>) -> Option<String> {
+    let seconds = PerSecondLatencies::from_run(run.file, Measure::Cluster);
+    if seconds.len() < MIN_SECONDS_FOR_INTERVAL {
+        return Some(format!("rules need {MIN_SECONDS_FOR_INTERVAL} s of measured time"));
+    }
+    let found = RunEstimates::new(&seconds.histograms_per_second(None), &[0.5]);
+    missing_interval_message("It", seconds.len(), found.as_ref())
+}
+
+/// Percentiles of service times are evaluated using cluster latencies, as long as the redirected
+/// requests are at most this fraction of the requests above the percentile.
+const MAX_REDIRECTED_SHARE: f64 = 0.1;
+
+/// Evaluates all rules for a run against the baseline.
+pub fn evaluate_baseline_rules(
+    rules: &[BaselineRule],
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+) -> Vec<RuleResult> {
+    // Each rule gets an equal share of the 5 %.
+    let level = 1.0 - 0.05 / rules.len().max(1) as f64;
+    let evaluate = |rule: &BaselineRule| {
+        let (verdict, change_text) = match change_from_baseline(rule, baseline, run, level) {
+            Ok(change) => (change.evaluate_rule(rule, baseline, run), change.describe()),
+            Err(reason) => (RuleVerdict::NotChecked(reason), String::new()),
+        };
+        RuleResult { text: rule.text.clone(), verdict, change_text }
+    };
+    rules.iter().map(evaluate).collect()
+}
+
+/// For rules on latencies: a caveat if more requests failed than in the baseline.
+fn more_failures_caveat(
+    rule: &BaselineRule,
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+) -> Option<String> {
+    let share = |side: RunWithView<'_>| {
+        side.operation_row(rule.op.as_deref()).map_or(0.0, StatsRow::error_share)
+    };
+    let (before, now) = (share(baseline), share(run));
+    (rule.metric != RuleMetric::Rate && now > before + ERROR_SHARE_TOLERANCE).then(|| {
+        let percent = |share: f64| format!("{:.1} %", 100.0 * share);
+        format!(
+            "{} of the requests failed instead of {}: those that fail are in no latency",
+            percent(now),
+            percent(before)
+        )
+    })
+}
+
+/// A caveat if client-side delay could explain the whole regression: without the delay in excess of
+/// the baseline's, the confidence interval would not be beyond the limit.
+fn client_delay_caveat(
+    rule: &BaselineRule,
+    [low, high]: [f64; 2],
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+) -> Option<String> {
+    let before = baseline.file.health.own_delay_us.unwrap_or_default();
+    let after = run.file.health.own_delay_us?;
+    let delays = [0, 1].map(|i| after[i].saturating_sub(before[i]));
+    let row = run.operation_row(rule.op.as_deref())?;
+    let (delay, value) = match rule.metric {
+        RuleMetric::Rate => (delays[0], row.response.at_us[0]),
+        RuleMetric::Percentile(measure, p) => {
+            let index = PERCENTILES.iter().position(|known| *known == p)?;
+            (
+                delays[usize::from(p > 0.5)],
+                StatColumn::Percentile(index).table_value(row, measure)? as u64,
+            )
+        }
+    };
+    let remaining = 1.0 - delay.min(value) as f64 / value.max(1) as f64;
+    let without = if rule.metric == RuleMetric::Rate { high / remaining } else { low * remaining };
+    let explains = if rule.limit < 1.0 { without >= rule.limit } else { without <= rule.limit };
+    explains.then(|| {
+        format!(
+            "this machine delayed requests by up to {} more, which could explain that",
+            Micros(delay)
+        )
+    })
+}
+
+/// A change from the baseline.
+struct BaselineChange {
+    ratio: f64,
+    /// The interval of the ratio, or why there is none.
+    interval: Result<[f64; 2], String>,
+    /// The smallest and the largest ratio of a section of the run to one of the baseline.
+    section_ratio_range: [f64; 2],
+}
+
+impl BaselineChange {
+    fn describe(&self) -> String {
+        let [low, high] = *self.interval.as_ref().unwrap_or(&self.section_ratio_range);
+        format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high))
+    }
+
+    /// A regression is proven by the interval, or if each section of the run is worse than each of
+    /// the baseline by more than the limit. In equal runs of a minute whose seconds have a
+    /// correlation of 0.95, that happens in 0.5 % of pairs with a limit of 10 %, and in 1.7 % with
+    /// 5 %.
+    fn evaluate_rule(
+        &self,
+        rule: &BaselineRule,
+        baseline: RunWithView<'_>,
+        run: RunWithView<'_>,
+    ) -> RuleVerdict {
+        let interval = self.interval.as_ref().ok();
+        let proof = interval.into_iter().chain([&self.section_ratio_range]);
+        let mut worse = proof.filter(|bounds| is_beyond_limit(rule.limit, **bounds) == Some(true));
+        if let Some(bounds) = worse.next() {
+            return client_delay_caveat(rule, *bounds, baseline, run)
+                .map_or(RuleVerdict::Regressed, |reason| {
+                    RuleVerdict::NotChecked(format!("{}, but {reason}", self.describe()))
+                });
+        }
+        if let Some(reason) = more_failures_caveat(rule, baseline, run) {
+            return RuleVerdict::NotChecked(format!("{}, but {reason}", self.describe()));
+        }
+        match &self.interval {
+            Err(reason) => RuleVerdict::Inconclusive(reason.clone()),
+            Ok(bounds) if is_beyond_limit(rule.limit, *bounds).is_none() => {
+                RuleVerdict::Inconclusive(
+                    "the interval is too wide to exclude the limit: a longer run, or `fwit \
+                 experiment`, can decide"
+                        .into(),
+                )
+            }
+            Ok(_) => RuleVerdict::Passed,
+        }
+    }
+}
+
+/// Whether an interval is beyond the limit; `None` if it includes the limit.
+fn is_beyond_limit(limit: f64, [low, high]: [f64; 2]) -> Option<bool> {
+    let (beyond, within) =
+        if limit < 1.0 { (high < limit, low >= limit) } else { (low > limit, high <= limit) };
+    (beyond || within).then_some(beyond)
+}
+
+/// How a metric changed from the baseline, or why it can't be compared.
+fn change_from_baseline(
+    rule: &BaselineRule,
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+    level: f64,
+) -> Result<BaselineChange, String> {
+    let op = rule.op.as_deref();
+    let name = op.unwrap_or("all operations");
+    let measure = match rule.metric {
+        RuleMetric::Rate => Measure::Cluster,
+        RuleMetric::Percentile(Measure::Service, p) => {
+            // For all other requests, both measures are equal. So the percentile's rank moves at
+            // most by the number of redirected requests, which is a tenth of those above it.
+            let few = MAX_REDIRECTED_SHARE * (1.0 - p);
+            let many = |row: &StatsRow| row.redirected as f64 > few * row.issued as f64;
+            if [baseline, run].iter().any(|side| side.operation_row(op).is_some_and(many)) {
+                return Err(format!(
+                    "Too many requests of {name} were redirected, and a run keeps by second what the \
+                     cluster took with its redirects, not the last hop alone: write cluster \
+                     instead of service."
+                ));
+            }
+            Measure::Cluster
+        }
+        RuleMetric::Percentile(measure, _) => measure,
+    };
+    let percentile = match rule.metric {
+        RuleMetric::Rate => None,
+        RuleMetric::Percentile(_, p) => Some(p),
+    };
+    let sections = |label: &str, side: RunWithView<'_>| -> Result<SectionValues, String> {
+        if side.operation_row(op).is_none_or(|row| row.successes() == 0) {
+            return Err(format!("{label} has no answers of {name}."));
+        }
+        let seconds = PerSecondLatencies::from_run(side.file, measure);
+        let cells = seconds.histograms_per_second(op);
+        let found = RunEstimates::new(&cells, &percentile.map_or(Vec::new(), |p| vec![p]));
+        let problem = || missing_interval_message(label, seconds.len(), found.as_ref());
+        let values = section_values(&cells, percentile).ok_or_else(|| {
+            problem().unwrap_or_else(|| {
+                format!(
+                    "{label} has too few answers of {name} above this percentile in a sixth of its \
+                     time: choose a lower percentile, or measure longer."
+                )
+            })
+        })?;
+        let estimate = found.as_ref().and_then(|found| match percentile {
+            None => found.rate,
+            Some(_) => found.percentiles.first().copied().flatten(),
+        });
+        Ok(SectionValues {
+            values,
+            estimate: estimate.ok_or_else(|| problem().unwrap_or_default()),
+        })
+    };
+    let (first, second) = (sections("The baseline", baseline)?, sections("The run", run)?);
+    let resolution = match rule.metric {
+        RuleMetric::Rate => 0.0,
+        RuleMetric::Percentile(..) => {
+            relative_bucket_width(first.min()).max(relative_bucket_width(second.min()))
+        }
+    };
+    let wider = |[low, high]: [f64; 2]| [low / (1.0 + resolution), high * (1.0 + resolution)];
+    let ratio_range_of_sections = wider([second.min() / first.max(), second.max() / first.min()]);
+    let displayed = displayed_ratio(rule, baseline, run);
+    let (ratio, interval) = match (first.estimate, second.estimate) {
+        (Ok(first), Ok(second)) => {
+            let (ratio, interval) = second.ratio_to(&first, level);
+            // The histograms of whole runs have a higher resolution than those of seconds, so the
+            // interval is moved to the ratio that is shown.
+            let displayed = displayed.unwrap_or(ratio);
+            let [low, high] = wider(interval).map(|end| end * displayed / ratio);
+            (displayed, Ok([low.min(displayed), high.max(displayed)]))
+        }
+        (Err(reason), _) | (_, Err(reason)) => {
+            (displayed.ok_or_else(|| reason.clone())?, Err(reason))
+        }
+    };
+    Ok(BaselineChange { ratio, interval, section_ratio_range: ratio_range_of_sections })
+}
+
+/// A metric in the sections of a run.
+struct SectionValues {
+    values: Vec<f64>,
+    /// The estimate for the whole run, or why it has no confidence interval.
+    estimate: Result<SectionEstimate, String>,
+}
+
+impl SectionValues {
+    fn min(&self) -> f64 {
+        self.values.iter().copied().fold(f64::MAX, f64::min)
+    }
+
+    fn max(&self) -> f64 {
+        self.values.iter().copied().fold(f64::MIN, f64::max)
+    }
+}
+
+/// The ratio that tables and comparisons show.
+fn displayed_ratio(
+    rule: &BaselineRule,
+    baseline: RunWithView<'_>,
+    run: RunWithView<'_>,
+) -> Option<f64> {
+    let value = |side: RunWithView<'_>| {
+        let row = side.operation_row(rule.op.as_deref())?;
+        match rule.metric {
+            RuleMetric::Rate => Some(row.rate_per_s),
+            RuleMetric::Percentile(measure, p) => {
+                let i = PERCENTILES.iter().position(|known| *known == p)?;
+                StatColumn::Percentile(i).table_value(row, measure)
+            }
+        }
+    };
+    let (first, second) = (value(baseline)?, value(run)?);
+    (first > 0.0 && second > 0.0).then_some(second / first)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const OPS: [&str; 2] = ["get", "set"];
+
+    #[test]
+    fn parses_rules_and_rejects_invalid_ones_with_advice() {
+        let rule = parse_baseline_rule(" get.service.p95 +5 % ", &OPS).unwrap();
+        assert_eq!((rule.text.as_str(), rule.op.as_deref()), ("get.service.p95 +5 %", Some("get")));
+        assert_eq!(rule.metric, RuleMetric::Percentile(Measure::Service, 0.95));
+        assert!((rule.limit - 1.05).abs() < 1e-9);
+        assert!((parse_baseline_rule("rate −10%", &OPS).unwrap().limit - 0.9).abs() < 1e-9);
+        for (text, expected) in [
+            ("get.service.p95", "+5 %"),
+            ("get.service.p95 +5", "+5 %"),
+            ("rate -100 %", "+5 %"),
+            ("rate +5 %", "write “rate -5 %”"),
+            ("get.cluster.p95 -5 %", "write “get.cluster.p95 +5 %”"),
+            ("fly.cluster.p50 +1 %", "“fly” is not an operation"),
+            ("wait.p50 +1 %", "choose cluster"),
+            ("cluster.max +1 %", "choose a percentile"),
+            ("errors +1 %", "threshold"),
+        ] {
+            let error = parse_baseline_rule(text, &OPS).unwrap_err();
+            assert!(error.contains(expected), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn only_an_interval_beyond_the_limit_is_a_regression() {
+        assert_eq!(is_beyond_limit(1.05, [1.051, 1.2]), Some(true));
+        assert_eq!(is_beyond_limit(1.05, [1.04, 1.2]), None);
+        assert_eq!(is_beyond_limit(1.05, [0.9, 1.05]), Some(false));
+        assert_eq!(is_beyond_limit(0.9, [0.8, 0.89]), Some(true));
+        assert_eq!(is_beyond_limit(0.9, [0.85, 0.95]), None);
+        assert_eq!(is_beyond_limit(0.9, [0.9, 1.1]), Some(false));
+    }
+}

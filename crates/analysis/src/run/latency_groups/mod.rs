@@ -1,0 +1,331 @@
+//! Finds the latency groups of a run, from its file or from other data with a mean per client, and
+//! computes their view. The statistical tests are in `fwit_stats::latency_groups`.
+//!
+//! Known labels are considered first, then the requests' histograms, then the clients' means. If
+//! there is only one group, the text says so and why.
+
+mod descriptions;
+pub mod view;
+
+use std::collections::BTreeMap;
+
+use hdrhistogram::Histogram;
+
+pub use self::view::{
+    BimodalSplit, ExplanatoryLabel, GroupMean, GroupingEvidence, LabelGroup, LatencyGroup,
+    LatencyGroupsView, OperationGrouping,
+};
+use super::view::Measure;
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::units::parse_decimal;
+use fwit_run_file::format::RunFile;
+use fwit_stats::buckets::BucketedSample;
+use fwit_stats::histogram::new_histogram;
+use fwit_stats::latency_groups::clients::{
+    ClientMeans, OperationAccess, OperationMean, PooledMean, cluster_clients,
+};
+use fwit_stats::latency_groups::labels::{LatenciesByLabel, label_effect};
+use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_request_modes};
+use fwit_stats::latency_groups::profile::profile_latency_groups;
+
+/// A client's mean is used only if it has at least this many successful requests. With five, skewed
+/// latencies would make equal clients differ by Cochran's Q in every second run (see the test in
+/// `fwit_stats`).
+const MIN_SAMPLES_PER_CLIENT: u64 = 30;
+/// The smallest number of clients that can form two groups of 3.
+pub(crate) const MIN_CLIENTS_FOR_GROUPS: usize = 6;
+
+/// The input of the search for latency groups. Runs of fwit provide all of it; for other sources,
+/// some lists are empty.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct LatencyGroupInput {
+    /// The clients with their means.
+    pub clients: Vec<ClientMeans>,
+    /// The nodes whose role is known: name, and whether it leads.
+    pub roles: Vec<(String, bool)>,
+    /// The requests of each operation.
+    pub requests: Vec<OperationLatencies>,
+    /// The clock's resolution, µs; 0 if it is finer than that of the histograms.
+    pub clock_resolution_us: f64,
+    /// Fraction of the successful requests that used a new connection.
+    pub new_connection_share: Option<f64>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct OperationLatencies {
+    pub op: String,
+    /// Latencies at the cluster, µs.
+    pub sample: BucketedSample,
+    /// The same latencies, split by known properties of the requests.
+    pub labels: Vec<LatenciesByLabel>,
+}
+
+type HistogramsByOpAndNode = BTreeMap<(String, String, bool), Histogram<u64>>;
+
+pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
+    let mut histograms = HistogramsByOpAndNode::new();
+    for entry in file.latency.iter().filter(|l| l.measure == Measure::Cluster) {
+        let key = (entry.op.clone(), entry.node.clone(), entry.redirected);
+        entry.hist.add_to(histograms.entry(key).or_insert_with(new_histogram));
+    }
+    let roles: Vec<(String, bool)> =
+        file.nodes.iter().filter_map(|n| n.leads.map(|leads| (n.name.clone(), leads))).collect();
+    let kind = |op: &str| {
+        file.operations.iter().find(|o| o.name == op).map_or(OperationAccess::Other, |o| {
+            match o.kind {
+                OperationKind::Read => OperationAccess::Read,
+                OperationKind::Write => OperationAccess::Write,
+                OperationKind::Publish => OperationAccess::Other,
+            }
+        })
+    };
+    let client = |e: &fwit_run_file::format::ClientRecord| ClientMeans {
+        name: e.name.clone(),
+        node: Some(e.sticky_node.as_ref().unwrap_or(&e.home).clone()).filter(|n| !n.is_empty()),
+        ops: file
+            .operations
+            .iter()
+            .filter_map(|o| e.ops.get(&o.name).map(|m| (o, m)))
+            .map(|(o, m)| OperationMean {
+                op: o.name.clone(),
+                kind: kind(&o.name),
+                count: m.count,
+                mean_us: m.mean_us,
+                sd_us: Some(m.sd_us),
+            })
+            .collect(),
+    };
+    let requests: Vec<OperationLatencies> = file
+        .operations
+        .iter()
+        .filter_map(|o| labelled_operation_latencies(&histograms, &o.name, &roles))
+        .collect();
+    let successes: u64 = requests.iter().map(|r| r.sample.total()).sum();
+    let opened: u64 = file.nodes.iter().map(|n| n.new_connections).sum();
+    LatencyGroupInput {
+        clients: file.clients.iter().map(client).collect(),
+        roles,
+        clock_resolution_us: parse_clock_resolution_us(
+            file.environment.get("clock step").map_or("", String::as_str),
+        ),
+        new_connection_share: (successes > 0).then(|| opened as f64 / successes as f64),
+        requests,
+    }
+}
+
+/// The latencies of an operation with their labels: target node, its role, redirected or not.
+fn labelled_operation_latencies(
+    histograms: &HistogramsByOpAndNode,
+    op: &str,
+    roles: &[(String, bool)],
+) -> Option<OperationLatencies> {
+    let latencies_of = |wanted: &dyn Fn(&str, bool) -> bool| {
+        let mut sum = new_histogram();
+        for ((o, node, redirected), h) in histograms {
+            if o == op && wanted(node, *redirected) {
+                fwit_run_file::histogram_codec::add_histogram(&mut sum, h);
+            }
+        }
+        BucketedSample::from_histogram(&sum)
+    };
+    let sample = latencies_of(&|_, _| true);
+    if sample.total() == 0 {
+        return None;
+    }
+    let mut nodes: Vec<&String> = Vec::new();
+    for (o, node, _) in histograms.keys() {
+        if o == op && !nodes.contains(&node) {
+            nodes.push(node);
+        }
+    }
+    let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
+    let role = |wanted: bool| latencies_of(&|node, _| leads(node) == Some(wanted));
+    let label = |label: &str, groups| LatenciesByLabel { label: label.into(), groups };
+    // If several labels explain the same amount, the first is used.
+    let labels = vec![
+        label(
+            "redirect",
+            vec![
+                ("direct".into(), latencies_of(&|_, r| !r)),
+                ("redirected".into(), latencies_of(&|_, r| r)),
+            ],
+        ),
+        label("role", vec![("leader".into(), role(true)), ("followers".into(), role(false))]),
+        label(
+            "node",
+            nodes.into_iter().map(|node| (node.clone(), latencies_of(&|n, _| n == node))).collect(),
+        ),
+    ];
+    Some(OperationLatencies { op: op.into(), sample, labels })
+}
+
+/// Parses the clock's resolution from the run's environment: `100 µs`, `1.00 ms`; 0 if it is
+/// missing.
+fn parse_clock_resolution_us(text: &str) -> f64 {
+    let (number, unit) = text.split_once(' ').unwrap_or((text, ""));
+    let number = parse_decimal(number).unwrap_or(0.0);
+    number * if unit == "ms" { 1_000.0 } else { 1.0 }
+}
+
+/// Finds the latency groups of a run file.
+pub fn run_latency_groups(file: &RunFile) -> LatencyGroupsView {
+    find_latency_groups(&grouping_input_from_run(file))
+}
+
+/// Finds the latency groups in any data.
+pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
+    let mut evidence = Vec::new();
+    let mut split: Option<(&'static str, OperationAccess, Vec<Vec<usize>>)> = None;
+    for (operations, kind) in [
+        ("reads", OperationAccess::Read),
+        ("writes", OperationAccess::Write),
+        ("other operations", OperationAccess::Other),
+    ] {
+        let means: Vec<Option<PooledMean>> =
+            input.clients.iter().map(|e| reliable_client_mean(e, kind)).collect();
+        let Ok(found) = cluster_clients(&means) else { continue };
+        let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
+        let latency_groups = found.latency_groups.len();
+        evidence.push(descriptions::build_evidence(operations, clients, &found));
+        if latency_groups > 1 && split.is_none() {
+            split = Some((operations, kind, found.latency_groups));
+        }
+    }
+    let all: Vec<usize> = (0..input.clients.len()).collect();
+    let members = match &split {
+        Some((_, _, latency_groups)) => latency_groups.clone(),
+        None if all.is_empty() => Vec::new(),
+        None => vec![all],
+    };
+    let mut out = LatencyGroupsView {
+        by: split.as_ref().map(|p| p.0.into()),
+        of_client: (0..input.clients.len())
+            .map(|i| members.iter().position(|c| c.contains(&i)).map(|c| c as u32))
+            .collect(),
+        evidence,
+        requests: input
+            .requests
+            .iter()
+            .map(|r| analyze_operation_latencies(r, input.clock_resolution_us))
+            .collect(),
+        ..LatencyGroupsView::default()
+    };
+    if let Ok(p) = profile_latency_groups(&input.clients, &members) {
+        (out.correlation, out.rank_correlation) = (p.pearson, p.spearman);
+        out.ops = p.ops.iter().map(|o| o.0.clone()).collect();
+        out.groups = groups_from_profile(&p, &input.roles);
+    }
+    descriptions::assign_group_names(&mut out.groups);
+    descriptions::fill_headline_and_details(&mut out, input, split.map(|p| p.1));
+    out
+}
+
+/// The mean of a client's operations of one kind, if it has enough samples. A standard deviation
+/// below 1 µs is raised to 1 µs.
+fn reliable_client_mean(client: &ClientMeans, kind: OperationAccess) -> Option<PooledMean> {
+    let mean = client.pooled_mean(|o| o.kind == kind)?;
+    let sd_us = mean.sd_us.map(|sd| sd.max(1.0));
+    (mean.count >= MIN_SAMPLES_PER_CLIENT).then_some(PooledMean { sd_us, ..mean })
+}
+
+fn groups_from_profile(
+    p: &fwit_stats::latency_groups::profile::LatencyGroupProfiles,
+    roles: &[(String, bool)],
+) -> Vec<LatencyGroup> {
+    // Use the same mix for all groups: the operations that every group has, weighted by their total
+    // number of successful requests.
+    let weight = |i: usize| -> Option<f64> {
+        let counts =
+            p.latency_groups.iter().map(|c| c.ops.get(i).copied().flatten().map(|m| m.count));
+        counts.sum::<Option<u64>>().map(|n| n as f64)
+    };
+    let weights: Vec<(OperationAccess, Option<f64>)> =
+        p.ops.iter().enumerate().map(|(i, o)| (o.1, weight(i))).collect();
+    let mixed = |ops: &[Option<PooledMean>], kind: OperationAccess| {
+        let (mut sum, mut all) = (0.0, 0.0);
+        for (op, (op_kind, weight)) in ops.iter().zip(&weights) {
+            if let (Some(mean), Some(weight), true) = (op, weight, *op_kind == kind) {
+                sum += mean.mean_us * weight;
+                all += weight;
+            }
+        }
+        (all > 0.0).then(|| sum / all)
+    };
+    let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
+    let group = |c: &fwit_stats::latency_groups::profile::GroupProfile| {
+        let mut known = c.nodes.iter().map(|(node, _)| leads(node));
+        let first = known.next().flatten();
+        let role = first.filter(|f| known.all(|k| k == Some(*f)));
+        LatencyGroup {
+            clients: c.members.clone(),
+            nodes: c.nodes.iter().map(|(n, count)| (n.clone(), *count as u32)).collect(),
+            role: role.map(|leads| if leads { "leader" } else { "follower" }.into()),
+            ops: c
+                .ops
+                .iter()
+                .map(|m| {
+                    m.map(|m| GroupMean {
+                        count: m.count,
+                        mean_us: fwit_run_file::histogram_codec::round_to_three_decimals(m.mean_us),
+                    })
+                })
+                .collect(),
+            read_us: mixed(&c.ops, OperationAccess::Read),
+            write_us: mixed(&c.ops, OperationAccess::Write),
+            ..LatencyGroup::default()
+        }
+    };
+    p.latency_groups.iter().map(group).collect()
+}
+
+fn analyze_operation_latencies(
+    r: &OperationLatencies,
+    clock_resolution_us: f64,
+) -> OperationGrouping {
+    let bimodal_split =
+        find_request_modes(&r.sample, clock_resolution_us).map(|found| BimodalSplit {
+            cut_us: found.valley.boundary,
+            below: found.valley.fraction_below,
+            medians_us: [found.medians.0, found.medians.1],
+            dip_p: found.dip.map(|d| d.p),
+        });
+    let mut labels: Vec<ExplanatoryLabel> = r
+        .labels
+        .iter()
+        .filter_map(label_effect)
+        .map(|e| ExplanatoryLabel {
+            name: e.label,
+            eta_squared: e.eta_squared,
+            groups: e
+                .groups
+                .into_iter()
+                .map(|g| LabelGroup { name: g.name, count: g.count, p50_us: g.p50, p99_us: g.p99 })
+                .collect(),
+        })
+        .collect();
+    labels.sort_by(|a, b| b.eta_squared.total_cmp(&a.eta_squared));
+    // If a label with fewer groups, such as the role, explains nearly as much as the nodes do, it
+    // is preferred.
+    let enough = labels.first().map_or(0.0, |l| l.eta_squared - 0.03);
+    let simplest = labels
+        .iter()
+        .enumerate()
+        .filter(|(_, l)| l.eta_squared >= enough)
+        .min_by_key(|(_, l)| l.groups.len())
+        .map(|(i, _)| i);
+    if let Some(i) = simplest {
+        labels[..=i].rotate_right(1);
+    }
+    let mut out = OperationGrouping {
+        op: r.op.clone(),
+        count: r.sample.total(),
+        bimodal_split,
+        labels,
+        words: String::new(),
+    };
+    out.words = descriptions::describe_operation_grouping(&out, MIN_REQUESTS_FOR_MODES);
+    out
+}
+
+#[cfg(test)]
+mod tests;

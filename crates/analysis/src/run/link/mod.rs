@@ -1,0 +1,199 @@
+//! Encodes a run as part of a URL, with the data that its views need, in at most [`MAX_LINK_CHARS`]
+//! characters. The tables' percentiles are exact; curves have fewer points.
+//!
+//! The format is `1.DATA.CHECK`: the version, the packed run, and a checksum that detects truncated
+//! links. The view's state is another part of the URL (see `fwit_view_model`).
+//!
+//! Links are untrusted input, like files. Decoding one gives a run file that lists its missing
+//! data. More tests are in tests/link.rs.
+
+mod columnar_json;
+mod compact_histograms;
+mod omissions;
+
+use flate2::Crc;
+use fwit_plan::json;
+use fwit_plan::link_compression::{DecompressError, compress_for_url, decompress_from_url};
+use fwit_plan::secret::redact_secret_headers;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use self::compact_histograms::{CellBoundaries, CompactHistograms};
+use self::omissions::OMISSION_ORDER;
+use super::summary;
+use super::view::{Measure, RunView};
+use fwit_run_file::format::RunFile;
+use fwit_run_file::latencies::EncodedHistogram;
+use fwit_run_file::{RunFileError, into_validated_run, parse_run};
+
+/// Maximum length of an encoded run, in characters. Browsers support 64,000 and more, but messages
+/// in chat programs are limited: in Mattermost, to 16,383.
+pub const MAX_LINK_CHARS: usize = 16_000;
+
+/// The newest version of the format.
+const LINK_FORMAT_VERSION: &str = "1";
+
+/// Maximum size of a link's unpacked text, bytes.
+const MAX_UNPACKED_BYTES: usize = 1 << 20;
+
+/// Cells for each power of ten, to be tried in this order. A cell is 4 % or 12 % wide.
+const CELLS_PER_DECADE: [u32; 2] = [60, 20];
+
+/// Always omitted: the full resolution of curves and histograms.
+const OMITTED_RESOLUTION_LABEL: &str = "fine steps of curves and histograms";
+
+/// Why a link can't be read, or a run can't be converted to a link.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum LinkError {
+    /// The link is truncated.
+    #[error(
+        "The link is cut off: only {0} characters of its run are here. Programs cut long links: \
+         ask for it as a file, or for the run's HTML report."
+    )]
+    Truncated(usize),
+    /// The link's checksum is wrong.
+    #[error("The link was changed on its way: copy it again, as a whole.")]
+    Corrupted,
+    /// A newer fwit made it.
+    #[error("A newer fwit made this link (form {0}): reload this page, or open it with that fwit.")]
+    TooNew(String),
+    /// The link does not contain a run.
+    #[error("This link has no run of fwit in it.")]
+    NoRun,
+    /// The link has no valid run.
+    #[error("The run in this link can't be shown. {0}")]
+    InvalidRun(RunFileError),
+    /// Even the run's tables are too long.
+    #[error(
+        "This run's tables alone are too long for a link: save it as a file, or as an HTML report."
+    )]
+    TooLong,
+}
+
+impl RunView {
+    /// Whether the run has all data that fwit records. Runs from other tools and from links do not.
+    pub fn has_all_data(&self) -> bool {
+        self.source.is_none() && self.left_out.is_empty()
+    }
+}
+
+/// The content of a link, before it is packed.
+#[derive(Serialize, Deserialize)]
+struct LinkPayload {
+    /// The run's file, by columns, without the histograms of its latencies.
+    run: Value,
+    /// The histograms of `latency`, then those of `censored`.
+    cells: CompactHistograms,
+}
+
+/// Encodes a run as part of a URL.
+pub fn encode_run_link(file: &RunFile) -> Result<String, LinkError> {
+    let view = summary::build_run_view(file);
+    let mut run = file.clone();
+    omissions::strip_undisplayed_data(&mut run);
+    run.left_out = vec![OMITTED_RESOLUTION_LABEL.into()];
+    for reduction in [None].into_iter().chain(OMISSION_ORDER.iter().map(Some)) {
+        if let Some(reduction) = reduction {
+            if !(reduction.remove)(&mut run) {
+                continue;
+            }
+            run.left_out.push(reduction.label.into());
+        }
+        // Skips packing if the result would certainly be too long.
+        if run.series.seconds.iter().map(|s| s.ops.len()).sum::<usize>() > MAX_LINK_CHARS {
+            continue;
+        }
+        for cells_per_decade in CELLS_PER_DECADE {
+            let link = encode_with_resolution(&run, &view, cells_per_decade)?;
+            if link.len() <= MAX_LINK_CHARS {
+                return Ok(link);
+            }
+        }
+    }
+    Err(LinkError::TooLong)
+}
+
+fn encode_with_resolution(
+    run: &RunFile,
+    view: &RunView,
+    cells_per_decade: u32,
+) -> Result<String, LinkError> {
+    let all = run.latency.iter().map(|e| &e.hist).chain(run.censored.iter().map(|e| &e.hist));
+    let histograms: Vec<_> = all.map(EncodedHistogram::to_histogram).collect();
+    let longest = histograms.iter().map(|h| h.max()).max().unwrap_or_default();
+    let mut ends = CellBoundaries::new(cells_per_decade, longest);
+    let is_present = |measure: &Measure| run.latency.iter().any(|entry| entry.measure == *measure);
+    let measures: Vec<Measure> = Measure::ALL.into_iter().filter(is_present).collect();
+    for row in [&view.total].into_iter().chain(&view.by_op).chain(&view.by_node) {
+        for summary in measures.iter().map(|measure| row.latency(*measure)) {
+            let uncensored = summary.censored.map(|c| c.answers_at_us).unwrap_or_default();
+            summary.at_us.into_iter().chain(uncensored).for_each(|us| ends.add_exact_value(us));
+            ends.add_exact_value(summary.max_us);
+        }
+    }
+    // Keep exact values for censored latencies, so that their order relative to the other latencies
+    // does not change.
+    for histogram in histograms.iter().skip(run.latency.len()) {
+        histogram
+            .iter_recorded()
+            .for_each(|bucket| ends.add_exact_value(bucket.value_iterated_to()));
+    }
+    let cells = CompactHistograms::new(&ends, &histograms);
+    let mut bare = run.clone();
+    bare.latency.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
+    bare.censored.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
+    // Converts via text, in which 32-bit numbers have no superfluous digits.
+    let mut run = json::parse_json(json::to_compact_string(&bare).as_bytes())
+        .map_err(|_| LinkError::NoRun)?;
+    redact_secret_headers(&mut run);
+    let data = compress_for_url(&json::to_compact_string(&LinkPayload {
+        run: columnar_json::to_columnar(run),
+        cells,
+    }));
+    Ok(format!("{LINK_FORMAT_VERSION}.{data}.{}", checksum_hex(&data)))
+}
+
+/// CRC-32 in hexadecimal.
+fn checksum_hex(data: &str) -> String {
+    let mut crc = Crc::new();
+    crc.update(data.as_bytes());
+    format!("{:08x}", crc.sum())
+}
+
+/// Decodes the run in a link. The file lists its missing data.
+pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
+    let link = fwit_plan::link_compression::strip_paste_artifacts(link);
+    let mut parts = link.splitn(3, '.');
+    let version = parts.next().unwrap_or_default();
+    if version.is_empty() || !version.bytes().all(|b| b.is_ascii_digit()) {
+        return Err(LinkError::NoRun);
+    }
+    if version != LINK_FORMAT_VERSION {
+        return Err(LinkError::TooNew(version.into()));
+    }
+    let data = parts.next().unwrap_or_default();
+    match parts.next() {
+        Some(sum) if sum == checksum_hex(data) => {}
+        Some(sum) if sum.len() >= 8 => return Err(LinkError::Corrupted),
+        _ => return Err(LinkError::Truncated(data.len())),
+    }
+    let text = decompress_from_url(data, MAX_UNPACKED_BYTES).map_err(|error| match error {
+        DecompressError::Corrupt => LinkError::Corrupted,
+        DecompressError::TooLarge => LinkError::InvalidRun(RunFileError::TooLarge),
+    })?;
+    let LinkPayload { run, cells } =
+        json::parse_json(text.as_bytes()).map_err(|_| LinkError::NoRun)?;
+    let run = json::to_compact_string(&columnar_json::from_columnar(run));
+    let mut run = parse_run(run.as_bytes()).map_err(LinkError::InvalidRun)?;
+    let histograms =
+        cells.to_histograms().filter(|h| h.len() == run.latency.len() + run.censored.len());
+    let mut histograms = histograms.ok_or(LinkError::NoRun)?.into_iter();
+    let latency = run.latency.iter_mut().map(|entry| &mut entry.hist);
+    for hist in latency.chain(run.censored.iter_mut().map(|entry| &mut entry.hist)) {
+        *hist = histograms.next().map(|h| EncodedHistogram::from_histogram(&h)).unwrap_or_default();
+    }
+    if run.left_out.is_empty() {
+        run.left_out.push(OMITTED_RESOLUTION_LABEL.into());
+    }
+    into_validated_run(run).map_err(LinkError::InvalidRun)
+}

@@ -1,0 +1,24 @@
+//! Represents means as whole numbers, so that their sums do not depend on the order, and converts
+//! times to times since the start.
+
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+
+/// Converts a value to whole thousandths.
+pub(super) fn to_thousandths(value: f64) -> u64 {
+    (value * 1e3).round() as u64
+}
+
+/// Converts a sum in millionths, over the parts' windows, to a mean over the whole window.
+pub(super) fn time_weighted_mean(sum: u64, measured_s: f64) -> f64 {
+    if measured_s > 0.0 { round_to_three_decimals(sum as f64 / 1e6 / measured_s) } else { 0.0 }
+}
+
+/// Converts a time to µs since the run's start.
+pub(super) fn micros_since(run_start_us: i64, at_us: i64) -> u64 {
+    u64::try_from(at_us.saturating_sub(run_start_us)).unwrap_or_default()
+}
+
+/// Converts a time to s since the run's start.
+pub(super) fn seconds_since(run_start_us: i64, at_us: i64) -> f64 {
+    round_to_three_decimals(micros_since(run_start_us, at_us) as f64 / 1e6)
+}

@@ -1,0 +1,327 @@
+//! Adds up the parts of a run, one after the other.
+
+use std::collections::BTreeMap;
+
+use hdrhistogram::Histogram;
+
+use super::concurrency::ConcurrencySums;
+use super::fixed_point::seconds_since;
+use super::part::{MergeError, RunPart};
+use super::{events, findings, health, nodes, seconds, validate};
+use crate::run::summary;
+use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};
+use fwit_plan::plan::Plan;
+use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
+use fwit_plan::plan::split::split_plan;
+use fwit_quantities::sample::Measure;
+use fwit_quantities::units::Micros;
+use fwit_run_file::RunFileError;
+use fwit_run_file::browsers::BrowserResult;
+use fwit_run_file::faults::{FaultResult, merge_fault_results};
+use fwit_run_file::format::{
+    ClientRecord, NodeCountsRecord, OperationRecord, RunFile, TimeSeriesRecord, WindowDurations,
+};
+use fwit_run_file::histogram_codec::{self, round_to_three_decimals};
+use fwit_run_file::latencies::EncodedHistogram;
+use fwit_run_file::measurements::Measurements;
+use fwit_run_file::timestamp;
+use fwit_stats::histogram::new_histogram;
+
+/// Prefix of a client's name, before its number.
+const CLIENT_NAME_PREFIX: &str = "entity-";
+
+/// Merges the parts of a run, keeping the sums of the parts added so far.
+#[derive(Debug)]
+pub struct RunMerger {
+    plan: Plan,
+    /// The plan of each part, in file format.
+    parts: Vec<PlanFile>,
+    browsers: Vec<Option<BrowserResult>>,
+    /// Properties that all parts must share with the first one.
+    common: Option<validate::SharedPartProperties>,
+    measurements: Measurements,
+    /// When each part began, µs since 1970, by the clock of the merging program.
+    starts: Vec<Option<i64>>,
+    ended_us: i64,
+    window: WindowDurations,
+    seconds: seconds::MergedSeconds,
+    nodes: nodes::MergedNodes,
+    clients: MergedClients,
+    findings: findings::MergedFindings,
+    events: events::MergedEvents,
+    subscribers: Vec<(u32, Vec<SubscriberStats>)>,
+    published: u64,
+    faults: Vec<FaultResult>,
+    deliveries: Histogram<u64>,
+    /// Sums for the concurrency: requests in flight and waiting, each multiplied by the time, and
+    /// arrivals that were due and dropped.
+    concurrency: ConcurrencySums,
+}
+
+impl RunMerger {
+    /// Prepares merging the run of a plan that was split between this number of browsers.
+    pub fn new(plan: &Plan, browsers: u32) -> Result<RunMerger, MergeError> {
+        let plan = plan.clone().with_generated_name();
+        let parts: Vec<PlanFile> =
+            split_plan(&plan, browsers)?.parts.iter().map(to_plan_file).collect();
+        Ok(RunMerger {
+            browsers: vec![None; parts.len()],
+            common: None,
+            measurements: Measurements::default(),
+            starts: vec![None; parts.len()],
+            ended_us: i64::MIN,
+            window: WindowDurations { warmup_s: 0.0, measured_s: 0.0 },
+            seconds: seconds::MergedSeconds::default(),
+            nodes: nodes::MergedNodes::new(&to_plan_file(&plan)),
+            clients: MergedClients::default(),
+            findings: findings::MergedFindings::default(),
+            events: events::MergedEvents::default(),
+            subscribers: Vec::new(),
+            published: 0,
+            faults: Vec::new(),
+            deliveries: new_histogram(),
+            concurrency: ConcurrencySums::default(),
+            parts,
+            plan,
+        })
+    }
+
+    /// The index of a part that has not been added yet.
+    fn pending_part_index(&self, number: u32) -> Result<usize, MergeError> {
+        let parts = self.parts.len() as u32;
+        let unexpected = |reason| MergeError::UnexpectedPart {
+            number: number.saturating_add(1),
+            part_count: parts,
+            reason,
+        };
+        match self.browsers.get(number as usize) {
+            None => Err(unexpected("there is no such part")),
+            Some(Some(_)) => Err(unexpected("it was there before")),
+            Some(None) => Ok(number as usize),
+        }
+    }
+
+    /// Reports that a part has no result, and why.
+    ///
+    /// # Errors
+    /// If there is no such part, or it was already added.
+    pub fn mark_part_lost(
+        &mut self,
+        number: u32,
+        name: &str,
+        reason: &str,
+    ) -> Result<(), MergeError> {
+        let index = self.pending_part_index(number)?;
+        let clients = self.parts[index].load.clients;
+        self.browsers[index] = Some(BrowserResult {
+            name: name.into(),
+            trouble: Some(reason.into()),
+            clients,
+            ..BrowserResult::default()
+        });
+        Ok(())
+    }
+
+    /// Adds a part.
+    ///
+    /// # Errors
+    /// If the part is damaged, or does not fit the plan or the earlier parts. Nothing has changed
+    /// then: the part can be added again, or reported as lost.
+    pub fn add_part(&mut self, part: RunPart) -> Result<(), MergeError> {
+        let index = self.pending_part_index(part.number)?;
+        let common = validate::validate_part(&part, &self.parts[index], self.common.as_ref())?;
+        let damaged = |error| MergeError::Damaged { browser: part.name.clone(), error };
+        let broken = |index: &str, reason: &str| {
+            damaged(RunFileError::Corrupt { location: index.into(), message: reason.into() })
+        };
+        let run = &part.run;
+        let started = timestamp::parse_rfc3339(&run.started_at);
+        let started = started.ok_or_else(|| broken("started_at", "it is no time"))?;
+        let ahead_us = (part.clock.ahead_s * 1e6) as i64;
+        let start_us = started.saturating_sub(ahead_us);
+        self.validate_start_time(&part.name, start_us)?;
+        let deliveries = run.deliveries.clone().unwrap_or_default();
+        if deliveries.count() != run.subscribers.delivery.count {
+            return Err(broken("deliveries", "they are not as many as the subscribers received"));
+        }
+        // From here on, nothing can fail.
+        self.common = Some(common);
+        self.starts[index] = Some(start_us);
+        let service = run.latency.iter().filter(|entry| entry.measure == Measure::Service);
+        let service = summary::summarize_histogram(&EncodedHistogram::sum_histograms(
+            service.map(|entry| &entry.hist),
+        ));
+        self.measurements.add_run(run);
+        self.seconds.add_part(start_us, run);
+        deliveries.add_to(&mut self.deliveries);
+        self.absorb_part(part, start_us, service);
+        Ok(())
+    }
+
+    /// Checks that a part ran at the same time as the others.
+    fn validate_start_time(&self, name: &str, start_us: i64) -> Result<(), MergeError> {
+        let length = self.plan.load.total_duration();
+        let is_too_far = |other: &i64| start_us.abs_diff(*other) > length.0;
+        match self.starts.iter().flatten().find(|other| is_too_far(other)) {
+            None => Ok(()),
+            Some(other) => Err(MergeError::Mismatch {
+                browser: name.into(),
+                reason: format!(
+                    "it began {} from another that takes {length} in all; were the clocks compared?",
+                    Micros(start_us.abs_diff(*other))
+                ),
+            }),
+        }
+    }
+
+    /// Adds the remaining data of a valid part.
+    fn absorb_part(&mut self, part: RunPart, start_us: i64, service: LatencySummary) {
+        let RunPart { number, name, clock, error: trouble, mut run } = part;
+        let WindowDurations { warmup_s, measured_s } = run.window;
+        self.window.warmup_s = self.window.warmup_s.max(warmup_s);
+        self.window.measured_s = self.window.measured_s.max(measured_s);
+        let end_us = start_us.saturating_add(((warmup_s + measured_s) * 1e6) as i64);
+        self.ended_us = self.ended_us.max(end_us);
+        self.nodes.add_part(number, &run);
+        self.findings.add_part(number, start_us, &mut run);
+        self.events.add_part(number, (start_us, end_us), &mut run);
+        self.clients.add_part(number, std::mem::take(&mut run.clients));
+        merge_fault_results(&mut self.faults, &run.faults);
+        self.concurrency.add_part(&run.concurrency, measured_s);
+        self.published = self.published.saturating_add(run.subscribers.published);
+        self.subscribers.push((number, run.subscribers.list));
+        let sum = |count_of: fn(&NodeCountsRecord) -> u64| {
+            run.counts.iter().fold(0_u64, |sum, counts| sum.saturating_add(count_of(counts)))
+        };
+        self.browsers[number as usize] = Some(BrowserResult {
+            name,
+            ended: Some(run.ended),
+            trouble,
+            // Set when all parts have been added.
+            started_s: 0.0,
+            first_client: 0,
+            clients: 0,
+            clock_ahead_s: round_to_three_decimals(clock.ahead_s),
+            clock_within_s: round_to_three_decimals(clock.uncertainty_s),
+            measured_s,
+            issued: sum(|c| c.counts.issued),
+            completed: sum(NodeCountsRecord::completed_count),
+            errors: sum(|c| c.counts.errors()),
+            in_flight: run.concurrency.effective,
+            waiting: run.concurrency.waiting,
+            service,
+            time_sources: run.time_sources,
+            environment: run.environment,
+            health: run.health,
+        });
+    }
+
+    /// The merged run, with this id.
+    pub fn into_merged_run(mut self, id: &str) -> Result<RunFile, MergeError> {
+        if let Some(missing) = self.browsers.iter().position(Option::is_none) {
+            return Err(MergeError::MissingPart(missing as u32 + 1));
+        }
+        let run_start_us = *self.starts.iter().flatten().min().ok_or(MergeError::NoResults)?;
+        let ranges = self.clients.client_number_ranges(&self.parts);
+        let mut browsers: Vec<BrowserResult> = self.browsers.into_iter().flatten().collect();
+        for ((browser, start), range) in browsers.iter_mut().zip(&self.starts).zip(&ranges) {
+            browser.started_s = start.map_or(0.0, |start| seconds_since(run_start_us, start));
+            (browser.first_client, browser.clients) = *range;
+        }
+        let WindowDurations { measured_s, .. } = self.window;
+        let unchecked = self.findings.unverified_parts().clone();
+        let slowest = self.findings.take_slowest_requests(run_start_us, &ranges);
+        let (errors, verification) =
+            self.findings.into_errors_and_verification(run_start_us, &ranges);
+        self.subscribers.sort_by_key(|(part, _)| *part);
+        let names: Vec<String> = browsers.iter().map(|b| b.name.clone()).collect();
+        let mut health = health::merge_browser_health(&browsers);
+        health.annotations = self.events.take_annotations(run_start_us, &names);
+        health::add_browser_hints(&mut health, &browsers, self.plan.verify.then_some(&unchecked));
+        let operations = self.plan.cluster.protocol.operations().iter();
+        let mut file = RunFile {
+            id: id.into(),
+            started_at: timestamp::format_rfc3339(run_start_us),
+            finished_at: timestamp::format_rfc3339(self.ended_us),
+            ended: health::merged_end_state(&browsers),
+            window: self.window,
+            environment: health::common_environment(&browsers),
+            operations: operations
+                .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
+                .collect(),
+            nodes: self.nodes.into_node_files(measured_s),
+            series: TimeSeriesRecord {
+                interval_s: 1,
+                seconds: self.seconds.into_second_files(&self.plan.load),
+            },
+            clients: self.clients.into_renumbered(&ranges),
+            subscribers: SubscriberResults {
+                list: self.subscribers.into_iter().flat_map(|(_, list)| list).collect(),
+                published: self.published,
+                delivery: summary::summarize_histogram(&self.deliveries),
+            },
+            deliveries: (!self.deliveries.is_empty()).then(|| {
+                EncodedHistogram::from_histogram(&histogram_codec::canonical_histogram(
+                    &self.deliveries,
+                ))
+            }),
+            errors,
+            slowest,
+            concurrency: self.concurrency.into_concurrency(&self.plan, measured_s),
+            health,
+            verification,
+            faults: self.faults,
+            leadership: self.events.take_leadership((run_start_us, self.ended_us)),
+            timeline: self.events.take_timeline(run_start_us),
+            vitals: self.events.take_server_metrics(run_start_us),
+            browsers,
+            ..RunFile::new(to_plan_file(&self.plan))
+        };
+        self.measurements.to_canonical().write_to_run(&mut file);
+        health::evaluate_merged_run(&self.plan, &mut file);
+        Ok(file)
+    }
+}
+
+/// The clients of each part, with their numbers in that part.
+#[derive(Debug, Default)]
+struct MergedClients(BTreeMap<u32, Vec<(u32, ClientRecord)>>);
+
+impl MergedClients {
+    /// Adds the clients of a part.
+    fn add_part(&mut self, part: u32, list: Vec<ClientRecord>) {
+        let number_limit = list.len() as u32 + 10_000;
+        let number = |(index, client): (u32, ClientRecord)| {
+            let parsed = client.name.strip_prefix(CLIENT_NAME_PREFIX).and_then(|n| n.parse().ok());
+            (parsed.filter(|n| *n < number_limit).unwrap_or(index), client)
+        };
+        self.0.insert(part, (0..).zip(list).map(number).collect());
+    }
+
+    /// For each part, the first number and the count of its clients, including those that the user
+    /// added during the run.
+    fn client_number_ranges(&self, plans: &[PlanFile]) -> Vec<(u32, u32)> {
+        let mut next = 0;
+        let range = |(part, plan): (u32, &PlanFile)| {
+            let clients = self.0.get(&part).into_iter().flatten();
+            let count = clients.map(|(number, _)| number + 1).fold(plan.load.clients, u32::max);
+            let first = next;
+            next += count;
+            (first, count)
+        };
+        (0..).zip(plans).map(range).collect()
+    }
+
+    /// All clients, with their new numbers from these ranges.
+    fn into_renumbered(self, ranges: &[(u32, u32)]) -> Vec<ClientRecord> {
+        let mut all = Vec::new();
+        for (part, list) in self.0 {
+            let (first, _) = ranges.get(part as usize).copied().unwrap_or_default();
+            all.extend(list.into_iter().map(|(number, client)| ClientRecord {
+                name: format!("{CLIENT_NAME_PREFIX}{}", first + number),
+                ..client
+            }));
+        }
+        all
+    }
+}

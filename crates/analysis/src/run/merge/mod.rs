@@ -1,0 +1,27 @@
+//! Merges the runs of several browsers, each of which ran one part of a plan. The result is the
+//! same as if a single recorder had recorded all requests.
+//!
+//! [`RunMerger`] adds one part at a time to its sums. Only the clients and the per-browser data
+//! take more memory with more browsers. The parts are those of [`fwit_plan::plan::split`]. The
+//! caller provides the offset of each browser's clock.
+//!
+//! Invariants:
+//! - The order of the parts does not matter.
+//! - `issued` is always the sum of the outcomes.
+//! - A rejected part changes nothing.
+//!
+//! The tests are in crates/runner/tests/merge/.
+
+mod concurrency;
+mod events;
+pub(crate) mod findings;
+mod fixed_point;
+mod health;
+mod merger;
+mod nodes;
+mod part;
+mod seconds;
+mod validate;
+
+pub use merger::RunMerger;
+pub use part::{ClockOffset, MergeError, RunPart};

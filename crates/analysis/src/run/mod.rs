@@ -1,0 +1,37 @@
+//! Computes the view of a run file, and compares views. It does no measuring.
+//!
+//! More tests are in crates/runner/tests/.
+
+pub mod client_selection;
+pub mod columns;
+pub mod compare;
+pub mod event_impact;
+pub mod headline_warnings;
+pub mod intervals;
+pub mod latency_groups;
+pub mod link;
+mod log_bins;
+pub mod merge;
+pub mod operation_aliases;
+pub mod recovery;
+pub mod remote_progress;
+pub mod resource_estimate;
+#[cfg(any(test, feature = "sample"))]
+pub mod sample;
+pub mod select;
+mod slow_request_patterns;
+pub mod summary;
+pub mod threshold;
+pub(crate) mod time_series;
+pub mod view;
+pub mod warmup_check;
+
+use fwit_run_file::format::RunFile;
+use fwit_run_file::{RunFileError, read_run_file};
+
+/// Reads a run file and computes its view.
+pub fn open_run(bytes: &[u8]) -> Result<(RunFile, view::RunView), RunFileError> {
+    let file = read_run_file(bytes)?;
+    let view = summary::build_run_view(&file);
+    Ok((file, view))
+}

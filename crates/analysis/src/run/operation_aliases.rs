@@ -1,0 +1,127 @@
+//! Matches operations that have different names in different runs, such as k6's `GET /kv` and
+//! fwit's `get`. A comparison matches operations by name, so an alias renames one of them.
+
+use std::collections::BTreeMap;
+
+use fwit_run_file::format::RunFile;
+
+/// Maps an operation's name in other runs to its name in the baseline.
+pub type OperationAliases = BTreeMap<String, String>;
+
+/// The aliases that apply to a run with these operations. Two operations never get the same name.
+pub fn applicable_aliases<'a>(
+    aliases: &'a OperationAliases,
+    ops: &[&str],
+) -> Vec<(&'a str, &'a str)> {
+    let mut list: Vec<(&str, &str)> = Vec::new();
+    for (from, to) in aliases {
+        let is_taken = ops.contains(&to.as_str()) || list.iter().any(|(_, taken)| taken == to);
+        if ops.contains(&from.as_str()) && !is_taken {
+            list.push((from, to));
+        }
+    }
+    list
+}
+
+/// Renames the operations in a run's measurements. Its plan stays as it was run.
+pub fn rename_operations(file: &mut RunFile, aliases: &OperationAliases) {
+    fn move_key<T>(map: &mut BTreeMap<String, T>, from: &str, to: &str) {
+        if let Some(value) = map.remove(from) {
+            map.insert(to.into(), value);
+        }
+    }
+    let ops: Vec<&str> = file.operations.iter().map(|op| op.name.as_str()).collect();
+    for (from, to) in applicable_aliases(aliases, &ops) {
+        let names = file.operations.iter_mut().map(|op| &mut op.name);
+        names
+            .chain(file.counts.iter_mut().map(|entry| &mut entry.op))
+            .chain(file.latency.iter_mut().map(|entry| &mut entry.op))
+            .chain(file.censored.iter_mut().map(|entry| &mut entry.op))
+            .chain(file.parts.iter_mut().map(|entry| &mut entry.op))
+            .chain(file.errors.iter_mut().map(|entry| &mut entry.op))
+            .chain(file.given.iter_mut().filter_map(|entry| entry.op.as_mut()))
+            .filter(|name| *name == from)
+            .for_each(|name| *name = to.into());
+        move_key(&mut file.totals, from, to);
+        move_key(&mut file.warmup_totals, from, to);
+        file.series.seconds.iter_mut().for_each(|second| move_key(&mut second.ops, from, to));
+        file.clients.iter_mut().for_each(|client| move_key(&mut client.ops, from, to));
+    }
+}
+
+/// The operations that the baseline lacks, each with the baseline's operations that it could be.
+/// `runs` has the operations of each run, the baseline first.
+pub fn unmatched_operations<'a>(runs: &[Vec<&'a str>]) -> BTreeMap<&'a str, Vec<&'a str>> {
+    let Some((baseline, others)) = runs.split_first() else { return BTreeMap::new() };
+    let mut found = BTreeMap::new();
+    for ops in others {
+        let free: Vec<&str> = baseline.iter().copied().filter(|op| !ops.contains(op)).collect();
+        for op in ops.iter().filter(|op| !baseline.contains(op) && !free.is_empty()) {
+            found.entry(*op).or_insert_with(|| free.clone());
+        }
+    }
+    found
+}
+
+/// Suggests aliases for names that end with the same word, such as `GET /v1/set` and `Set`.
+pub fn suggest_aliases(unmatched: &BTreeMap<&str, Vec<&str>>) -> OperationAliases {
+    let last_word =
+        |name: &str| name.rsplit([' ', '/']).find(|word| !word.is_empty()).map(str::to_lowercase);
+    let pair = |(op, partners): (&&str, &Vec<&str>)| {
+        let mut alike = partners.iter().filter(|partner| last_word(partner) == last_word(op));
+        let only = alike.next().filter(|_| alike.next().is_none())?;
+        Some((op.to_string(), only.to_string()))
+    };
+    unmatched.iter().filter_map(pair).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::summary::build_run_view;
+
+    fn aliases_from(list: &[(&str, &str)]) -> OperationAliases {
+        list.iter().map(|(from, to)| (from.to_string(), to.to_string())).collect()
+    }
+
+    #[test]
+    fn a_renamed_operation_keeps_its_numbers() {
+        let mut file = fwit_run_file::fixtures::sample_run();
+        let before = build_run_view(&file);
+        rename_operations(&mut file, &aliases_from(&[("get", "GET /kv")]));
+        let after = build_run_view(&file);
+        assert_eq!(after.op_names(), ["GET /kv", "set"]);
+        assert_eq!(after.by_op[0].cluster, before.by_op[0].cluster);
+        assert_eq!((after.by_op[0].issued, &after.total), (1_000, &before.total));
+        assert_eq!((after.clients, after.warnings), (before.clients, Vec::new()));
+    }
+
+    #[test]
+    fn operations_are_never_merged() {
+        let ops = ["get", "set"];
+        assert_eq!(applicable_aliases(&aliases_from(&[("get", "set"), ("other", "x")]), &ops), []);
+        assert_eq!(
+            applicable_aliases(&aliases_from(&[("get", "x"), ("set", "x")]), &ops),
+            [("get", "x")]
+        );
+    }
+
+    #[test]
+    fn a_similar_name_is_suggested_if_there_is_only_one() {
+        let runs = [vec!["Set", "GET /kv", "PUT /kv"], vec!["POST /v1/set/", "kv", "scan"]];
+        assert_eq!(
+            suggest_aliases(&unmatched_operations(&runs)),
+            aliases_from(&[("POST /v1/set/", "Set")])
+        );
+    }
+
+    #[test]
+    fn only_operations_without_a_partner_are_offered() {
+        let found = unmatched_operations(&[
+            vec!["get", "set"],
+            vec!["GET /", "set"],
+            vec!["get", "set", "scan"],
+        ]);
+        assert_eq!(found, BTreeMap::from([("GET /", vec!["get"])]));
+    }
+}

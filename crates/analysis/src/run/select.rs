@@ -1,0 +1,256 @@
+//! Selects a part of a run: some seconds, operations or nodes. The result is a run too, so it can
+//! be used like any other.
+
+use std::collections::BTreeMap;
+
+use hdrhistogram::Histogram;
+use serde::{Deserialize, Serialize};
+
+use super::summary;
+use super::view::{LatencySummary, Measure, RunView, StatsRow};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::format::{
+    LatencyBreakdownRecord, OperationSecondStats, PerSecondRecord, RunFile,
+};
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
+use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
+use fwit_stats::sparse::{SparseHistogram, bucket_range};
+
+/// The selected part. The default is the whole measured window.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunSelection {
+    /// First second, and the second after the last one, since the start, warm-up included.
+    pub seconds: Option<(u32, u32)>,
+    /// Operations; if empty, all.
+    pub ops: Vec<String>,
+    /// Target nodes; if empty, all.
+    pub nodes: Vec<String>,
+}
+
+impl RunSelection {
+    /// Whether it is the whole measured window.
+    pub fn is_whole_run(&self) -> bool {
+        *self == RunSelection::default()
+    }
+
+    fn includes_op(&self, op: &str) -> bool {
+        self.ops.is_empty() || self.ops.iter().any(|o| o == op)
+    }
+
+    fn includes_node(&self, node: &str) -> bool {
+        self.nodes.is_empty() || self.nodes.iter().any(|n| n == node)
+    }
+}
+
+/// A selection with its computed view.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SelectionView {
+    pub selection: RunSelection,
+    /// The part as a run, without series over time. If seconds are selected, the rows of nodes have
+    /// only counts and means, and only for all operations together.
+    pub run: RunView,
+}
+
+/// Computes the view of a part of a run.
+pub fn view_selection(file: &RunFile, selection: &RunSelection) -> SelectionView {
+    let mut part = extract_selection(file, selection);
+    part.series.seconds.clear();
+    let mut run = summary::build_run_view(&part);
+    run.by_op.retain(|row| row.issued > 0);
+    run.by_node.retain(|row| row.issued > 0);
+    if let Some((from, to)) = selection.seconds {
+        run.by_node = node_rows_for_time_range(file, selection, from, to);
+    }
+    SelectionView { selection: selection.clone(), run }
+}
+
+/// Returns a part of a run, as a run file.
+///
+/// If seconds are selected, the latencies are those that a file has per second: cluster latencies
+/// and response times of successful requests, with two significant digits, for all nodes together.
+/// Otherwise they have three digits, and censored requests are included with their lower bounds.
+pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
+    let mut part = file.clone();
+    // Removes data that exists only for the whole run.
+    part.clients.clear();
+    part.thresholds.clear();
+    part.checks.clear();
+    part.capacity = None;
+    for second in &mut part.series.seconds {
+        second.ops.retain(|op, _| selection.includes_op(op));
+        // These sums are for all operations together.
+        second.parts = if selection.ops.is_empty() { second.parts } else { [0; 9] };
+    }
+    match selection.seconds {
+        Some((from, to)) => restrict_to_time_range(&mut part, from, to),
+        None => filter_by_op_and_node(&mut part, selection),
+    }
+    part.warmup_totals.clear();
+    part.totals.clear();
+    for entry in &part.counts {
+        part.totals.entry(entry.op.clone()).or_default().merge(&entry.counts);
+    }
+    part
+}
+
+/// Selects operations and nodes of the measured window.
+fn filter_by_op_and_node(part: &mut RunFile, selection: &RunSelection) {
+    let has = |op: &str, node: &str| selection.includes_op(op) && selection.includes_node(node);
+    part.counts.retain(|entry| has(&entry.op, &entry.node));
+    part.latency.retain(|entry| has(&entry.op, &entry.node));
+    part.censored.retain(|entry| has(&entry.op, &entry.node));
+    part.parts.retain(|entry| has(&entry.op, &entry.node));
+    if !selection.is_whole_run() {
+        // Another tool's numbers are for one operation or one node. They can't be combined.
+        part.given.retain(|reported| match (&reported.op, &reported.node) {
+            (Some(op), None) => selection.nodes.is_empty() && selection.includes_op(op),
+            (None, Some(node)) => selection.ops.is_empty() && selection.includes_node(node),
+            _ => false,
+        });
+    }
+}
+
+/// Sums over an operation's seconds.
+#[derive(Default)]
+struct OperationSums {
+    outcomes: [u64; RequestOutcome::COUNT],
+    cluster: SparseHistogram,
+    response: SparseHistogram,
+}
+
+/// Selects seconds, for the operations that are left.
+fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
+    let mut seconds = std::mem::take(&mut part.series.seconds);
+    seconds.retain(|second| (from..to).contains(&second.t_s));
+    let (mut ops, mut parts) =
+        (BTreeMap::<&String, OperationSums>::new(), LatencyBreakdownSums::default());
+    for second in &seconds {
+        parts.merge(&LatencyBreakdownSums::from_array(second.parts));
+        for (op, cell) in &second.ops {
+            let sum = ops.entry(op).or_default();
+            add_outcome_counts(&mut sum.outcomes, cell);
+            sum.cluster.merge(&cell.cluster);
+            sum.response.merge(&cell.response);
+        }
+    }
+    let mut measured = Measurements::default();
+    measured.time_sources = part.time_sources;
+    for (op, sum) in ops {
+        let op_sums = measured.stats_by_name_mut(op, ALL_NODES);
+        let counts = op_sums.counts_mut(RunPhase::Measured);
+        counts.outcomes = sum.outcomes;
+        (counts.issued, counts.completed) = (sum.outcomes.iter().sum(), counts.successes());
+        counts.lacks_bytes = true;
+        add_sparse_to_histogram(
+            op_sums.latencies_mut(false).observed_histogram_mut(Measure::Cluster),
+            &sum.cluster,
+        );
+        add_sparse_to_histogram(
+            op_sums.latencies_mut(false).observed_histogram_mut(Measure::Response),
+            &sum.response,
+        );
+    }
+    measured.write_to_run(part);
+    let combined = LatencyBreakdownRecord { sums: parts, ..LatencyBreakdownRecord::default() };
+    part.parts = Vec::from_iter((parts.answers > 0).then_some(combined));
+    let count = seconds.len().max(1) as f64;
+    let mean = |value_of: fn(&PerSecondRecord) -> f32| {
+        round_to_three_decimals(
+            seconds.iter().map(|second| f64::from(value_of(second))).sum::<f64>() / count,
+        )
+    };
+    part.concurrency.effective = mean(|second| second.in_flight);
+    part.concurrency.waiting = mean(|second| second.waiting);
+    part.concurrency.littles_law_ratio = None;
+    if part.source.is_some() {
+        // Other tools do not report the requests in flight by second, so they are computed by
+        // Little's law, as for the whole run.
+        let cluster = part.latency.iter().filter(|entry| entry.measure == Measure::Cluster);
+        let took_s = cluster.map(|entry| entry.mean_us * entry.count as f64 / 1e6).sum::<f64>();
+        part.concurrency.effective = round_to_three_decimals(took_s / count);
+    }
+    seconds.iter_mut().for_each(|second| second.t_s -= from);
+    part.series.seconds = seconds;
+    part.window.measured_s = time_range_length_s(part, from, to);
+    part.window.warmup_s = 0.0;
+    let length_us = 1_000_000 * u64::from(to.saturating_sub(from));
+    part.slowest.retain_mut(|slow| {
+        let offset_us = slow.at_us.checked_sub(1_000_000 * u64::from(from));
+        slow.at_us = offset_us.unwrap_or(u64::MAX);
+        slow.at_us < length_us
+    });
+    // These lists have data of the whole run.
+    part.censored.clear();
+    part.given.clear();
+    part.timeline.clear();
+    part.errors.clear();
+    part.health.annotations.clear();
+    (part.leadership, part.vitals, part.verification) = (None, None, None);
+}
+
+/// The length of these seconds, s. The last one of a run may be shorter.
+fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
+    let (whole, end) = (to.saturating_sub(from), file.window.warmup_s + file.window.measured_s);
+    let inside = f64::from(to).min(end) - f64::from(from);
+    // The last responses still arrive after the end of the window.
+    if inside > 0.0 { inside } else { f64::from(whole) }
+}
+
+/// Adds the outcomes of an operation's requests in a second.
+fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &OperationSecondStats) {
+    let mut add = |outcome: RequestOutcome, n: u32| outcomes[outcome.index()] += u64::from(n);
+    add(RequestOutcome::Ok, second.answers);
+    add(RequestOutcome::Aborted, second.aborted);
+    second.kinds.iter().for_each(|(kind, n)| add(*kind, *n));
+    // Older files do not have the kinds of failures.
+    let known = second.kinds.values().fold(0_u32, |sum, n| sum.saturating_add(*n));
+    add(RequestOutcome::Unavailable, second.errors.saturating_sub(known));
+}
+
+/// Adds the latencies of a sparse histogram, in the middle of their buckets.
+fn add_sparse_to_histogram(sum: &mut Histogram<u64>, latencies: &SparseHistogram) {
+    for &(bucket, count) in latencies.bucket_counts() {
+        let (low, width) = bucket_range(bucket);
+        // Recording can't fail, because the histogram may grow.
+        sum.record_n(low + (width - 1) / 2, u64::from(count)).ok();
+    }
+}
+
+/// Counts and means of each target node in these seconds. A file has them only for all operations
+/// together.
+fn node_rows_for_time_range(
+    file: &RunFile,
+    selection: &RunSelection,
+    from: u32,
+    to: u32,
+) -> Vec<StatsRow> {
+    let seconds = || file.series.seconds.iter().filter(|s| (from..to).contains(&s.t_s));
+    let length_s = time_range_length_s(file, from, to);
+    let row = |node: &String| {
+        let (mut successes, mut errors, mut sum_us) = (0, 0, 0.0);
+        for [ok, failed, mean_us] in seconds().filter_map(|second| second.nodes.get(node)) {
+            successes += u64::from(*ok);
+            errors += u64::from(*failed);
+            sum_us += f64::from(*ok) * f64::from(*mean_us);
+        }
+        let mut outcomes = [0; RequestOutcome::COUNT];
+        outcomes[RequestOutcome::Ok.index()] = successes;
+        outcomes[RequestOutcome::Unavailable.index()] = errors;
+        (successes + errors > 0).then(|| StatsRow {
+            node: Some(node.clone()),
+            issued: successes + errors,
+            outcomes,
+            completed: successes,
+            rate_per_s: summary::rate_per_second(successes, length_s),
+            cluster: LatencySummary {
+                mean_us: round_to_three_decimals(sum_us / successes.max(1) as f64),
+                ..LatencySummary::default()
+            },
+            ..StatsRow::default()
+        })
+    };
+    let nodes =
+        file.nodes.iter().map(|node| &node.name).filter(|name| selection.includes_node(name));
+    if selection.ops.is_empty() { nodes.filter_map(row).collect() } else { Vec::new() }
+}

@@ -1,0 +1,368 @@
+//! Computes the view of a run from its file.
+
+use std::collections::BTreeMap;
+
+use hdrhistogram::Histogram;
+
+use super::log_bins::build_log_histogram;
+use super::view::{
+    CensoredLatencies, ClientOpStats, ClientView, LatencyBreakdown, LatencySummary, LogHistogram,
+    Measure, OpSeries, PERCENTILES, PercentileCurve, RunView, SecondView, StatsRow,
+};
+use super::{headline_warnings, time_series};
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_run_file::histogram_codec;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::import_source::ReportedSummary;
+use fwit_run_file::measurements::{Measurements, RunPhase};
+use fwit_stats::histogram::new_histogram;
+use fwit_stats::sparse::SparseHistogram;
+use fwit_stats::survival::{self, CensoredEstimate};
+
+/// Computes the view of a run.
+pub fn build_run_view(file: &RunFile) -> RunView {
+    let mut warnings = Vec::new();
+    let measured = Measurements::from_run(file);
+    let known = index_by_name(file.operations.iter().map(|o| o.name.as_str()));
+    let used: Vec<(String, OperationKind)> = file
+        .operations
+        .iter()
+        .filter(|o| {
+            let weight = file.plan.mix.get(&o.name).copied().unwrap_or_default();
+            weight > 0 || file.totals.get(&o.name).is_some_and(|c| c.issued > 0)
+        })
+        .map(|o| (o.name.clone(), o.kind))
+        .collect();
+    for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
+        if !counts.outcomes_sum_to_issued() {
+            warnings.push(format!(
+                "The counts of “{op}” do not add up: {} issued, {} ended.",
+                counts.issued,
+                counts.outcomes().iter().sum::<u64>()
+            ));
+        }
+        if !known.contains_key(op.as_str()) {
+            warnings.push(format!("“{op}” has counts, but this run has no such operation."));
+        }
+    }
+    let row = |op: Option<&str>, node: Option<&str>| {
+        let length_s = file.window.measured_s;
+        let row = build_row(&measured, RunPhase::Measured, &Measure::ALL, op, node, length_s);
+        apply_reported_figures(file, row)
+    };
+    let nodes: Vec<&str> = file.nodes.iter().map(|n| n.name.as_str()).collect();
+    let total = row(None, None);
+    let headlines = headline_warnings::run_headline_warnings(file, &total);
+    let sums: Vec<OperationSecondStats> =
+        file.series.seconds.iter().map(PerSecondRecord::total_of_operations).collect();
+    let seconds =
+        file.series.seconds.iter().zip(&sums).map(|(cell, sum)| build_second_view(cell, sum));
+    let seconds = seconds.collect();
+    let times: Vec<SparseHistogram> = sums.into_iter().map(|sum| sum.cluster).collect();
+    RunView {
+        run: RunFile {
+            checks: crate::checks::evaluate_checks(file),
+            ..file.without_measurements()
+        },
+        by_kind: [OperationKind::Read, OperationKind::Write]
+            .map(|kind| (kind, summarize_operation_kind(&measured, &used, kind)))
+            .into_iter()
+            .filter(|(_, summary)| summary.sample_count() > 0)
+            .collect(),
+        total,
+        intervals: super::intervals::single_run_intervals(file, &times),
+        by_op: used.iter().map(|(op, _)| row(Some(op), None)).collect(),
+        by_node: nodes.iter().map(|node| row(None, Some(node))).collect(),
+        by_op_node: used
+            .iter()
+            .flat_map(|(op, _)| nodes.iter().map(|node| row(Some(op), Some(node))))
+            .filter(|r| r.issued > 0)
+            .collect(),
+        op_seconds: series_by_operation(file, &used),
+        node_seconds: time_series::series_by_node(file),
+        seconds,
+        cluster_curves: percentile_curves(file, &measured, Measure::Cluster, &used, &nodes),
+        response_curves: percentile_curves(file, &measured, Measure::Response, &used, &nodes),
+        histograms: log_histograms(&measured, &used),
+        heat: time_series::build_heat_map(file, &times),
+        headlines,
+        clients: build_client_views(file, &used),
+        latency_groups: super::latency_groups::run_latency_groups(file),
+        slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),
+        event_impacts: super::event_impact::compute_event_impacts(file),
+        ops: used,
+        warnings,
+    }
+}
+
+/// Builds a table row: the sums of an operation, a node, both, or all, over a window of this
+/// length. Only the measures in `latencies` are filled in.
+pub fn build_row(
+    measured: &Measurements,
+    window: RunPhase,
+    latencies: &[Measure],
+    op: Option<&str>,
+    node: Option<&str>,
+    length_s: f64,
+) -> StatsRow {
+    let is_selected =
+        |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
+    let counts = measured.total_counts(window, &is_selected);
+    let mut row = StatsRow {
+        op: op.map(Into::into),
+        node: node.map(Into::into),
+        issued: counts.issued,
+        outcomes: counts.outcomes,
+        redirected: counts.redirected,
+        preflights: counts.preflights,
+        completed: counts.completed,
+        rate_per_s: rate_per_second(counts.completed, length_s),
+        bytes: Some(counts.bytes).filter(|_| !counts.lacks_bytes && counts.completed > 0),
+        parts: LatencyBreakdown::from_sums(&measured.total_breakdown(&is_selected)),
+        ..StatsRow::default()
+    };
+    for measure in latencies {
+        *row.latency_mut(*measure) = summarize_with_censored(
+            &measured.success_histogram(*measure, &is_selected),
+            &measured.censored_histogram(*measure, &is_selected),
+        );
+    }
+    row
+}
+
+/// Replaces the row's figures with those that the file reports, where its histograms are less
+/// exact.
+fn apply_reported_figures(file: &RunFile, mut row: StatsRow) -> StatsRow {
+    let (op, node) = (row.op.clone(), row.node.clone());
+    let (op, node) = (op.as_deref(), node.as_deref());
+    let is_selected =
+        |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
+    if !file.left_out.is_empty() {
+        // A link keeps exact percentiles, but not the other values.
+        for measure in Measure::ALL {
+            row.latency_mut(measure).mean_us =
+                mean_from_file(file, &is_selected, measure).unwrap_or_default();
+        }
+    }
+    if file.source.is_some() {
+        apply_exact_mean_and_max(file, &is_selected, &mut row.cluster);
+    }
+    if let Some(reported) =
+        find_reported_summary(file, op, node).filter(|_| row.cluster.sample_count() == 0)
+    {
+        row.cluster = fwit_run_file::import_source::to_latency_summary(reported);
+    }
+    row
+}
+
+/// Sets mean and maximum to those of another tool, because its histogram may be less exact.
+fn apply_exact_mean_and_max(
+    file: &RunFile,
+    is_selected: &dyn Fn(&str, &str) -> bool,
+    summary: &mut LatencySummary,
+) {
+    if let Some(mean) = mean_from_file(file, is_selected, Measure::Cluster) {
+        summary.mean_us = mean;
+        let entries = file.latency.iter().filter(|e| e.measure == Measure::Cluster);
+        let matching = entries.filter(|e| is_selected(&e.op, &e.node));
+        summary.max_us = matching.map(|e| e.max_us).max().unwrap_or_default();
+        // The tool or the histogram may have rounded them up.
+        if summary.max_us > 0 {
+            summary.at_us = summary.at_us.map(|us| us.min(summary.max_us));
+        }
+    }
+}
+
+/// The mean of these latencies, from the means in the file; `None` without latencies.
+fn mean_from_file(
+    file: &RunFile,
+    is_selected: &dyn Fn(&str, &str) -> bool,
+    measure: Measure,
+) -> Option<f64> {
+    let entries = || {
+        let all = file.latency.iter().filter(|e| e.measure == measure);
+        all.filter(|e| is_selected(&e.op, &e.node))
+    };
+    let count: f64 = entries().map(|e| e.count as f64).sum();
+    let sum: f64 = entries().map(|e| e.mean_us * e.count as f64).sum();
+    (count > 0.0).then(|| round_to_three_decimals(sum / count))
+}
+
+/// Another tool's figures for exactly this operation and node.
+fn find_reported_summary<'f>(
+    file: &'f RunFile,
+    op: Option<&str>,
+    node: Option<&str>,
+) -> Option<&'f ReportedSummary> {
+    file.given.iter().find(|g| g.op.as_deref() == op && g.node.as_deref() == node)
+}
+
+pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
+    if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
+}
+
+/// Latencies at the cluster for all reads, or for all writes.
+fn summarize_operation_kind(
+    measured: &Measurements,
+    ops: &[(String, OperationKind)],
+    kind: OperationKind,
+) -> LatencySummary {
+    let is_selected = |op: &str, _: &str| ops.contains(&(op.to_string(), kind));
+    summarize_with_censored(
+        &measured.success_histogram(Measure::Cluster, &is_selected),
+        &measured.censored_histogram(Measure::Cluster, &is_selected),
+    )
+}
+
+/// Count, mean and percentiles.
+pub fn summarize_histogram(histogram: &Histogram<u64>) -> LatencySummary {
+    summarize_with_censored(histogram, &new_histogram())
+}
+
+/// Count, mean and percentiles, including censored requests, for which only a lower bound is known.
+/// Count and mean exclude the censored requests.
+pub fn summarize_with_censored(
+    histogram: &Histogram<u64>,
+    censored: &Histogram<u64>,
+) -> LatencySummary {
+    let Some(found) = survival::kaplan_meier_quantiles(histogram, censored, &PERCENTILES) else {
+        return LatencySummary::default();
+    };
+    let longest = survival::censored_maximum(histogram, censored);
+    let estimate_at = |i: usize| found.get(i).copied();
+    LatencySummary {
+        count: histogram.len(),
+        mean_us: if histogram.is_empty() { 0.0 } else { round_to_three_decimals(histogram.mean()) },
+        max_us: longest.map_or(0, CensoredEstimate::value),
+        at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, CensoredEstimate::value)),
+        censored: (!censored.is_empty()).then(|| CensoredLatencies {
+            count: censored.len(),
+            beyond: std::array::from_fn(|i| {
+                estimate_at(i).is_some_and(CensoredEstimate::is_lower_bound)
+            }),
+            max_beyond: longest.is_some_and(CensoredEstimate::is_lower_bound),
+            answers_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
+        }),
+        given: None,
+    }
+}
+
+/// The index of each name.
+fn index_by_name<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, usize> {
+    BTreeMap::from_iter(names.enumerate().map(|(index, name)| (name, index)))
+}
+
+/// A second of a run, with the sum of its operations.
+pub fn build_second_view(cell: &PerSecondRecord, sum: &OperationSecondStats) -> SecondView {
+    let second = build_op_second_view(cell.t_s, sum);
+    SecondView {
+        in_flight: cell.in_flight,
+        waiting: cell.waiting,
+        cluster_us: second.cluster_us.or(cell.given_us),
+        littles_law_ratio: cell.littles_law_ratio,
+        target: cell.target,
+        slowest: cell.slowest.clone(),
+        ..second
+    }
+}
+
+fn build_op_second_view(t_s: u32, op: &OperationSecondStats) -> SecondView {
+    SecondView {
+        t_s,
+        answers: op.answers,
+        errors: op.errors,
+        kinds: op.kinds.iter().map(|(kind, n)| (*kind, *n)).collect(),
+        cluster_us: histogram_codec::p50_and_p99(&op.cluster),
+        response_us: histogram_codec::p50_and_p99(&op.response),
+        ..SecondView::default()
+    }
+}
+
+/// The seconds of each operation. Another tool may have them only for all operations together.
+fn series_by_operation(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<OpSeries> {
+    let cells = &file.series.seconds;
+    let known = ops.iter().filter(|(op, _)| cells.iter().any(|cell| cell.ops.contains_key(op)));
+    let series = |(op, _): &(String, OperationKind)| {
+        let second = |cell: &PerSecondRecord| match cell.ops.get(op) {
+            Some(op_cell) => build_op_second_view(cell.t_s, op_cell),
+            None => SecondView { t_s: cell.t_s, ..SecondView::default() },
+        };
+        OpSeries { op: op.clone(), seconds: cells.iter().map(second).collect() }
+    };
+    known.map(series).collect()
+}
+
+/// The percentiles as a curve. It ends at the last known percentile, because a line from there to
+/// the maximum would be invented.
+fn curve_from_reported_summary(reported: &ReportedSummary) -> PercentileCurve {
+    let inner = reported.percentiles.iter().filter(|(p, _)| *p < 1.0);
+    let points: Vec<(f64, u64)> = inner.copied().collect();
+    // A curve needs at least three points.
+    let count = if points.len() < 3 { 0 } else { reported.count };
+    PercentileCurve { op: reported.op.clone(), node: reported.node.clone(), count, points }
+}
+
+fn percentile_curves(
+    file: &RunFile,
+    measured: &Measurements,
+    measure: Measure,
+    ops: &[(String, OperationKind)],
+    nodes: &[&str],
+) -> Vec<PercentileCurve> {
+    let curve = |op: Option<&str>, node: Option<&str>| {
+        let h = measured.success_histogram(measure, &|o, n| {
+            op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n)
+        });
+        let points =
+            h.iter_quantiles(5).map(|v| (v.quantile_iterated_to().min(1.0), v.value_iterated_to()));
+        if let Some(reported) = find_reported_summary(file, op, node)
+            .filter(|_| h.is_empty() && measure == Measure::Cluster)
+        {
+            return curve_from_reported_summary(reported);
+        }
+        let points = if h.is_empty() { Vec::new() } else { points.collect() };
+        PercentileCurve {
+            op: op.map(Into::into),
+            node: node.map(Into::into),
+            count: h.len(),
+            points,
+        }
+    };
+    std::iter::once(curve(None, None))
+        .chain(ops.iter().map(|(op, _)| curve(Some(op), None)))
+        .chain(nodes.iter().map(|node| curve(None, Some(node))))
+        .filter(|c| c.count > 0)
+        .collect()
+}
+
+fn log_histograms(measured: &Measurements, ops: &[(String, OperationKind)]) -> Vec<LogHistogram> {
+    let histogram = |op: Option<&str>| {
+        let h = measured.success_histogram(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
+        build_log_histogram(op, &h)
+    };
+    std::iter::once(histogram(None))
+        .chain(ops.iter().map(|(op, _)| histogram(Some(op))))
+        .filter(|h| !h.counts.is_empty())
+        .collect()
+}
+
+fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<ClientView> {
+    let client = |e: &fwit_run_file::format::ClientRecord| ClientView {
+        name: e.name.clone(),
+        home: e.home.clone(),
+        latched: e.sticky_node.clone(),
+        ops: ops
+            .iter()
+            .map(|(op, _)| {
+                e.ops.get(op).map_or_else(ClientOpStats::default, |o| ClientOpStats {
+                    count: o.count,
+                    mean_us: o.mean_us,
+                    sd_us: o.sd_us,
+                })
+            })
+            .collect(),
+        errors: e.errors,
+    };
+    file.clients.iter().map(client).collect()
+}

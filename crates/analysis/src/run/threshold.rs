@@ -1,0 +1,189 @@
+//! Evaluates thresholds against the measurements so far.
+
+use super::view::{
+    LatencySummary, Measure, PERCENTILES, PercentileVisibility, RunView, StatsRow,
+    SubscriberResults, shown,
+};
+use fwit_plan::plan::Threshold;
+use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::health::{HealthVerdict, ThresholdResult};
+
+/// Minimum measured time to evaluate a rate, s.
+const MIN_S_FOR_RATE: f64 = 2.0;
+/// Minimum number of requests to evaluate an error fraction.
+const MIN_REQUESTS_FOR_ERROR_SHARE: u64 = 20;
+
+/// The numbers that thresholds are evaluated on.
+#[derive(Clone, Copy, Debug)]
+pub struct ThresholdInput<'a> {
+    pub total: &'a StatsRow,
+    pub by_op: &'a [StatsRow],
+    pub events: &'a SubscriberResults,
+    pub health: HealthVerdict,
+    /// The time that was measured so far, s.
+    pub measured_s: f64,
+}
+
+impl<'a> From<&'a RunView> for ThresholdInput<'a> {
+    fn from(run: &'a RunView) -> ThresholdInput<'a> {
+        ThresholdInput {
+            total: &run.total,
+            by_op: &run.by_op,
+            events: &run.subscribers,
+            health: run.health.verdict,
+            measured_s: run.window.measured_s,
+        }
+    }
+}
+
+pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
+    let ThresholdInput { total, by_op, events, health: verdict, measured_s } = input;
+    let lost = events.total_lost() as f64;
+    let expected_events = Some(events.total_delivered() as f64 + lost).filter(|count| *count > 0.0);
+    let row = match &threshold.op {
+        None => Some(total),
+        Some(op) => by_op.iter().find(|row| row.op.as_ref() == Some(op)),
+    };
+    let value = row.and_then(|row| match threshold.metric {
+        ThresholdMetric::Latency(measure, stat) => latency_stat_us(row.latency(measure), stat),
+        ThresholdMetric::Errors => (row.successes() + row.errors() >= MIN_REQUESTS_FOR_ERROR_SHARE)
+            .then(|| row.error_share()),
+        ThresholdMetric::Rate => (measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
+        ThresholdMetric::Health => {
+            (verdict != HealthVerdict::NotJudged).then(|| f64::from(verdict as u8))
+        }
+        ThresholdMetric::LostEvents => expected_events.map(|_| lost),
+        ThresholdMetric::LostEventShare => expected_events.map(|expected| lost / expected),
+    });
+    let passes = |value: f64| threshold.operator.is_satisfied(value, threshold.limit);
+    let format_value = |value: f64| match threshold.metric {
+        ThresholdMetric::Latency(..) => Micros(value.round() as u64).to_string(),
+        ThresholdMetric::LostEvents => format_with_commas(value as u64),
+        ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
+            format!("{}%", format_three_digits(100.0 * value))
+        }
+        ThresholdMetric::Rate => format!("{}/s", format_three_digits(value)),
+        ThresholdMetric::Health => verdict.name().to_string(),
+    };
+    // Earlier versions called the latency at the cluster, with redirects, “service”.
+    let with_redirects = match threshold.metric {
+        ThresholdMetric::Latency(Measure::Service, stat) if value.is_some_and(passes) => {
+            row.and_then(|row| latency_stat_us(row.latency(Measure::Cluster), stat))
+        }
+        _ => None,
+    };
+    let redirect_caveat = with_redirects
+        .filter(|value_with_redirects| !passes(*value_with_redirects))
+        .map_or_else(String::new, |value_with_redirects| {
+            format!(
+                " without redirects; “cluster” includes them: {}, which fails",
+                format_value(value_with_redirects)
+            )
+        });
+    let without_value = match threshold.metric.is_event_metric() {
+        true => "no result yet, or no event was published while a subscriber listened",
+        false => "too few requests to say",
+    };
+    ThresholdResult {
+        text: threshold.text.clone(),
+        value: value.map(|v| match threshold.metric {
+            ThresholdMetric::Latency(..) => v / 1e3,
+            _ => v,
+        }),
+        value_text: value.map_or_else(|| without_value.into(), format_value) + &redirect_caveat,
+        pass: value.map(passes),
+        stopped: false,
+    }
+}
+
+/// The value in µs; `None` if tables would not show it either.
+fn latency_stat_us(summary: &LatencySummary, stat: LatencyStatistic) -> Option<f64> {
+    match stat {
+        _ if summary.sample_count() == 0 => None,
+        LatencyStatistic::Mean if summary.count == 0 => None,
+        LatencyStatistic::Mean => Some(summary.mean_us),
+        LatencyStatistic::Max => Some(summary.max_us as f64),
+        LatencyStatistic::Percentile(p) => {
+            let i = PERCENTILES.iter().position(|q| *q == p)?;
+            (shown(p, summary.sample_count()) != PercentileVisibility::Hidden)
+                .then(|| summary.at_us[i] as f64)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_plan::plan::threshold::parse_threshold;
+    use fwit_run_file::subscribers::SubscriberStats;
+
+    #[test]
+    fn evaluates_thresholds_against_rows() {
+        let service = LatencySummary {
+            count: 1_000,
+            mean_us: 6e3,
+            max_us: 90_000,
+            at_us: [5_000, 6_000, 47_000, 60_000, 0],
+            ..LatencySummary::default()
+        };
+        let mut total = StatsRow { rate_per_s: 210.0, service, ..StatsRow::default() };
+        (total.outcomes[0], total.outcomes[7]) = (990, 10);
+        let get = StatsRow { op: Some("get".into()), rate_per_s: 20.0, ..StatsRow::default() };
+        let subscriber = SubscriberStats { received: 97, lost: 3, ..SubscriberStats::default() };
+        let events = SubscriberResults { list: vec![subscriber], ..SubscriberResults::default() };
+        let checked = |text: &str| {
+            let t = parse_threshold(text, &["get", "set"]).unwrap();
+            let r = evaluate_threshold(
+                &t,
+                ThresholdInput {
+                    total: &total,
+                    by_op: std::slice::from_ref(&get),
+                    events: &events,
+                    health: HealthVerdict::Doubtful,
+                    measured_s: 5.0,
+                },
+            );
+            (r.value, r.value_text, r.pass)
+        };
+        assert_eq!(checked("service.p95 < 50ms"), (Some(47.0), "47.0 ms".into(), Some(true)));
+        assert_eq!(checked("errors < 0.1%"), (Some(0.01), "1.00%".into(), Some(false)));
+        assert_eq!(checked("rate > 200/s").2, Some(true));
+        assert_eq!(checked("get.rate > 200/s").2, Some(false));
+        assert_eq!(checked("health = healthy"), (Some(1.0), "doubtful".into(), Some(false)));
+        assert_eq!(checked("health <= doubtful").2, Some(true));
+        assert_eq!(checked("events.lost = 0"), (Some(3.0), "3".into(), Some(false)));
+        assert_eq!(checked("events.lost < 5%"), (Some(0.03), "3.00%".into(), Some(true)));
+        // Figures with too few samples are not evaluated.
+        assert_eq!(checked("service.p99.9 < 1ms").2, None);
+        assert_eq!(checked("get.service.p50 < 1ms").2, None);
+        assert_eq!(checked("set.errors < 1%").2, None);
+    }
+
+    #[test]
+    fn warns_if_service_threshold_passes_only_without_redirects() {
+        let summary =
+            |us| LatencySummary { count: 1_000, at_us: [us; 5], ..LatencySummary::default() };
+        let row =
+            StatsRow { service: summary(47_000), cluster: summary(90_000), ..StatsRow::default() };
+        let description = |text: &str| {
+            let t = parse_threshold(text, &[]).unwrap();
+            let found = evaluate_threshold(
+                &t,
+                ThresholdInput {
+                    total: &row,
+                    by_op: &[],
+                    events: &SubscriberResults::default(),
+                    health: HealthVerdict::Healthy,
+                    measured_s: 20.0,
+                },
+            );
+            assert_eq!(found.pass, Some(true));
+            found.value_text
+        };
+        let expected = "47.0 ms without redirects; “cluster” includes them: 90.0 ms, which fails";
+        assert_eq!(description("service.p95 < 50ms"), expected);
+        assert_eq!(description("service.p95 < 100ms"), "47.0 ms");
+    }
+}

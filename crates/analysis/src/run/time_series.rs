@@ -1,0 +1,108 @@
+//! Converts the seconds of a run's file for display: by node, and as a heat map.
+
+use std::collections::BTreeMap;
+
+use super::view::{HeatMap, NodeSeries};
+use fwit_run_file::format::RunFile;
+use fwit_stats::sparse::{SparseHistogram, bucket_range};
+
+const MAX_HEAT_MAP_COLUMNS: usize = 300;
+/// Rows per power of ten, the finest first. The finest row has two buckets of a second's histogram.
+const ROWS_PER_DECADE: [f64; 4] = [160.0, 80.0, 40.0, 20.0];
+/// Maximum number of rows for the measured time, so that a row has at least two pixels.
+const MAX_HEAT_MAP_ROWS: f64 = 100.0;
+
+/// The per-second series of each node that received requests, in the order of the file's nodes.
+pub(super) fn series_by_node(file: &RunFile) -> Vec<NodeSeries> {
+    let seconds = &file.series.seconds;
+    let mut all: BTreeMap<&str, Vec<[u32; 3]>> = BTreeMap::new();
+    for (i, second) in seconds.iter().enumerate() {
+        for (node, counts) in &second.nodes {
+            let list = all.entry(node).or_insert_with(|| vec![[0; 3]; seconds.len()]);
+            if let Some(entry) = list.get_mut(i) {
+                *entry = *counts;
+            }
+        }
+    }
+    let known = file.nodes.iter().filter_map(|n| {
+        let seconds = all.remove(n.name.as_str())?;
+        Some(NodeSeries { node: n.name.clone(), seconds })
+    });
+    known.collect()
+}
+
+/// A heat map of latencies over time. `times` are those of each second.
+pub(super) fn build_heat_map(file: &RunFile, times: &[SparseHistogram]) -> HeatMap {
+    let seconds = || file.series.seconds.iter().map(|second| second.t_s as usize);
+    let length = seconds().map(|t_s| t_s + 1).max().unwrap_or_default().min(90_000);
+    let column_s = length.div_ceil(MAX_HEAT_MAP_COLUMNS).max(1);
+    // Other tools give a latency of 0 to requests that were never sent.
+    let sent = |(bucket, _): &&(_, u32)| bucket_range(*bucket).0 > 1;
+    let range_from = |from_s: f64| {
+        let later = seconds().zip(times).filter(|(t_s, _)| *t_s as f64 >= from_s);
+        let ends = later.flat_map(|(_, t)| {
+            [t.bucket_counts().iter().find(sent), t.bucket_counts().last().filter(sent)]
+        });
+        let ends = ends.flatten().map(|(bucket, _)| *bucket);
+        ends.clone().min().zip(ends.max())
+    };
+    let Some((lowest, highest)) = range_from(0.0) else { return HeatMap::default() };
+    let decades = |bucket| {
+        let (low, width) = bucket_range(bucket);
+        (low as f64 + width as f64 / 2.0).log10()
+    };
+    // The chart shows the range of the measured time. The warm-up may add rows outside it.
+    let (low, high) = range_from(file.window.warmup_s).unwrap_or((lowest, highest));
+    let span = (decades(high) - decades(low)).max((decades(highest) - decades(lowest)) / 4.0);
+    let [.., coarsest] = ROWS_PER_DECADE;
+    let per_decade = ROWS_PER_DECADE
+        .into_iter()
+        .find(|rows| rows * span <= MAX_HEAT_MAP_ROWS)
+        .unwrap_or(coarsest);
+    // Logarithms are slow, so they are computed once per bucket, not once per cell.
+    let bin = |bucket| (decades(bucket) * per_decade).floor() as i64;
+    let (first, last) = (bin(lowest), bin(highest));
+    let row_of: Vec<usize> =
+        (lowest..=highest).map(|bucket| (bin(bucket) - first) as usize).collect();
+    let rows = (last - first + 1) as usize;
+    let mut counts = vec![0_u32; rows * length.div_ceil(column_s)];
+    for (t_s, latencies) in seconds().zip(times) {
+        for (bucket, count) in latencies.bucket_counts().iter().filter(sent) {
+            let row = row_of.get(usize::from(bucket - lowest)).copied().unwrap_or_default();
+            if let Some(cell) = counts.get_mut(t_s / column_s * rows + row) {
+                *cell = cell.saturating_add(*count);
+            }
+        }
+    }
+    let edges_us = (first..=last + 1).map(|b| 10_f64.powf(b as f64 / per_decade)).collect();
+    HeatMap { column_s: column_s as u32, edges_us, counts }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_run_file::format::PerSecondRecord;
+
+    /// The heat map of one second of warm-up and one measured second, with these latencies in µs.
+    fn two_second_heat_map(warm_up: &[u64], measured: &[u64]) -> HeatMap {
+        let mut file = fwit_run_file::fixtures::sample_run();
+        file.series.seconds =
+            (0..2).map(|t_s| PerSecondRecord { t_s, ..PerSecondRecord::default() }).collect();
+        let times = [warm_up, measured].map(|list| {
+            let mut times = SparseHistogram::default();
+            list.iter().for_each(|us| times.record(*us));
+            times
+        });
+        build_heat_map(&file, &times)
+    }
+
+    #[test]
+    fn heat_map_resolution_adapts_to_the_latency_range() {
+        let narrow = two_second_heat_map(&[40_000], &[402_000, 410_000, 420_000]);
+        let measured = &narrow.counts[narrow.counts.len() / 2..];
+        assert_eq!(measured.iter().filter(|count| **count == 1).count(), 3, "2 % are visible");
+        let wide = two_second_heat_map(&[], &[500, 5_000_000]);
+        assert!(wide.edges_us.len() <= 101, "{}", wide.edges_us.len());
+        assert_eq!(wide.counts.iter().sum::<u32>(), 2);
+    }
+}

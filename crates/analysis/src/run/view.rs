@@ -1,0 +1,503 @@
+//! The view of a run: tables, curves and series, computed once, outside the main thread.
+//!
+//! These types are plain data that is sent between worker and page; `run::summary` computes and
+//! tests them. Every latency is in microseconds. The HDR histograms stay in the run file.
+
+use std::fmt;
+use std::ops::{Deref, DerefMut};
+
+use serde::de::{SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+
+pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
+use super::intervals::view::RunIntervalEstimates;
+pub use super::latency_groups::view::LatencyGroupsView;
+use fwit_plan::plan::serialization::PlanFile;
+pub use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::SIMULATED_PROTOCOL;
+use fwit_quantities::sample::RequestOutcome;
+pub use fwit_quantities::sample::{BodyBytes, Measure, TimeSourceCounts};
+pub use fwit_run_file::browsers::BrowserResult;
+pub use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
+pub use fwit_run_file::format::{ErrorGroup, NodeRecord, RunEndReason, RunFile};
+pub use fwit_run_file::health::{
+    BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
+    ThresholdResult,
+};
+pub use fwit_run_file::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
+pub use fwit_run_file::labels::UserLabels;
+use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
+pub use fwit_run_file::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
+pub use fwit_run_file::percentiles::{
+    CensoredLatencies, LatencySummary, PERCENTILES, PercentileVisibility, ReportedStatistics, shown,
+};
+pub use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
+pub use fwit_run_file::slowest::{SlowRequest, SlowestOfSecond};
+pub use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
+pub use fwit_run_file::timeline::LiveRunPhase;
+pub use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
+pub use fwit_run_file::verification::{
+    CounterVerification, ReadVerification, UncheckedCount, VerificationFinding, VerificationResult,
+    ViolationKind,
+};
+pub use fwit_stats::error_groups::ErrorSample;
+
+/// One row of a table: an operation, a node, both, or all.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct StatsRow {
+    /// The operation, if the row is for one.
+    pub op: Option<String>,
+    /// The target node, if the row is for one.
+    pub node: Option<String>,
+    /// Requests issued in the measured window.
+    pub issued: u64,
+    /// How they ended, in the order of [`Outcome::ALL`].
+    #[serde(deserialize_with = "deserialize_outcome_counts")]
+    pub outcomes: [u64; RequestOutcome::COUNT],
+    /// How many of them were redirected.
+    pub redirected: u64,
+    /// CORS preflights that the browser sent for them. The nodes had to handle these too.
+    pub preflights: u64,
+    /// Requests that succeeded in the measured window, whenever they were issued.
+    pub completed: u64,
+    /// `completed` per second.
+    pub rate_per_s: f64,
+    /// Size of their request and response bodies; `None` if the file does not have it.
+    #[serde(default)]
+    pub bytes: Option<BodyBytes>,
+    /// Cluster latency of successful requests: redirects and service.
+    pub cluster: LatencySummary,
+    /// Service time of successful requests: their last hop.
+    pub service: LatencySummary,
+    /// Time that successful requests waited for a connection.
+    pub wait: LatencySummary,
+    /// Response time of successful requests.
+    pub response: LatencySummary,
+    /// Time to first byte of successful requests.
+    pub first_byte: LatencySummary,
+    /// The parts of the response times. `None` if the file does not have them.
+    pub parts: Option<LatencyBreakdown>,
+}
+
+/// Reads counts in the order of [`Outcome::ALL`]. Lists from an older fwit are shorter.
+fn deserialize_outcome_counts<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<[u64; RequestOutcome::COUNT], D::Error> {
+    struct OutcomeCountsVisitor;
+    impl<'de> Visitor<'de> for OutcomeCountsVisitor {
+        type Value = [u64; RequestOutcome::COUNT];
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            write!(f, "up to {} counts", RequestOutcome::COUNT)
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
+            let mut counts = [0; RequestOutcome::COUNT];
+            for count in &mut counts {
+                let Some(next) = list.next_element()? else { break };
+                *count = next;
+            }
+            Ok(counts)
+        }
+    }
+    deserializer.deserialize_tuple(RequestOutcome::COUNT, OutcomeCountsVisitor)
+}
+
+impl StatsRow {
+    /// Requests that ended in this way.
+    pub fn outcome_count(&self, outcome: RequestOutcome) -> u64 {
+        self.outcomes[outcome.index()]
+    }
+
+    /// Successful requests (ok, not found, conflict).
+    pub fn successes(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_success)
+    }
+
+    /// Requests that failed.
+    pub fn errors(&self) -> u64 {
+        self.count_outcomes_where(RequestOutcome::is_error)
+    }
+
+    /// The fraction of failed requests among those that were not aborted.
+    pub fn error_share(&self) -> f64 {
+        let ended = self.successes() + self.errors();
+        if ended == 0 { 0.0 } else { self.errors() as f64 / ended as f64 }
+    }
+
+    /// The latency of that kind.
+    pub fn latency(&self, measure: Measure) -> &LatencySummary {
+        match measure {
+            Measure::Cluster => &self.cluster,
+            Measure::Service => &self.service,
+            Measure::Wait => &self.wait,
+            Measure::Response => &self.response,
+            Measure::FirstByte => &self.first_byte,
+        }
+    }
+
+    pub fn latency_mut(&mut self, measure: Measure) -> &mut LatencySummary {
+        match measure {
+            Measure::Cluster => &mut self.cluster,
+            Measure::Service => &mut self.service,
+            Measure::Wait => &mut self.wait,
+            Measure::Response => &mut self.response,
+            Measure::FirstByte => &mut self.first_byte,
+        }
+    }
+
+    fn count_outcomes_where(&self, is_selected: fn(RequestOutcome) -> bool) -> u64 {
+        RequestOutcome::ALL
+            .into_iter()
+            .filter(|o| is_selected(*o))
+            .map(|o| self.outcome_count(o))
+            .sum()
+    }
+}
+
+/// The latency measures that at least one of these rows has samples for.
+pub fn available_measures(rows: &[&StatsRow]) -> Vec<Measure> {
+    let has = |measure: &Measure| rows.iter().any(|row| row.latency(*measure).sample_count() > 0);
+    Measure::ALL.into_iter().filter(has).collect()
+}
+
+/// The mean parts of the response times of successful requests, µs, in order. Their sum is the mean
+/// response time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LatencyBreakdown {
+    pub answers: u64,
+    /// Responses timed by the page's clock. Their service time includes the browser queue and page
+    /// processing.
+    pub not_split: u64,
+    /// Waiting for connections.
+    pub wait_us: f64,
+    /// Hops before the final one, and searching for the leader.
+    pub redirect_us: f64,
+    /// From handing the request to the browser until it starts: the browser's queue, a connection,
+    /// a preflight.
+    pub browser_us: f64,
+    /// Request start to last byte.
+    pub service_us: f64,
+    /// From the last byte until fwit's code has the response.
+    pub page_us: f64,
+    /// The part of the service time that the nodes report as their own. `None` if not all responses
+    /// report it.
+    pub server_us: Option<f64>,
+}
+
+impl LatencyBreakdown {
+    /// Computes the means from sums; `None` if there are no successful requests.
+    pub fn from_sums(sums: &LatencyBreakdownSums) -> Option<LatencyBreakdown> {
+        let mean = |sum: u64| {
+            fwit_run_file::histogram_codec::round_to_three_decimals(
+                sum as f64 / sums.answers as f64,
+            )
+        };
+        (sums.answers > 0).then(|| LatencyBreakdown {
+            answers: sums.answers,
+            not_split: sums.not_split,
+            wait_us: mean(sums.wait_us),
+            redirect_us: mean(sums.redirect_us),
+            browser_us: mean(sums.browser_us),
+            service_us: mean(sums.service_us),
+            page_us: mean(sums.page_us),
+            server_us: (sums.server_answers == sums.answers).then(|| mean(sums.server_us)),
+        })
+    }
+
+    /// Mean response time, µs: the sum of the parts.
+    pub fn response_us(&self) -> f64 {
+        self.wait_us + self.redirect_us + self.browser_us + self.service_us + self.page_us
+    }
+}
+
+/// One second of the run.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SecondView {
+    /// Whole seconds since the start of the run, warm-up included.
+    pub t_s: u32,
+    /// Requests that succeeded in it.
+    pub answers: u32,
+    /// Requests that failed in it.
+    pub errors: u32,
+    /// These failures by kind; empty if the file does not have them.
+    #[serde(default)]
+    pub kinds: Vec<(RequestOutcome, u32)>,
+    /// Requests in flight, averaged over the second.
+    pub in_flight: f32,
+    /// Clients (or arrivals) waiting for a connection, averaged over the second.
+    pub waiting: f32,
+    /// Cluster latency, µs: p50, p99. `None` without successful requests.
+    pub cluster_us: Option<[u32; 2]>,
+    /// Response time, µs: p50, p99.
+    pub response_us: Option<[u32; 2]>,
+    /// Little's law over the five seconds that end with this one; `None` before the run is over.
+    pub littles_law_ratio: Option<f32>,
+    /// The plan's target number of clients, or of arrivals per second, in the middle of this
+    /// second, if the target varies.
+    pub target: Option<f32>,
+    /// Its slowest request; `None` if the file does not have it.
+    pub slowest: Option<SlowestOfSecond>,
+}
+
+/// The seconds of one operation.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OpSeries {
+    pub op: String,
+    /// Its seconds, as many as the run has.
+    pub seconds: Vec<SecondView>,
+}
+
+/// The seconds of the requests to one node, one entry for each of the run's seconds.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct NodeSeries {
+    pub node: String,
+    /// For each second: successes, failures, and the mean cluster latency, µs.
+    pub seconds: Vec<[u32; 3]>,
+}
+
+/// A latency curve over percentiles.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct PercentileCurve {
+    /// The operation, `None` for all.
+    pub op: Option<String>,
+    /// The target node, `None` for all.
+    pub node: Option<String>,
+    /// Number of samples.
+    pub count: u64,
+    /// `(percentile 0..1, value µs)`, both rising.
+    pub points: Vec<(f64, u64)>,
+}
+
+/// One latency's histogram in bins of equal width on a log axis.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LogHistogram {
+    /// The operation, `None` for all.
+    pub op: Option<String>,
+    /// Lower edge of each bin, µs, and one more for the end of the last.
+    pub edges_us: Vec<f64>,
+    /// Samples per bin.
+    pub counts: Vec<u64>,
+    /// Its modes, as indexes of bins: the top of each peak that is not noise.
+    pub modes: Vec<u32>,
+}
+
+/// Latency over time, for a heat map: one column per second (or per several, in long runs), and
+/// rows on a logarithmic axis.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct HeatMap {
+    /// Seconds per column.
+    pub column_s: u32,
+    /// Edges of the rows, µs, rising; one more than rows.
+    pub edges_us: Vec<f64>,
+    /// `counts[column * rows + row]`.
+    pub counts: Vec<u32>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClientView {
+    /// Its name: `entity-12`.
+    pub name: String,
+    /// The node it picked at random when it was created.
+    pub home: String,
+    /// The node that it sticks to at the end, if any.
+    pub latched: Option<String>,
+    /// One entry per operation, in the order of [`RunView::ops`].
+    pub ops: Vec<ClientOpStats>,
+    /// Its failed requests.
+    pub errors: u64,
+}
+
+/// One client's numbers for one operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClientOpStats {
+    /// Successful requests.
+    pub count: u64,
+    /// Mean cluster latency, µs; 0 without successful requests.
+    pub mean_us: f64,
+    /// Standard deviation, µs; 0 with fewer than two successful requests.
+    pub sd_us: f64,
+}
+
+/// One run, ready to be displayed: the run itself, and what was computed from its measurements.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RunView {
+    /// The run without its counts, latencies, seconds and clients, which are summed up below.
+    #[serde(with = "fwit_plan::json::as_json_string")]
+    pub run: RunFile,
+    /// Operations of the protocol with a weight, and their kind.
+    pub ops: Vec<(String, OperationKind)>,
+    /// Cluster latencies of reads and of writes; kinds without samples are omitted.
+    pub by_kind: Vec<(OperationKind, LatencySummary)>,
+    /// All operations and nodes.
+    pub total: StatsRow,
+    /// Confidence intervals for the whole run's rate, p50, p95 and p99
+    /// (`run::intervals::single_run_intervals`).
+    #[serde(rename = "spread")]
+    pub intervals: Option<RunIntervalEstimates>,
+    /// One row per operation.
+    pub by_op: Vec<StatsRow>,
+    /// One row per target node.
+    pub by_node: Vec<StatsRow>,
+    /// One row per operation and node.
+    pub by_op_node: Vec<StatsRow>,
+    /// The seconds, warm-up included.
+    pub seconds: Vec<SecondView>,
+    pub op_seconds: Vec<OpSeries>,
+    /// The seconds of each target node; empty if the file does not have them.
+    pub node_seconds: Vec<NodeSeries>,
+    /// Percentile curves of latencies at the cluster: all, each operation, each node.
+    pub cluster_curves: Vec<PercentileCurve>,
+    /// Response time curves: all, each operation, each node.
+    pub response_curves: Vec<PercentileCurve>,
+    /// Histograms of latencies at the cluster: all, each operation.
+    pub histograms: Vec<LogHistogram>,
+    /// Latencies at the cluster over time.
+    pub heat: HeatMap,
+    /// Warnings to show before all numbers, one sentence each.
+    pub headlines: Vec<String>,
+    pub clients: Vec<ClientView>,
+    /// Latency groups of clients and of requests.
+    pub latency_groups: LatencyGroupsView,
+    /// What the slowest requests have in common, if it is unlikely to be chance, one sentence each.
+    #[serde(rename = "slow_because")]
+    pub slow_request_patterns: Vec<String>,
+    /// The events, elections included, with the numbers before, during and after.
+    #[serde(rename = "episodes")]
+    pub event_impacts: Vec<EventImpact>,
+    /// What could not be read or shown, as text.
+    pub warnings: Vec<String>,
+}
+
+impl Deref for RunView {
+    type Target = RunFile;
+
+    fn deref(&self) -> &RunFile {
+        &self.run
+    }
+}
+
+impl DerefMut for RunView {
+    fn deref_mut(&mut self) -> &mut RunFile {
+        &mut self.run
+    }
+}
+
+impl RunView {
+    /// The view of a run without measurements.
+    pub fn new(run: RunFile) -> RunView {
+        RunView {
+            run,
+            ops: Vec::new(),
+            by_kind: Vec::new(),
+            total: StatsRow::default(),
+            intervals: None,
+            by_op: Vec::new(),
+            by_node: Vec::new(),
+            by_op_node: Vec::new(),
+            seconds: Vec::new(),
+            op_seconds: Vec::new(),
+            node_seconds: Vec::new(),
+            cluster_curves: Vec::new(),
+            response_curves: Vec::new(),
+            histograms: Vec::new(),
+            heat: HeatMap::default(),
+            headlines: Vec::new(),
+            clients: Vec::new(),
+            latency_groups: LatencyGroupsView::default(),
+            slow_request_patterns: Vec::new(),
+            event_impacts: Vec::new(),
+            warnings: Vec::new(),
+        }
+    }
+
+    pub fn op_names(&self) -> Vec<&str> {
+        self.ops.iter().map(|(name, _)| name.as_str()).collect()
+    }
+
+    /// Whether leader stickiness was on.
+    pub fn is_sticky(&self) -> bool {
+        !self.plan.disable_leader_stickiness
+    }
+
+    /// Whether it ran on a simulated cluster, without sending requests.
+    pub fn is_simulated(&self) -> bool {
+        self.plan.cluster.protocol == SIMULATED_PROTOCOL
+    }
+
+    /// Whether its latencies include those of failed requests, as in files of most other tools.
+    pub fn latencies_include_failures(&self) -> bool {
+        let has_only_successes = self.total.cluster.count == self.total.successes();
+        self.source.is_some() && self.total.errors() > 0 && !has_only_successes
+    }
+
+    /// Whether the load was sent without a browser.
+    pub fn is_native(&self) -> bool {
+        self.environment.get("client").is_some_and(|client| client == "native")
+    }
+
+    /// Whether a browser sent the load, so that the latencies include the browser's delays.
+    pub fn has_browser(&self) -> bool {
+        !self.is_simulated() && !self.is_native()
+    }
+}
+
+/// A run in progress, sent about once a second: its view so far, with the seconds that were
+/// completed since the last snapshot.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct LiveSnapshot {
+    /// During the warm-up, its tables are those of the warm-up.
+    pub view: RunView,
+    /// The run's current phase.
+    pub phase: LiveRunPhase,
+    /// Since the start of the warm-up, µs.
+    pub elapsed_us: u64,
+    /// Warm-up and measured window, µs.
+    pub total_us: u64,
+    /// Requests in flight now.
+    pub in_flight: u32,
+    /// Requests waiting for a connection now.
+    pub waiting: u32,
+    /// Clients that stick to a node, by node name, including those whose own node is the leader.
+    pub latched: Vec<(String, u32)>,
+    /// Events received by all subscribers.
+    pub events_received: u64,
+    /// Actions that the user is asked to perform, each with its index and text. Finished ones are
+    /// removed.
+    #[serde(rename = "asked")]
+    pub pending_user_actions: Vec<(u32, String)>,
+    /// The current target of the plan or the user: a number of clients, or requests per second.
+    #[serde(rename = "wanted")]
+    pub target_load: f64,
+}
+
+impl Default for LiveSnapshot {
+    fn default() -> LiveSnapshot {
+        LiveSnapshot {
+            view: RunView::new(RunFile::new(PlanFile::default())),
+            phase: LiveRunPhase::default(),
+            elapsed_us: 0,
+            total_us: 0,
+            in_flight: 0,
+            waiting: 0,
+            latched: Vec::new(),
+            events_received: 0,
+            pending_user_actions: Vec::new(),
+            target_load: 0.0,
+        }
+    }
+}
+
+impl Deref for LiveSnapshot {
+    type Target = RunView;
+
+    fn deref(&self) -> &RunView {
+        &self.view
+    }
+}
+
+impl DerefMut for LiveSnapshot {
+    fn deref_mut(&mut self) -> &mut RunView {
+        &mut self.view
+    }
+}

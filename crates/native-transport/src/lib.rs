@@ -1,0 +1,25 @@
+//! Load without a browser: the engine's clock and transport over this machine's own network.
+//!
+//! This crate manages the connections to nodes (one request at a time on each), the threads that
+//! use them, and event streams. It also measures the machine's CPU usage, and instantiates the
+//! engine for this transport. What a request means, and which client sends it when, is up to the
+//! engine.
+//!
+//! Invariant: nothing is sent to an origin that the plan neither names nor trusts. In a page, CORS
+//! protects other hosts; here, only this check does.
+//!
+//! Integration tests are in crates/native-transport/tests.
+
+mod body;
+pub mod clock;
+mod connection;
+pub mod cpu_usage;
+pub mod events;
+mod headers;
+pub mod open_file_limit;
+mod origin;
+mod resource_exhaustion;
+pub mod runs;
+mod sender_threads;
+mod trace;
+pub mod transport;

@@ -1,0 +1,161 @@
+//! Threads that send requests, so that a load uses more than one core. The engine stays on its own
+//! thread: clients, keys, events and thresholds work as with a single thread.
+
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
+use std::pin::pin;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::thread;
+
+use futures_util::future::{Either, select};
+use fwit_engine::environment::{TransportError, TransportRequest};
+use fwit_plan::protocol::{HeaderSet, HttpMethod, ProtocolRequest};
+use tokio::runtime::Builder;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::oneshot;
+use tokio::task::{LocalSet, spawn_local};
+
+use crate::transport::{CompletedResponse, HttpClientSettings, ThreadHttpClient};
+
+/// The threads. Each has its own connections.
+#[derive(Debug)]
+pub(crate) struct SenderThreadPool {
+    jobs: Vec<UnboundedSender<RequestJob>>,
+    /// For each base URL, the threads that have an idle connection there. They are used first, so
+    /// that there are no more connections than with one thread.
+    idle: RefCell<HashMap<String, Vec<usize>>>,
+    next: Cell<usize>,
+    /// A protocol's sets of headers, copied once for all threads.
+    headers: RefCell<HashMap<u16, Arc<HeaderSet>>>,
+}
+
+/// A request on its way to a thread.
+#[derive(Debug)]
+struct RequestJob {
+    base: String,
+    method: HttpMethod,
+    path: String,
+    body: String,
+    headers: Arc<HeaderSet>,
+    safe: bool,
+    /// The lowest status whose text may be needed.
+    min_status_needing_text: u16,
+    follow: bool,
+    response_sender: oneshot::Sender<Result<CompletedResponse, TransportError>>,
+}
+
+impl SenderThreadPool {
+    /// Starts up to `count` threads. `None` if there are none.
+    pub(crate) fn spawn_threads(
+        count: usize,
+        settings: &HttpClientSettings,
+    ) -> Option<SenderThreadPool> {
+        let start = |_| {
+            let (jobs, received) = unbounded_channel();
+            let settings = settings.clone();
+            thread::Builder::new().spawn(move || run_sender_thread(received, settings)).ok()?;
+            Some(jobs)
+        };
+        let jobs: Vec<_> = (0..count).map_while(start).collect();
+        (!jobs.is_empty()).then(|| SenderThreadPool {
+            jobs,
+            idle: RefCell::default(),
+            next: Cell::default(),
+            headers: RefCell::default(),
+        })
+    }
+
+    /// Chooses the thread for the next request to an address.
+    fn pick_thread(&self, base: &str) -> usize {
+        if let Some(thread) = self.idle.borrow_mut().get_mut(base).and_then(Vec::pop) {
+            return thread;
+        }
+        let next = self.next.get();
+        self.next.set((next + 1) % self.jobs.len().max(1));
+        next
+    }
+
+    fn shared_header_set(&self, set: &HeaderSet) -> Arc<HeaderSet> {
+        let mut known = self.headers.borrow_mut();
+        known.entry(set.index).or_insert_with(|| Arc::new(set.clone())).clone()
+    }
+
+    pub(crate) async fn send_on_pool_thread(
+        &self,
+        call: &TransportRequest<'_>,
+    ) -> Result<CompletedResponse, TransportError> {
+        let ended = || TransportError("the thread that sends requests has ended".into());
+        let (request, base) = (call.request, call.base);
+        let (response_sender, response) = oneshot::channel();
+        let job = RequestJob {
+            base: base.to_owned(),
+            method: request.method,
+            path: String::from(&*request.path),
+            body: String::from(&*request.body),
+            headers: self.shared_header_set(request.headers),
+            safe: request.safe,
+            min_status_needing_text: call.min_status_needing_text(),
+            follow: call.follow_redirects,
+            response_sender,
+        };
+        let thread = self.pick_thread(base);
+        self.jobs.get(thread).ok_or_else(ended)?.send(job).map_err(|_| ended())?;
+        let reply = response.await.map_err(|_| ended())?;
+        let mut idle = self.idle.borrow_mut();
+        match idle.get_mut(base) {
+            Some(threads) => threads.push(thread),
+            None => drop(idle.insert(base.to_owned(), vec![thread])),
+        }
+        let mut response = reply?;
+        if !(call.wants_text)(response.reply.status) {
+            response.reply.text = None;
+        }
+        Ok(response)
+    }
+}
+
+/// Sends the requests that it receives, until the channel is closed.
+fn run_sender_thread(mut jobs: UnboundedReceiver<RequestJob>, settings: HttpClientSettings) {
+    // Without a runtime the jobs are dropped, and their senders get an error.
+    let Ok(runtime) = Builder::new_current_thread().enable_all().build() else { return };
+    LocalSet::new().block_on(&runtime, async move {
+        let inner = Rc::new(ThreadHttpClient::new(settings));
+        while let Some(job) = jobs.recv().await {
+            spawn_local(execute_request_job(inner.clone(), job));
+        }
+    });
+}
+
+async fn execute_request_job(inner: Rc<ThreadHttpClient>, job: RequestJob) {
+    let RequestJob {
+        base,
+        method,
+        path,
+        body,
+        headers,
+        safe,
+        min_status_needing_text,
+        follow,
+        mut response_sender,
+    } = job;
+    let request =
+        ProtocolRequest { method, path: path.into(), body: body.into(), headers: &headers, safe };
+    let wants_text = &|status| status >= min_status_needing_text;
+    let call = TransportRequest {
+        address: 0,
+        base: &base,
+        request: &request,
+        wants_text,
+        follow_redirects: follow,
+    };
+    let reply =
+        match select(pin!(inner.send_and_read_response(&call)), pin!(response_sender.closed()))
+            .await
+        {
+            Either::Left((reply, _)) => reply,
+            // The request timed out, or the load ended.
+            Either::Right(_) => return,
+        };
+    drop(response_sender.send(reply));
+}

@@ -1,0 +1,174 @@
+//! The protocol section of the plan form: its options, notes on the selected protocol, and imports.
+
+use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
+use fwit_plan::protocol::import::import_protocol;
+use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
+use fwit_view_model::page::plan_form;
+
+/// The available protocols: names in plans, and titles.
+pub fn protocol_options() -> Vec<(&'static str, String)> {
+    let built_in =
+        BUILT_IN_PROTOCOLS.iter().filter_map(|name| Some((*name, built_in_protocol(name)?)));
+    let title = |d: &fwit_plan::protocol::Protocol| {
+        let mark = if d.source_file().tested.is_empty() { " (untested)" } else { "" };
+        format!("{}{mark}", d.source_file().title)
+    };
+    let mut all: Vec<(&str, String)> = built_in.map(|(name, d)| (name, title(&d))).collect();
+    all.push((CUSTOM_PROTOCOL, "Your own, or any HTTP API".into()));
+    all
+}
+
+/// Notes on the selected protocol.
+pub fn describe_protocol(name: &str) -> String {
+    if name == CUSTOM_PROTOCOL {
+        return "A description of requests and answers, kept with the plan, its runs and its links."
+            .into();
+    }
+    let Some(protocol) = built_in_protocol(name) else { return String::new() };
+    let file = protocol.source_file();
+    let tried = if file.tested.is_empty() {
+        "Written from its documentation and not tried here: send a few requests first.".into()
+    } else {
+        format!("Tried with {}.", file.tested)
+    };
+    format!("{tried} {}", file.notes).trim_end().into()
+}
+
+/// The JSON of a built-in protocol, as a starting point for a custom one.
+pub fn custom_protocol_json_from_built_in(name: &str) -> Option<String> {
+    let mut file = built_in_protocol(name)?.source_file().clone();
+    // Only the original was tested.
+    file.tested.clear();
+    Some(fwit_plan::json::to_pretty_string(&file))
+}
+
+/// The initial JSON of a custom protocol: a plain key-value API.
+pub fn default_custom_protocol_json() -> String {
+    include_str!("first_custom.json").trim_end().into()
+}
+
+/// Converts a text (curl commands, HAR, OpenAPI) to a protocol, and puts it into the draft. Adds
+/// the nodes in the text to those that the user has entered. Returns a sentence about what was
+/// imported and what was left out.
+///
+/// # Errors
+/// The text has none of these formats. The error is a full sentence, and the draft does not change.
+pub fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<String, String> {
+    let imported = import_protocol(text)?;
+    let count = imported.file.operations.len();
+    let mut added = Vec::new();
+    plan_form::edit_draft(draft, |draft| {
+        draft.protocol = CUSTOM_PROTOCOL.into();
+        draft.custom = fwit_plan::json::to_pretty_string(&imported.file);
+        draft.apply_protocol_change();
+        added = add_missing_nodes(&mut draft.nodes, &imported.nodes);
+    });
+    let operations = if count == 1 { "operation was" } else { "operations were" };
+    let mut message = format!("{count} {operations} made; “Send one of each” tries them.");
+    if !added.is_empty() && draft.nodes.len() > added.len() {
+        message.push_str(&format!(" {} was added to the nodes.", added.join(", ")));
+    }
+    for note in &imported.notes {
+        message.push(' ');
+        message.push_str(note);
+    }
+    Ok(message)
+}
+
+/// Adds the addresses that are not in the list yet, and returns them. The default addresses are
+/// replaced.
+fn add_missing_nodes(nodes: &mut Vec<NodeDraft>, found: &[String]) -> Vec<String> {
+    let normalize = |url: &str| BaseUrl::parse(url).ok().map(|url| url.with_localhost_name());
+    let defaults: Vec<_> =
+        default_nodes().iter().map(|n| Some(n.url.with_localhost_name())).collect();
+    if !found.is_empty() && nodes.iter().map(|node| normalize(&node.url)).eq(defaults) {
+        nodes.clear();
+    }
+    let mut added = Vec::new();
+    for url in found {
+        if nodes.iter().any(|node| normalize(&node.url) == normalize(url)) {
+            continue;
+        }
+        let names = (nodes.len() + 1..).map(|number| format!("n{number}"));
+        let name = names.into_iter().find(|name| nodes.iter().all(|node| node.name != *name));
+        let (url, name) = (url.clone(), name.unwrap_or_default());
+        added.push(url.clone());
+        nodes.push(NodeDraft { name, url, extra_addresses: String::new() });
+    }
+    added
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_plan::protocol::parse_protocol;
+
+    #[test]
+    fn untested_protocols_are_marked() {
+        assert!(protocol_options().contains(&("etcd", "etcd v3".into())));
+        assert!(protocol_options().contains(&("rqlite", "rqlite (untested)".into())));
+        assert!(describe_protocol("etcd").starts_with("Tried with etcd 3.4.23"));
+        assert!(describe_protocol("rqlite").starts_with("Written from its documentation"));
+    }
+
+    #[test]
+    fn pasted_command_fills_the_form() {
+        let plan = fwit_plan::plan::preset_plan("quick").unwrap();
+        let mut draft = PlanDraft::from_plan(&plan);
+        let text = "curl -X PUT http://a:8080/items/x -d hello -H 'X-Api-Key: s3cret'";
+        let message = import_protocol_into_draft(&mut draft, text).unwrap();
+        assert!(
+            message.starts_with("1 operation was made") && message.contains("X-Api-Key"),
+            "{message}"
+        );
+        let changed = draft.to_plan().unwrap();
+        assert_eq!(changed.cluster.nodes[0].url.to_string(), "http://a:8080");
+        assert_eq!(changed.mix, [("put_x".to_string(), 1)]);
+        assert!(
+            !draft.custom.contains("s3cret")
+                && draft.field_text("subscribers").as_deref() == Some("0")
+        );
+        let before = draft.clone();
+        assert!(import_protocol_into_draft(&mut draft, "nothing").is_err() && draft == before);
+        // A plan with its own protocol must be the same after conversion to a file or link and
+        // back.
+        let json = fwit_plan::plan::serialization::plan_to_json(&changed);
+        assert_eq!(fwit_plan::plan::serialization::parse_plan(&json).as_ref(), Ok(&changed));
+        assert_eq!(
+            fwit_plan::plan::decode_plan_link(&fwit_plan::plan::encode_plan_link(&changed)),
+            Ok(changed)
+        );
+    }
+
+    #[test]
+    fn one_command_leaves_the_other_nodes_in_the_form() {
+        let mut draft = PlanDraft::from_plan(&fwit_plan::plan::preset_plan("quick").unwrap());
+        let node = |(i, port): (usize, u32)| NodeDraft {
+            name: format!("v{i}"),
+            url: format!("http://127.0.0.1:{port}"),
+            extra_addresses: String::new(),
+        };
+        draft.nodes = [22001, 22002, 22003].into_iter().enumerate().map(node).collect();
+        let before = draft.nodes.clone();
+        let message =
+            import_protocol_into_draft(&mut draft, "curl http://localhost:22002/v1/kv/a").unwrap();
+        assert!(draft.nodes == before && !message.contains("added"), "{message}");
+        let message =
+            import_protocol_into_draft(&mut draft, "curl http://127.0.0.1:22004/v1/kv/a").unwrap();
+        assert_eq!((draft.nodes.len(), draft.nodes[3].name.as_str()), (4, "n4"));
+        assert!(message.contains("http://127.0.0.1:22004 was added to the nodes."), "{message}");
+    }
+
+    #[test]
+    fn custom_protocol_starting_points_are_valid() {
+        for name in BUILT_IN_PROTOCOLS {
+            assert!(
+                parse_protocol(CUSTOM_PROTOCOL, &custom_protocol_json_from_built_in(name).unwrap())
+                    .is_ok(),
+                "{name}"
+            );
+        }
+        assert!(parse_protocol(CUSTOM_PROTOCOL, &default_custom_protocol_json()).is_ok());
+        assert_eq!(custom_protocol_json_from_built_in("none"), None);
+    }
+}

@@ -1,0 +1,304 @@
+//! Which addresses the browser allows this page to reach, by the rules for mixed content and Local
+//! Network Access. The page shows this before the start.
+//!
+//! Rules: Mixed Content (W3C), and Local Network Access as in Chromium since version 142, and
+//! gradually in Firefox. A page from a more public address space needs the user's permission to
+//! reach this machine or the local network, and can get it only if it was loaded over https (or
+//! from this machine).
+
+use fwit_plan::plan::BaseUrl;
+
+/// The address space of a host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum IpAddressSpace {
+    /// This machine.
+    Loopback,
+    /// A private network.
+    Local,
+    /// All other addresses, and host names, which are not resolved here.
+    Public,
+}
+
+impl IpAddressSpace {
+    /// The space of a host, as far as its name shows it.
+    pub fn from_url(url: &BaseUrl) -> IpAddressSpace {
+        let host = url.host();
+        let ends_like_ip = host.bytes().all(|b| b == b'.' || b.is_ascii_digit());
+        let bytes: Vec<u8> = host.split('.').filter_map(|part| part.parse().ok()).collect();
+        let private = match bytes.as_slice() {
+            [10, ..] | [192, 168, ..] | [169, 254, ..] => ends_like_ip,
+            // Shared addresses of carriers and Tailscale (100.64.0.0/10).
+            [100, second, ..] => ends_like_ip && (64..128).contains(second),
+            [172, second, ..] => ends_like_ip && (16..32).contains(second),
+            _ => {
+                host.ends_with(".local")
+                    || ["[fc", "[fd", "[fe8"].iter().any(|prefix| host.starts_with(prefix))
+            }
+        };
+        match (url.is_loopback(), private) {
+            (true, _) => IpAddressSpace::Loopback,
+            (_, true) => IpAddressSpace::Local,
+            _ => IpAddressSpace::Public,
+        }
+    }
+
+    /// Names of the browser's permission to reach this space, newest first.
+    pub fn permission_names(self) -> &'static [&'static str] {
+        match self {
+            IpAddressSpace::Loopback => &["loopback-network", "local-network-access"],
+            IpAddressSpace::Local => &["local-network", "local-network-access"],
+            IpAddressSpace::Public => &[],
+        }
+    }
+
+    fn label(self) -> &'static str {
+        match self {
+            IpAddressSpace::Loopback => "this machine",
+            IpAddressSpace::Local => "your local network",
+            IpAddressSpace::Public => "the internet",
+        }
+    }
+}
+
+/// The state of a permission in the browser.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PermissionState {
+    /// Granted, or not needed.
+    Granted,
+    /// The browser will ask the user.
+    Prompt,
+    /// Refused by the user or by a policy.
+    Denied,
+}
+
+impl PermissionState {
+    /// Converts the browser's name of a state.
+    pub fn from_browser_state(state: &str) -> PermissionState {
+        match state {
+            "granted" => PermissionState::Granted,
+            "denied" => PermissionState::Denied,
+            _ => PermissionState::Prompt,
+        }
+    }
+}
+
+/// What may prevent a page from reaching a plan's nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ReachabilityReport {
+    /// Reasons why the load can't start, one sentence each.
+    pub blocked: Vec<String>,
+    /// Possible problems, one sentence each.
+    pub notes: Vec<String>,
+    /// Nodes to send a request to before the start, so that the browser asks for permission before
+    /// the run. A name may lead to the local network, so all hosts with names are included.
+    pub probe_before_start: Vec<BaseUrl>,
+}
+
+fn has_host_name(address: &&BaseUrl) -> bool {
+    let host = address.host();
+    !host.starts_with('[') && host.bytes().any(|b| b != b'.' && !b.is_ascii_digit())
+}
+
+/// Which of these addresses the browser allows a page to reach. `secure`: whether the page is a
+/// secure context (over https, or from this machine). `permission`: the state of the permission for
+/// a space; `None` if the browser has no such permission.
+pub fn check_reachability(
+    page: &BaseUrl,
+    secure: bool,
+    addresses: &[BaseUrl],
+    permission: impl Fn(IpAddressSpace) -> Option<PermissionState>,
+) -> ReachabilityReport {
+    let page_space = IpAddressSpace::from_url(page);
+    let mut report = ReachabilityReport::default();
+    let list = |some: &[&BaseUrl]| {
+        let label: Vec<String> = some.iter().take(3).map(ToString::to_string).collect();
+        let more = some.len().saturating_sub(3);
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        format!("{}{more}", label.join(", "))
+    };
+    let mixed = |space: IpAddressSpace| -> Vec<&BaseUrl> {
+        let all = addresses.iter().filter(|_| page.is_secure());
+        all.filter(|a| !a.is_secure() && IpAddressSpace::from_url(a) == space).collect()
+    };
+    let (named, public): (Vec<_>, Vec<_>) =
+        mixed(IpAddressSpace::Public).into_iter().partition(has_host_name);
+    if !named.is_empty() {
+        report.notes.push(format!(
+            "{} is http, and this page came over https: Chromium allows that where the name leads \
+             into your local network and you permit it; Firefox and Safari refuse it. An https \
+             address works everywhere.",
+            list(&named)
+        ));
+    }
+    if !public.is_empty() {
+        report.blocked.push(format!(
+            "This page uses https, so the browser blocks requests to http addresses: {}. Give \
+             the nodes https addresses, put fwit-gateway in front of them, or open the page from \
+             your own machine (cargo xtask demo).",
+            list(&public)
+        ));
+    }
+    let local = mixed(IpAddressSpace::Local);
+    if !local.is_empty() {
+        report.notes.push(format!(
+            "{} is http, and this page came over https: Chromium allows that once you permit the \
+             local network; Firefox and Safari refuse it.",
+            list(&local)
+        ));
+    }
+    for space in [IpAddressSpace::Loopback, IpAddressSpace::Local] {
+        let nearer: Vec<&BaseUrl> = addresses
+            .iter()
+            .filter(|a| IpAddressSpace::from_url(a) == space && space < page_space)
+            .collect();
+        let Some(first) = nearer.first() else { continue };
+        let (label, all) = (space.label(), list(&nearer));
+        match permission(space) {
+            _ if !secure => report.notes.push(format!(
+                "Chromium blocks http pages of other machines from reaching {label} ({all}): open \
+                 this page over https or from this machine."
+            )),
+            Some(PermissionState::Denied) => report.blocked.push(format!(
+                "This browser does not let this page reach {label} ({all}). Allow it with the \
+                 icon beside the address, then reload."
+            )),
+            Some(PermissionState::Prompt) => {
+                report.notes.push(format!(
+                    "The browser will ask whether this page may reach {label} ({all}). It asks \
+                     before the load starts, so your answer does not affect the results."
+                ));
+                report.probe_before_start.push((*first).clone());
+            }
+            Some(PermissionState::Granted) | None => {}
+        }
+    }
+    if secure
+        && page_space == IpAddressSpace::Public
+        && permission(IpAddressSpace::Local) == Some(PermissionState::Prompt)
+    {
+        let mut hosts = vec![page.host()];
+        for named in addresses
+            .iter()
+            .filter(|a| IpAddressSpace::from_url(a) == IpAddressSpace::Public && has_host_name(a))
+        {
+            if !hosts.contains(&named.host()) {
+                hosts.push(named.host());
+                report.probe_before_start.push(named.clone());
+            }
+        }
+    }
+    report
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse_url(text: &str) -> BaseUrl {
+        BaseUrl::parse(text).unwrap()
+    }
+
+    fn check_from_page(
+        page: &str,
+        nodes: &[&str],
+        permission: Option<PermissionState>,
+    ) -> ReachabilityReport {
+        let nodes: Vec<BaseUrl> = nodes.iter().map(|n| parse_url(n)).collect();
+        let page = parse_url(page);
+        let secure = page.is_secure() || page.is_loopback();
+        check_reachability(&page, secure, &nodes, |_| permission)
+    }
+
+    #[test]
+    fn classifies_hosts_into_address_spaces() {
+        for (address, space) in [
+            ("http://127.0.0.9:1", IpAddressSpace::Loopback),
+            ("http://l1.localhost", IpAddressSpace::Loopback),
+            ("http://10.1.2.3", IpAddressSpace::Local),
+            ("http://172.31.0.1", IpAddressSpace::Local),
+            ("http://172.32.0.1", IpAddressSpace::Public),
+            ("http://192.168.1.1:8080", IpAddressSpace::Local),
+            ("http://nas.local", IpAddressSpace::Local),
+            ("http://100.100.1.2", IpAddressSpace::Local),
+            ("http://100.128.0.1", IpAddressSpace::Public),
+            ("http://[fd00::1]", IpAddressSpace::Local),
+            ("http://10.example.org", IpAddressSpace::Public),
+            ("https://8.8.8.8", IpAddressSpace::Public),
+        ] {
+            assert_eq!(IpAddressSpace::from_url(&parse_url(address)), space, "{address}");
+        }
+    }
+
+    #[test]
+    fn localhost_page_may_reach_every_address() {
+        let nodes = ["http://127.0.0.1:7101", "http://10.0.0.1", "http://node.example"];
+        assert_eq!(
+            check_from_page("http://localhost:8080", &nodes, Some(PermissionState::Prompt)),
+            ReachabilityReport::default()
+        );
+    }
+
+    #[test]
+    fn reports_mixed_content() {
+        let found = check_from_page("https://fwit.example", &["http://8.8.8.8"], None);
+        assert!(found.blocked[0].contains("http://8.8.8.8") && found.notes.is_empty());
+        let named = check_from_page("https://fwit.example", &["http://n1.example"], None);
+        assert!(named.blocked.is_empty() && named.notes[0].contains("where the name leads"));
+        assert_eq!(
+            check_from_page("https://fwit.example", &["https://n1.example"], None),
+            ReachabilityReport::default()
+        );
+        let local = check_from_page("https://fwit.example", &["http://10.0.0.1:1"], None);
+        assert!(local.blocked.is_empty() && local.notes[0].contains("Firefox and Safari refuse"));
+        // A request to this machine over http is not mixed content.
+        assert_eq!(
+            check_from_page("https://fwit.example", &["http://127.0.0.1:1"], None),
+            ReachabilityReport::default()
+        );
+    }
+
+    #[test]
+    fn permission_prompt_is_triggered_before_the_load() {
+        let nodes = ["http://127.0.0.1:7101", "http://127.0.0.1:7102"];
+        let page = "https://fwit.example";
+        let asks = check_from_page(page, &nodes, Some(PermissionState::Prompt));
+        assert_eq!(asks.probe_before_start, [parse_url(nodes[0])]);
+        assert!(asks.notes[0].contains("this machine") && asks.blocked.is_empty());
+        let denied = check_from_page(page, &nodes, Some(PermissionState::Denied));
+        assert!(
+            denied.blocked[0].contains("does not let this page")
+                && denied.probe_before_start.is_empty()
+        );
+        assert_eq!(
+            check_from_page(page, &nodes, Some(PermissionState::Granted)),
+            ReachabilityReport::default()
+        );
+        let insecure =
+            check_from_page("http://fwit.example", &nodes, Some(PermissionState::Prompt));
+        assert!(insecure.notes[0].contains("http pages") && insecure.probe_before_start.is_empty());
+        // This machine is also a less public space than the local network.
+        let near = check_from_page("https://10.0.0.5", &nodes, Some(PermissionState::Prompt));
+        assert!(!near.probe_before_start.is_empty());
+    }
+
+    #[test]
+    fn each_named_host_is_asked_once_because_it_may_be_in_the_local_network() {
+        let nodes = ["https://db1.corp.example:1", "https://db1.corp.example:2", "http://db2"];
+        let hosts = [parse_url(nodes[0]), parse_url(nodes[2])];
+        let page = "https://fwit.example";
+        assert_eq!(
+            check_from_page(page, &nodes, Some(PermissionState::Prompt)).probe_before_start,
+            hosts
+        );
+        for (page, permission) in [
+            (page, Some(PermissionState::Granted)),
+            (page, None),
+            ("http://fwit.example", Some(PermissionState::Prompt)),
+            ("http://127.0.0.1", Some(PermissionState::Prompt)),
+            ("https://db1.corp.example", Some(PermissionState::Prompt)),
+        ] {
+            let asked = check_from_page(page, &nodes[..2], permission).probe_before_start;
+            assert!(asked.is_empty(), "{page} {permission:?}: {asked:?}");
+        }
+    }
+}

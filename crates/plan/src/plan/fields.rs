@@ -1,0 +1,519 @@
+//! The table of a plan's scalar fields. The form, error messages, defaults, ranges and the table in
+//! docs/plan.md are all derived from it.
+
+use std::borrow::Cow;
+
+use serde_json::{Value, json};
+
+use super::address_list::{AddressListEntry, parse_address_list};
+use super::stages;
+use fwit_quantities::units::parse_decimal;
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct PlanField {
+    /// Its path in the plan file.
+    pub path: Cow<'static, str>,
+    /// The form section that shows the field. Empty if it is not in the form.
+    pub group: &'static str,
+    /// The load model that the field applies to. Empty if it applies to both.
+    pub model: &'static str,
+    pub label: Cow<'static, str>,
+    /// Empty if it has none.
+    pub unit: &'static str,
+    /// One sentence for the form and the manual.
+    pub description: &'static str,
+    pub kind: PlanFieldKind,
+    /// The text of its default.
+    pub default: &'static str,
+    /// The minimum and the maximum.
+    pub range: [f64; 2],
+}
+
+/// The type of a field's value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PlanFieldKind {
+    /// Any text.
+    Text,
+    Integer,
+    Number,
+    /// A number of seconds. Its text may have a unit: `2m`.
+    Seconds,
+    /// True or false.
+    Switch,
+    /// Addresses of nodes, in any list format.
+    Nodes,
+    /// One of these options: the value in the file, and its label.
+    Choice(&'static [(&'static str, &'static str)]),
+}
+
+use PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
+
+/// The sections of the form.
+pub const SECTION_LOAD: &str = "Load";
+pub const SECTION_LOAD_MODEL: &str = "Load model";
+const SECTION_MIX: &str = "Mix";
+pub const SECTION_KEYS: &str = "Keys, events, seed";
+
+/// The load models.
+pub const CLOSED_MODEL: &str = "closed";
+pub const OPEN_MODEL: &str = "open";
+
+/// The range of fields without numbers.
+const NO_RANGE: [f64; 2] = [0.0, 0.0];
+
+const fn define_field(
+    (path, group, model): (&'static str, &'static str, &'static str),
+    (label, unit, description): (&'static str, &'static str, &'static str),
+    kind: PlanFieldKind,
+    default: &'static str,
+    range: [f64; 2],
+) -> PlanField {
+    let (path, label) = (Cow::Borrowed(path), Cow::Borrowed(label));
+    PlanField { path, group, model, label, unit, description, kind, default, range }
+}
+
+/// The fields in the form's order. For the weights of operations, see [`weight_field`].
+static FIELDS: [PlanField; 22] = [
+    define_field(
+        ("load.entities", SECTION_LOAD, ""),
+        ("Clients", "", "Simulated clients. Each picks a node at random."),
+        Integer,
+        "50",
+        [1.0, 10_000.0],
+    ),
+    define_field(
+        ("load.duration_s", SECTION_LOAD, ""),
+        ("Duration", "s", "The measured window, after the warm-up."),
+        Seconds,
+        "600",
+        [1.0, 86_400.0],
+    ),
+    define_field(
+        ("name", SECTION_LOAD, ""),
+        ("Name", "", "Shown wherever the run is shown."),
+        Text,
+        "",
+        NO_RANGE,
+    ),
+    define_field(
+        ("disable_leader_stickiness", SECTION_LOAD, ""),
+        (
+            "Leader-sticky",
+            "",
+            "When true, clients keep asking their own node, and are redirected each time.",
+        ),
+        Choice(&[("false", "on"), ("true", "off")]),
+        "false",
+        NO_RANGE,
+    ),
+    define_field(
+        ("send_to_leader", "", ""),
+        (
+            "Send to the leader",
+            "",
+            "When true, leader-sticky clients send everything to the leader that the nodes name, \
+             also if no node redirects them.",
+        ),
+        Switch,
+        "false",
+        NO_RANGE,
+    ),
+    define_field(
+        ("load.think_ms", SECTION_LOAD_MODEL, CLOSED_MODEL),
+        ("Think time", "ms", "Pause after each answer."),
+        Number,
+        "10",
+        [0.0, 3_600_000.0],
+    ),
+    define_field(
+        ("load.think_jitter_ms", SECTION_LOAD_MODEL, CLOSED_MODEL),
+        ("Think time, jitter", "ms", "Up to this much more, at random."),
+        Number,
+        "10",
+        [0.0, 3_600_000.0],
+    ),
+    define_field(
+        ("load.rate_per_s", SECTION_LOAD_MODEL, OPEN_MODEL),
+        ("Rate", "/s", "Requests a second over all nodes."),
+        Number,
+        "100",
+        [0.01, 100_000.0],
+    ),
+    define_field(
+        ("load.queue_max", SECTION_LOAD_MODEL, OPEN_MODEL),
+        ("Queue", "requests", "Due requests that may wait; more are dropped and counted."),
+        Integer,
+        "100000",
+        [1.0, 1_000_000.0],
+    ),
+    define_field(
+        ("load.arrivals", SECTION_LOAD_MODEL, OPEN_MODEL),
+        ("Arrivals", "", "How the requests are spaced."),
+        Choice(&[("poisson", "Poisson (independent)"), ("constant", "constant (equal gaps)")]),
+        "poisson",
+        NO_RANGE,
+    ),
+    define_field(
+        ("load.warmup_s", SECTION_LOAD_MODEL, ""),
+        ("Warm-up", "s", "Load before measuring starts. Not in the results."),
+        Seconds,
+        "10",
+        [0.0, 86_400.0],
+    ),
+    define_field(
+        ("load.timeout_ms", SECTION_LOAD_MODEL, ""),
+        ("Timeout", "ms", "Requests without an answer by then count as failed."),
+        Number,
+        "10000",
+        [1.0, 600_000.0],
+    ),
+    define_field(
+        ("load.failover", "", ""),
+        (
+            "Failover",
+            "",
+            "When true, clients pause after a failed connection, for up to a second. If the \
+             protocol has no leader, they use another node until their own answers again.",
+        ),
+        Switch,
+        "true",
+        NO_RANGE,
+    ),
+    define_field(
+        ("keys.space", SECTION_KEYS, ""),
+        ("Keys", "", "Distinct keys of set and cache."),
+        Integer,
+        "1000",
+        [1.0, 1_000_000.0],
+    ),
+    define_field(
+        ("keys.known", SECTION_KEYS, ""),
+        ("Known keys", "", "Keys a client remembers for get and delete."),
+        Integer,
+        "100",
+        [1.0, 10_000.0],
+    ),
+    define_field(
+        ("keys.value_bytes", SECTION_KEYS, ""),
+        ("Value size", "bytes", "Size of each value that is written."),
+        Integer,
+        "18",
+        [1.0, 1_048_576.0],
+    ),
+    define_field(
+        ("keys.first", "", ""),
+        (
+            "First key",
+            "",
+            "Number of the first key and counter, so that browsers that share a plan use different \
+             ones.",
+        ),
+        Integer,
+        "0",
+        [0.0, 1e9],
+    ),
+    define_field(
+        ("subscribers", SECTION_KEYS, ""),
+        ("Subscribers", "", "Clients that receive events and check that each one arrives."),
+        Integer,
+        "0",
+        [0.0, 100.0],
+    ),
+    define_field(
+        ("seed", SECTION_KEYS, ""),
+        ("Seed", "", "The same seed gives the same operations, keys and think times."),
+        Integer,
+        "1",
+        [0.0, u64::MAX as f64],
+    ),
+    define_field(
+        ("verify", SECTION_LOAD, ""),
+        (
+            "Check correctness",
+            "",
+            "Each read is compared with the writes acknowledged before it, and every key and \
+             counter is read back after the load. Finds lost writes, stale reads and wrong \
+             counters.",
+        ),
+        Switch,
+        "false",
+        NO_RANGE,
+    ),
+    define_field(
+        ("cluster.traceparent", SECTION_KEYS, ""),
+        (
+            "Trace requests",
+            "",
+            "Each request has a traceparent header, so that your tracing system finds it. The \
+             nodes must allow the header: check the connections first.",
+        ),
+        Switch,
+        "false",
+        NO_RANGE,
+    ),
+    define_field(
+        ("load.model", "", ""),
+        (
+            "Load model",
+            "",
+            "Closed: each client sends its next request after an answer. Open: a schedule decides \
+             when a request is due.",
+        ),
+        Choice(&[(CLOSED_MODEL, "Closed"), (OPEN_MODEL, "Open")]),
+        CLOSED_MODEL,
+        NO_RANGE,
+    ),
+];
+
+/// The fields with a single value, in the form's order.
+pub(super) fn scalar_fields() -> impl Iterator<Item = &'static PlanField> {
+    FIELDS.iter()
+}
+
+/// The fields of a section of the form, for a load of this model.
+pub fn fields_in_section(group: &str, model: &str) -> impl Iterator<Item = &'static PlanField> {
+    let has = move |field: &&PlanField| field.group == group && field.applies_to_model(model);
+    FIELDS.iter().filter(has)
+}
+
+/// The minimum and maximum of a numeric field.
+pub(super) fn field_range(path: &str) -> [f64; 2] {
+    find_plan_field(path).map_or(NO_RANGE, |field| field.range)
+}
+
+/// The default of a field with a number.
+pub(super) fn numeric_field_default(path: &str) -> f64 {
+    find_plan_field(path).and_then(|field| field.default.parse().ok()).unwrap_or_default()
+}
+
+/// All nodes in one field, to replace the plan's cluster by another.
+pub static NODES_FIELD: PlanField = define_field(
+    ("cluster.nodes", "Cluster", ""),
+    ("Nodes", "", "Addresses of another cluster, in any list."),
+    Nodes,
+    "",
+    NO_RANGE,
+);
+
+/// The field for the weight of an operation.
+fn weight_field(operation: &str) -> PlanField {
+    PlanField {
+        path: Cow::Owned(format!("mix.{operation}")),
+        group: SECTION_MIX,
+        model: "",
+        label: Cow::Owned(operation.to_string()),
+        unit: "",
+        description: "",
+        kind: Integer,
+        default: "1",
+        range: [0.0, 1_000_000.0],
+    }
+}
+
+/// The fields of a plan with these operations whose values can be compared, in the form's order.
+pub fn comparable_plan_fields<'a>(operations: impl IntoIterator<Item = &'a str>) -> Vec<PlanField> {
+    let in_form = |field: &&PlanField| !field.group.is_empty() && field.kind != Switch;
+    let (after, before): (Vec<PlanField>, Vec<PlanField>) =
+        FIELDS.iter().filter(in_form).cloned().partition(|field| field.group == SECTION_KEYS);
+    before.into_iter().chain(operations.into_iter().map(weight_field)).chain(after).collect()
+}
+
+/// The field with this path.
+pub fn find_plan_field(path: &str) -> Option<PlanField> {
+    match path.strip_prefix("mix.") {
+        Some(operation) => Some(weight_field(operation)),
+        None if path == NODES_FIELD.path => Some(NODES_FIELD.clone()),
+        None => FIELDS.iter().find(|f| f.path == path).cloned(),
+    }
+}
+
+impl PlanField {
+    /// The hint shown in the form. Choices need none.
+    pub fn form_hint(&self) -> &'static str {
+        if matches!(self.kind, Choice(_)) { "" } else { self.description }
+    }
+
+    /// Whether the field applies to this load model.
+    pub fn applies_to_model(&self, model: &str) -> bool {
+        self.model.is_empty() || self.model == model
+    }
+
+    /// Parses a text to the field's value in the plan file.
+    ///
+    /// # Errors
+    /// The same message that the plan form shows.
+    pub fn parse_value(&self, text: &str) -> Result<Value, String> {
+        match self.kind {
+            Text => Ok(text.into()),
+            Integer => parse_integer(&self.path, text).map(Value::from),
+            Number => parse_number(text).map(Value::from),
+            Seconds => match stages::parse_seconds(&text.trim().replace(',', ".")) {
+                Some(seconds) => Ok(seconds.into()),
+                None => parse_number(text).map(Value::from),
+            },
+            Switch => Ok((text == "true").into()),
+            Nodes => parse_nodes(text),
+            Choice(all) => {
+                let text = text.trim();
+                if all.iter().any(|(value, _)| *value == text) {
+                    let json = crate::json::parse_json(text.as_bytes());
+                    return Ok(json.unwrap_or_else(|_| text.into()));
+                }
+                let known: Vec<_> = all.iter().map(|(value, _)| *value).collect();
+                Err(format!("“{text}” is not known; choose {}", known.join(" or ")))
+            }
+        }
+    }
+}
+
+fn parse_integer(field: &str, text: &str) -> Result<u64, String> {
+    let limit = if field == "seed" { u64::MAX } else { u64::from(u32::MAX) };
+    let number = text.trim().parse::<u64>().ok().filter(|n| *n <= limit);
+    number.ok_or_else(|| format!("“{}” is not a whole number from 0 up", text.trim()))
+}
+
+/// Parses a number. A decimal comma is accepted.
+fn parse_number(text: &str) -> Result<f64, String> {
+    parse_decimal(&text.replace(',', "."))
+        .ok_or_else(|| format!("“{}” is not a number", text.trim()))
+}
+
+/// Nodes from a list of addresses, or from the JSON of a plan file.
+fn parse_nodes(text: &str) -> Result<Value, String> {
+    if let Ok(Value::Array(all)) = crate::json::parse_json(text.as_bytes())
+        && all.iter().all(Value::is_object)
+    {
+        return Ok(Value::Array(all));
+    }
+    let node = |(i, listed): (usize, AddressListEntry)| {
+        let AddressListEntry { name, address } = listed;
+        let url = if address.contains("://") { address } else { format!("http://{address}") };
+        json!({ "name": name.unwrap_or_else(|| format!("n{}", i + 1)), "url": url })
+    };
+    let all: Vec<Value> = parse_address_list(text).into_iter().enumerate().map(node).collect();
+    if all.is_empty() {
+        return Err("needs addresses, such as 10.0.0.1:7101, 10.0.0.2:7101".into());
+    }
+    Ok(all.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{PlanDraft, preset_plan};
+    use super::*;
+
+    #[test]
+    fn every_field_has_its_default_and_is_the_same_in_form_and_file() {
+        let closed = preset_plan("quick").unwrap();
+        let mut open = closed.clone();
+        open.load.model = super::super::LoadModel::Open {
+            rate_per_s: 5.0,
+            arrivals: super::super::ArrivalDistribution::Constant,
+        };
+        let defaults =
+            serde_json::to_value(super::super::serialization::PlanFile::default()).unwrap();
+        let at = |path: &str| format!("/{}", path.replace('.', "/"));
+        for (plan, model) in [(closed, CLOSED_MODEL), (open, OPEN_MODEL)] {
+            let draft = PlanDraft::from_plan(&plan);
+            let file =
+                serde_json::to_value(super::super::serialization::to_plan_file(&plan)).unwrap();
+            let weights =
+                comparable_plan_fields(plan.mix.iter().map(|(op, _)| op.as_str())).into_iter();
+            let weights = weights.filter(|field| field.group == SECTION_MIX);
+            let mut in_file = 0;
+            for field in FIELDS.iter().cloned().chain(weights) {
+                assert_eq!(find_plan_field(&field.path), Some(field.clone()));
+                if let Some(default) = defaults.pointer(&at(&field.path)) {
+                    assert_eq!(
+                        field.parse_value(field.default).as_ref(),
+                        Ok(default),
+                        "{}",
+                        field.path
+                    );
+                }
+                let text = draft.field_text(&field.path).expect("a text");
+                // Files leave out some defaults, and what the other model has.
+                let Some(value) = file.pointer(&at(&field.path)) else { continue };
+                assert!(field.applies_to_model(model), "{}", field.path);
+                assert_eq!(field.parse_value(&text).as_ref(), Ok(value), "{}", field.path);
+                in_file += 1;
+            }
+            assert_eq!(in_file, 16 + plan.mix.len());
+        }
+    }
+
+    /// Compares the table in the manual. `UPDATE_GOLDEN=1` rewrites it.
+    #[test]
+    fn the_manual_has_the_table_of_fields() {
+        let mut table =
+            String::from("| field | type | meaning | default |\n| --- | --- | --- | --- |\n");
+        for field in &FIELDS {
+            let [min, max] = field.range;
+            let numbers = || match (format_with_commas(min), format_with_commas(max)) {
+                _ if field.path == "seed" => "whole number".into(),
+                (min, max) => format!("{min}–{max}"),
+            };
+            let kind = match field.kind {
+                Text | Nodes => "text".into(),
+                Switch => "true, false".into(),
+                Choice(all) => all.iter().map(|(value, _)| *value).collect::<Vec<_>>().join(", "),
+                Integer | Number | Seconds => numbers(),
+            };
+            let model = match field.model {
+                "" => String::new(),
+                model => format!("{} model. ", fwit_quantities::units::capitalize(model)),
+            };
+            let default =
+                if field.default.is_empty() { "" } else { &format!("`{}`", field.default) };
+            let (path, description) = (&field.path, field.description);
+            table += &format!("| `{path}` | {kind} | {model}{description} | {default} |\n");
+        }
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/plan.md");
+        let text = std::fs::read_to_string(page).unwrap();
+        let (before, rest) = text.split_once("<!-- plan fields -->\n").unwrap();
+        let (old, after) = rest.split_once("<!-- end -->\n").unwrap();
+        if std::env::var_os("UPDATE_GOLDEN").is_some() {
+            let new = format!("{before}<!-- plan fields -->\n{table}<!-- end -->\n{after}");
+            std::fs::write(page, new).unwrap();
+        } else {
+            assert_eq!(old, table, "UPDATE_GOLDEN=1 cargo test -p fwit-plan");
+        }
+    }
+
+    fn format_with_commas(n: f64) -> String {
+        let digits = n.to_string();
+        let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
+        if digits.contains('.') { digits } else { groups.collect::<Vec<_>>().join(",") }
+    }
+
+    #[test]
+    fn nodes_are_read_from_a_list_or_from_json() {
+        let field = find_plan_field("cluster.nodes").unwrap();
+        let listed = field.parse_value("a=10.0.0.1:7101; https://b.example").unwrap();
+        let expected = json!([
+            { "name": "a", "url": "http://10.0.0.1:7101" }, { "name": "n2", "url": "https://b.example" }
+        ]);
+        assert_eq!(listed, expected);
+        assert_eq!(field.parse_value(&expected.to_string()), Ok(expected));
+        assert!(field.parse_value("none").unwrap_err().contains("needs addresses"));
+    }
+
+    #[test]
+    fn parse_errors_match_the_form_messages() {
+        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+        for (path, text) in [("load.entities", "many"), ("mix.get", "-1"), ("load.think_ms", "x")] {
+            draft.set_field_text(path, text);
+            let message = find_plan_field(path).unwrap().parse_value(text).unwrap_err();
+            let problems = draft.to_plan().unwrap_err();
+            assert!(
+                problems.iter().any(|p| p.field == path && p.message == message),
+                "{problems:?}"
+            );
+        }
+        assert_eq!(
+            find_plan_field("load.arrivals").unwrap().parse_value("rare").unwrap_err(),
+            "“rare” is not known; choose poisson or constant"
+        );
+        assert_eq!(find_plan_field("load.think_ms").unwrap().parse_value("2,5"), Ok(2.5.into()));
+    }
+}

@@ -1,0 +1,279 @@
+//! Changes the name, id or labels of a saved run or experiment without parsing all of it. Also
+//! detects whether two files are the same run.
+
+use crate::format::RunFile;
+use crate::labels::UserLabels;
+
+const NAME_KEY: &[u8] = b"\"name\"";
+const ID_KEY: &[u8] = b"\"id\"";
+const LABELS_KEY: &[u8] = b"\"labels\"";
+
+/// The run file with another top-level `name`; all other bytes stay the same. `None` if the text is
+/// not a JSON object with a string as its top-level `name`.
+pub fn replace_name_in_json(json: &str, name: &str) -> Option<String> {
+    replace_top_level_string(json, NAME_KEY, name)
+}
+
+/// The run file with another top-level `id`; `None` as for [`replace_name_in_json`].
+pub fn replace_id_in_json(json: &str, id: &str) -> Option<String> {
+    replace_top_level_string(json, ID_KEY, id)
+}
+
+/// The file with its labels replaced by these, or removed if these are empty. `None` as for
+/// [`replace_name_in_json`].
+pub fn replace_labels_in_json(json: &str, labels: &UserLabels) -> Option<String> {
+    let json = remove_labels_from_json(json)?;
+    if labels.is_empty() {
+        return Some(json);
+    }
+    let (_, end) = find_top_level_member(&json, NAME_KEY)?.string_value_range(&json)?;
+    let new = fwit_plan::json::to_compact_string(labels);
+    Some(format!("{},\"labels\":{new}{}", json.get(..end)?, json.get(end..)?))
+}
+
+fn remove_labels_from_json(json: &str) -> Option<String> {
+    let Some(JsonMemberSpan { key, value: (_, end) }) = find_top_level_member(json, LABELS_KEY)
+    else {
+        return Some(json.to_string());
+    };
+    // Removes one comma too: the one before the key, or the one after it if it is the first key.
+    let (before, behind) = (json.get(..key)?, json.get(end..)?);
+    Some(match before.trim_end().strip_suffix(',') {
+        Some(before) => format!("{before}{behind}"),
+        None => {
+            let behind = behind.trim_start();
+            format!("{before}{}", behind.strip_prefix(',').unwrap_or(behind).trim_start())
+        }
+    })
+}
+
+/// Whether two files are the same run. Names and labels are ignored, because a user may change
+/// them, and so is the file name of another tool's run.
+pub fn is_same_run(a: &str, b: &str) -> bool {
+    let bare =
+        |json: &str| remove_labels_from_json(json).and_then(|json| replace_name_in_json(&json, ""));
+    a == b
+        || bare(a).is_some_and(|a| Some(a) == bare(b))
+        || parse_imported_run_without_names(a)
+            .is_some_and(|a| Some(a) == parse_imported_run_without_names(b))
+}
+
+/// Another tool's run without the fields that come from its file name. `None` for fwit's own runs.
+fn parse_imported_run_without_names(json: &str) -> Option<RunFile> {
+    if !json.contains("\"source\"") {
+        return None;
+    }
+    let mut run: RunFile = fwit_plan::json::parse_json(json.as_bytes()).ok()?;
+    run.source.as_mut()?.file.clear();
+    run.name.clear();
+    run.labels = UserLabels::default();
+    run.plan.name.clear();
+    Some(run)
+}
+
+/// A similar id that is not taken: `r1-2`, `r1-3`, …
+pub fn unused_run_id(id: &str, taken: impl Fn(&str) -> bool) -> String {
+    // A copy of a copy is numbered like a copy of the original. Ids have at most 100 characters.
+    let stem = match id.rsplit_once('-') {
+        Some((stem, n)) if n.len() < 3 && n.parse::<u32>().is_ok_and(|n| n > 1) && taken(stem) => {
+            stem
+        }
+        _ => id,
+    };
+    let stem: String = stem.chars().take(90).collect();
+    let free = (2_u32..).map(|n| format!("{stem}-{n}")).find(|id| !taken(id));
+    free.unwrap_or(stem)
+}
+
+fn replace_top_level_string(json: &str, key: &[u8], value: &str) -> Option<String> {
+    let (start, end) = find_top_level_member(json, key)?.string_value_range(json)?;
+    let new = fwit_plan::json::to_compact_string(value);
+    Some(format!("{}{new}{}", json.get(..start)?, json.get(end..)?))
+}
+
+/// Where a top-level key begins, and where its value begins and ends.
+struct JsonMemberSpan {
+    key: usize,
+    value: (usize, usize),
+}
+
+impl JsonMemberSpan {
+    /// The range of the value, quotes included, if it is a string.
+    fn string_value_range(&self, json: &str) -> Option<(usize, usize)> {
+        (json.as_bytes().get(self.value.0) == Some(&b'"')).then_some(self.value)
+    }
+}
+
+fn find_top_level_member(json: &str, key: &[u8]) -> Option<JsonMemberSpan> {
+    let bytes = json.as_bytes();
+    let (mut at, mut depth, mut is_key) = (0, 0_usize, false);
+    while at < bytes.len() {
+        match bytes[at] {
+            b'{' | b'[' => {
+                depth += 1;
+                is_key = depth == 1;
+            }
+            b'}' | b']' => depth = depth.checked_sub(1)?,
+            b',' => is_key = depth == 1,
+            b'"' => {
+                let end = string_end(bytes, at)?;
+                if is_key && bytes.get(at..end) == Some(key) {
+                    let colon = skip_space(bytes, end);
+                    if bytes.get(colon) != Some(&b':') {
+                        return None;
+                    }
+                    let start = skip_space(bytes, colon + 1);
+                    return Some(JsonMemberSpan {
+                        key: at,
+                        value: (start, value_end(bytes, start)?),
+                    });
+                }
+                is_key = false;
+                at = end;
+                continue;
+            }
+            _ => {}
+        }
+        at += 1;
+    }
+    None
+}
+
+/// The offset after the value that starts at `at`.
+fn value_end(bytes: &[u8], at: usize) -> Option<usize> {
+    let (mut i, mut depth) = (at, 0_usize);
+    loop {
+        match bytes.get(i)? {
+            b'"' => i = string_end(bytes, i)?,
+            b'{' | b'[' => {
+                depth += 1;
+                i += 1;
+                continue;
+            }
+            b'}' | b']' if depth > 0 => {
+                depth -= 1;
+                i += 1;
+            }
+            // A number or a literal ends at the next delimiter.
+            b',' | b'}' | b']' if depth == 0 => return (i > at).then_some(i),
+            _ => {
+                i += 1;
+                continue;
+            }
+        }
+        if depth == 0 {
+            return Some(i);
+        }
+    }
+}
+
+fn skip_space(bytes: &[u8], mut at: usize) -> usize {
+    while bytes.get(at).is_some_and(u8::is_ascii_whitespace) {
+        at += 1;
+    }
+    at
+}
+
+/// The offset after the string that starts at `at`.
+fn string_end(bytes: &[u8], at: usize) -> Option<usize> {
+    let mut i = at + 1;
+    while let Some(byte) = bytes.get(i) {
+        match byte {
+            b'"' => return Some(i + 1),
+            b'\\' => i += 2,
+            _ => i += 1,
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_same_run_under_another_name_is_the_same() {
+        let a = r#"{"id":"r1","name":"a","totals":{"id":"x"}}"#;
+        assert!(is_same_run(a, a) && is_same_run(a, &a.replace("\"a\"", "\"b\"")));
+        assert!(!is_same_run(a, &a.replace('x', "y")));
+        assert_eq!(
+            replace_id_in_json(a, "r1-2").unwrap(),
+            r#"{"id":"r1-2","name":"a","totals":{"id":"x"}}"#
+        );
+    }
+
+    #[test]
+    fn adds_replaces_and_removes_labels_in_place() {
+        let labels = |tags: &[&str], note: &str| UserLabels {
+            tags: tags.iter().map(ToString::to_string).collect(),
+            note: note.into(),
+        };
+        let plain = r#"{ "id":"r1", "name" : "a,\"}", "plan":{"labels":[1],"name":"x"}, "n":1 }"#;
+        assert_eq!(replace_labels_in_json(plain, &UserLabels::default()).unwrap(), plain);
+        let some = replace_labels_in_json(plain, &labels(&["é\"", "b"], "x\n}")).unwrap();
+        let value: serde_json::Value = serde_json::from_str(&some).unwrap();
+        assert_eq!(value["labels"]["tags"][0], "é\"");
+        assert_eq!(value["labels"]["note"], "x\n}");
+        assert_eq!(value["plan"]["labels"][0], 1);
+        let other = replace_labels_in_json(&some, &labels(&[], "y")).unwrap();
+        assert_eq!(other.matches("\"note\"").count(), 1);
+        assert_eq!(replace_labels_in_json(&other, &UserLabels::default()).unwrap(), plain);
+        assert!(
+            is_same_run(&some, &other)
+                && is_same_run(plain, &replace_name_in_json(&some, "z").unwrap())
+        );
+        // The labels may be anywhere in the object.
+        for json in [
+            r#"{"labels":{"tags":[]},"name":"a"}"#,
+            r#"{"labels" : 12 , "name":"a"}"#,
+            r#"{"name":"a","labels":null}"#,
+            r#"{"name":"a" , "labels" : [{"x":"]}"}] }"#,
+        ] {
+            let bare = replace_labels_in_json(json, &UserLabels::default()).unwrap();
+            let value: serde_json::Value = serde_json::from_str(&bare).unwrap();
+            assert_eq!(value, serde_json::json!({"name": "a"}), "{json}");
+        }
+        for json in ["", "{}", "{\"labels\":{\"name\":", "{\"labels\":", "{\"name\":1}"] {
+            assert_eq!(replace_labels_in_json(json, &labels(&["a"], "")), None, "{json}");
+        }
+    }
+
+    #[test]
+    fn a_taken_id_gets_the_next_suffix() {
+        let taken = ["r1", "r1-2", "run-9"];
+        let free = |id| unused_run_id(id, |id| taken.contains(&id));
+        assert_eq!(
+            (free("r1"), free("r1-2"), free("run-9")),
+            ("r1-3".into(), "r1-3".into(), "run-9-2".into())
+        );
+        assert!(free(&"x".repeat(100)).len() <= 100);
+    }
+
+    #[test]
+    fn only_the_top_level_name_changes() {
+        let json = r#"{"plan": {"name": "in", "x": [{"name": 1}]}, "note": "name", "name" : "a \"b\\", "seed": 18446744073709551615}"#;
+        let renamed = replace_name_in_json(json, "é\"\n").unwrap();
+        assert_eq!(
+            renamed,
+            r#"{"plan": {"name": "in", "x": [{"name": 1}]}, "note": "name", "name" : "é\"\n", "seed": 18446744073709551615}"#
+        );
+        let value: serde_json::Value = serde_json::from_str(&renamed).unwrap();
+        assert_eq!(value["name"], "é\"\n");
+    }
+
+    #[test]
+    fn text_without_a_name_gives_none() {
+        for json in [
+            "",
+            "{}",
+            "[\"name\"]",
+            "{\"name\": 1}",
+            "{\"name\"",
+            "{\"a\": \"name\", \"b\": 1",
+            "}{\"name\":\"\\",
+            "{\"x\":{\"name\":\"a\"}}",
+        ] {
+            assert_eq!(replace_name_in_json(json, "n"), None, "{json}");
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! Document blocks about events during a run: leader changes, faults, correctness checks,
+//! subscribers and browsers.
+
+use std::collections::BTreeSet;
+
+use fwit_analysis::checks::{CheckStatus, overall_status};
+use fwit_analysis::run::view::{ReadVerification, RunView, VerificationFinding};
+use fwit_quantities::units::{Micros, format_three_digits};
+
+use super::table::table_row;
+use super::{
+    Block, ColorTone, DocumentTable, PageControl, TableCell, TextStyle, chart_block, hint_block,
+    note_block, number_column, text_block, text_column,
+};
+use crate::number_format::format_integer;
+use crate::run::verification::{self, VerificationSeverity};
+use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
+
+pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
+    let sentences = run.leadership.iter().flat_map(event_descriptions::describe_leadership);
+    let sentences = sentences
+        .chain(event_descriptions::describe_redirect_cost(run))
+        .chain(server_metrics::describe_memory_trends(run));
+    let mut blocks: Vec<Block> = sentences.map(text_block).collect();
+    if !run.event_impacts.is_empty() {
+        let rows = run.event_impacts.iter().map(|e| {
+            let [before, during, after] = [e.before, e.during, e.after]
+                .map(|s| event_descriptions::format_range_metrics(s.as_ref()));
+            table_row![
+                &e.words,
+                event_descriptions::format_episode_time(e),
+                before,
+                during,
+                after,
+                event_descriptions::recovery_label(e)
+            ]
+        });
+        let heads = [
+            ("what", 0),
+            ("when", 0),
+            ("before", 2),
+            ("during", 1),
+            ("after", 3),
+            ("recovered", 0),
+        ]
+        .map(|(name, hide_priority)| text_column(name).with_hide_priority(hide_priority));
+        blocks.push(DocumentTable::new("What happened", heads.into(), rows.collect()).into_block());
+        blocks.push(hint_block(
+            "Before and after are up to 30 s each. The cluster has recovered when three seconds \
+             together reach 90 % of the rate before.",
+        ));
+    }
+    blocks
+}
+
+pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
+    let Some(results) = &run.verification else { return Vec::new() };
+    let mut blocks = Vec::new();
+    let contradictions = results.linearizable.iter().flat_map(|l| &l.contradictions);
+    let mut contradiction_blocks = contradictions.enumerate().map(|(i, c)| {
+        let clients = c.operations.iter().map(|op| op.client).collect::<BTreeSet<_>>().len();
+        let chart =
+            chart_block(60.0 + 44.0 * clients as f64, contradiction::operation_timeline_chart(c));
+        [
+            text_block(contradiction::describe_contradiction(c)),
+            chart,
+            Block::Control(PageControl::Contradiction(i)),
+        ]
+    });
+    blocks.extend(contradiction_blocks.next().into_iter().flatten());
+    blocks.push(Block::Collapsible(
+        "More contradictions".into(),
+        contradiction_blocks.flatten().collect(),
+    ));
+    blocks.extend(verification::describe_verification(results).into_iter().map(
+        |(severity, message)| {
+            Block::Text(
+                if severity == VerificationSeverity::Bad {
+                    TextStyle::Error
+                } else {
+                    TextStyle::Plain
+                },
+                message,
+            )
+        },
+    ));
+    if results.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unjudged > 0) {
+        blocks.push(checked_reads_table(&results.reads));
+    }
+    let status = overall_status(run.checks.iter().filter(|check| check.kind.is_correctness()));
+    if status == CheckStatus::Passed && run.event_impacts.is_empty() {
+        blocks.push(hint_block("No node failed in this run. Clusters lose data mostly during faults, so check with one too."));
+    }
+    let (allowed, violations): (Vec<_>, Vec<_>) =
+        results.findings.iter().partition(|f| f.is_allowed);
+    blocks.push(findings_table("Findings: the first of each kind", &violations));
+    let label = "Stale reads that are allowed";
+    blocks.push(Block::Collapsible(label.into(), vec![findings_table(label, &allowed)]));
+    blocks
+}
+
+fn checked_reads_table(reads: &[ReadVerification]) -> Block {
+    let rows = reads.iter().map(|r| {
+        let age = |us: u64| if r.stale > 0 { Micros(us).to_string() } else { "–".into() };
+        table_row![
+            &r.op,
+            &r.node,
+            format_integer(r.checked),
+            TableCell::from_failure_count(r.stale),
+            age(r.stale_mean_us as u64),
+            age(r.stale_max_us),
+            format_integer(r.foreign),
+            TableCell::from_failure_count(r.refused),
+            format_integer(r.unjudged),
+        ]
+    });
+    let mut heads = vec![
+        text_column("operation"),
+        text_column("answered by"),
+        number_column("checked"),
+        number_column("stale"),
+    ];
+    heads.extend(
+        ["stale by (mean)", "stale by (most)", "unknown value", "refused value", "not checked"]
+            .map(|h| number_column(h).with_hide_priority(1)),
+    );
+    DocumentTable::new("Reads checked under load", heads, rows.collect()).into_block()
+}
+
+fn findings_table(label: &str, findings: &[&VerificationFinding]) -> Block {
+    let rows = findings.iter().map(|f| {
+        let by = f.client.map_or_else(|| "read-back".into(), |client| format!("client {client}"));
+        let tone = if f.is_allowed { ColorTone::Plain } else { ColorTone::Bad };
+        let violation = TableCell {
+            tooltip: Some(f.message.clone()),
+            ..TableCell::with_tone(verification::violation_label(f.what), tone)
+        };
+        let read = format!("{} at {}, {}", f.op, f.node, Micros(f.at_us));
+        let write = f.acknowledged.as_ref();
+        let write = write.map(|w| format!("{} at {}, {}", w.op, w.node, Micros(w.at_us)));
+        table_row![violation, &f.key, write.unwrap_or_else(|| "–".into()), read, by, &f.message]
+    });
+    let heads =
+        [("what", 0), ("key", 0), ("acknowledged", 0), ("read", 0), ("by", 2), ("found", 1)];
+    let heads =
+        heads.map(|(name, hide_priority)| text_column(name).with_hide_priority(hide_priority));
+    DocumentTable {
+        max_brief_rows: Some(5),
+        ..DocumentTable::new(label, heads.into(), rows.collect())
+    }
+    .into_block()
+}
+
+pub(super) fn subscriber_blocks(run: &RunView) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    // Files of other tools can't show whether events were lost.
+    if run.source.is_none() && !run.subscribers.list.is_empty() {
+        blocks.extend(
+            subscribers::event_delivery_summary(run)
+                .map(|(tone, line)| note_block(tone, line, Vec::new())),
+        );
+        blocks.extend(
+            subscribers::describe_event_delivery(&run.subscribers).into_iter().map(text_block),
+        );
+    }
+    let rows = run.subscribers.list.iter().map(|s| {
+        table_row![
+            &s.node,
+            format_integer(s.received),
+            TableCell::from_failure_count(s.lost),
+            format_integer(s.duplicates),
+            format_integer(s.reordered),
+            format_integer(s.disconnects.into()),
+            format_three_digits(s.down_s),
+            s.trouble.as_deref().unwrap_or("none"),
+        ]
+    });
+    let mut heads = vec![text_column("node")];
+    heads.extend(["received", "lost", "duplicates", "reordered", "disconnects"].map(number_column));
+    heads.extend([number_column("down").with_unit("s"), text_column("last error")]);
+    blocks.push(DocumentTable::new("Events by subscriber", heads, rows.collect()).into_block());
+    blocks
+}
+
+pub(super) fn browser_blocks(run: &RunView) -> Vec<Block> {
+    let rows = browser_table::browser_rows(run).into_iter().map(|b| {
+        let name = TableCell { tooltip: Some(b.environment), ..b.name.into() };
+        let notes = TableCell::with_tone(
+            b.status,
+            if b.is_warning { ColorTone::Bad } else { ColorTone::Plain },
+        );
+        let [p50, p99] = b.service;
+        table_row![name, b.rate, b.errors, b.in_flight, p50, p99, b.start_offset, notes]
+    });
+    let mut heads = vec![
+        text_column("browser"),
+        number_column("answers/s"),
+        number_column("errors"),
+        number_column("in flight"),
+    ];
+    heads.extend(["service p50", "p99"].map(|name| number_column(name).with_unit("ms")));
+    heads.extend([number_column("began").with_unit("s"), text_column("notes")]);
+    let table = DocumentTable::new("Browsers", heads, rows.collect());
+    browser_table::browser_table_notes(run)
+        .into_iter()
+        .map(text_block)
+        .chain([table.into_block()])
+        .collect()
+}

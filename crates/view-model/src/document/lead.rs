@@ -1,0 +1,170 @@
+//! The blocks at the top of a run's document, shared by the result and the live view.
+
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::run::view::{CapacityResult, HealthVerdict, Measure, RunView};
+use fwit_quantities::units::format_three_digits;
+
+use super::{
+    Block, ColorTone, MetricTile, PageControl, StatusNote, hint_block, note_block, text_block,
+};
+use crate::number_format::{self, format_integer, format_percent};
+use crate::run::table_cells::format_non_error_outcomes;
+use crate::run::table_cells::{StatColumn, format_error_summary, latency_table_cell};
+use crate::run::{capacity, checks, messages, node_status, subscribers};
+
+/// Limits the list because GitHub rejects comments of more than 65,536 characters.
+const MAX_LISTED_CHECKS: usize = 70;
+
+/// One line each for problems, checks, subscriber events and the health of the measurement.
+pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
+    let mut blocks: Vec<Block> =
+        run.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())).collect();
+    blocks.extend(check_list_note(&run.checks));
+    let skipped = run.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
+    let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
+    if !skipped.is_empty() {
+        let line = format!("A capacity search skips these checks: {}.", skipped.join(", "));
+        blocks.push(note_block(ColorTone::Plain, line, Vec::new()));
+    }
+    // With `verify`, the list of checks has the events.
+    let is_checked = run.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered);
+    if let Some((tone, line)) = subscribers::event_delivery_summary(run).filter(|_| !is_checked) {
+        blocks.push(note_block(tone, line, Vec::new()));
+    }
+    blocks.extend(run.source.is_none().then(|| health_note(run)));
+    blocks
+}
+
+/// A summary of the checks, with each check as a reason, worst first. `None` if there are only
+/// default checks and all of them passed.
+pub fn check_list_note(all: &[Check]) -> Option<Block> {
+    if all
+        .iter()
+        .all(|check| check.kind.applies_to_every_run() && check.status == CheckStatus::Passed)
+    {
+        return None;
+    }
+    let mut sorted: Vec<&Check> = all.iter().collect();
+    sorted.sort_by_key(|check| std::cmp::Reverse((check.is_failed_fault(), check.status)));
+    let item = |check: &&Check| Block::Check(check.status, checks::describe_check(check));
+    let mut reasons: Vec<Block> = sorted.iter().take(MAX_LISTED_CHECKS).map(item).collect();
+    if let Some(more @ 1..) = all.len().checked_sub(MAX_LISTED_CHECKS) {
+        reasons.push(hint_block(format!("and {more} more")));
+    }
+    let worst = all.iter().map(|check| check.status).max()?;
+    let (line, is_expanded) = (checks::summarize_checks(all), worst == CheckStatus::NotChecked);
+    Some(Block::Note(StatusNote {
+        tone: worst.into(),
+        line,
+        reasons,
+        is_expanded,
+        ..StatusNote::default()
+    }))
+}
+
+impl From<CheckStatus> for ColorTone {
+    fn from(status: CheckStatus) -> ColorTone {
+        match status {
+            CheckStatus::Passed => ColorTone::Good,
+            CheckStatus::Inconclusive => ColorTone::Plain,
+            CheckStatus::NotChecked => ColorTone::Warn,
+            CheckStatus::Failed => ColorTone::Bad,
+        }
+    }
+}
+
+fn health_note(run: &RunView) -> Block {
+    let health = &run.health;
+    let has_problem =
+        run.checks.iter().any(|c| c.is_failed_or_unchecked() && c.kind != CheckKind::Threshold);
+    let tone = match health.verdict {
+        // A more important warning is above it.
+        _ if !run.headlines.is_empty() || has_problem => ColorTone::Plain,
+        HealthVerdict::Doubtful | HealthVerdict::ClientLimited => ColorTone::Warn,
+        HealthVerdict::Healthy if !run.is_simulated() => ColorTone::Good,
+        _ => ColorTone::Plain,
+    };
+    let (prefix, line) = messages::health_label_and_reason(health, run.is_simulated());
+    let rest = |reason: &String| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
+    let warnings = health.limits.iter().chain(&health.timing_warnings);
+    let mut reasons: Vec<Block> = warnings.map(rest).map(text_block).collect();
+    let hints = health
+        .hints
+        .iter()
+        .map(rest)
+        .chain(messages::describe_marked_disturbances(&health.annotations));
+    reasons.extend(hints.map(hint_block));
+    reasons.push(Block::Control(PageControl::Remedies));
+    Block::Note(StatusNote {
+        tone,
+        prefix,
+        line,
+        reasons,
+        health: Some(health.verdict.name()),
+        is_expanded: false,
+    })
+}
+
+/// One line per node; nothing for a run with one node.
+pub(super) fn node_status_blocks(run: &RunView, is_starting: bool) -> Vec<Block> {
+    match node_status::node_status_rows(run, is_starting) {
+        (lines, _) if lines.len() < 2 => Vec::new(),
+        (lines, 0) => vec![Block::Nodes(lines)],
+        (lines, more) => vec![Block::Nodes(lines), hint_block(format!("and {more} more nodes"))],
+    }
+}
+
+fn plain_tile(name: &'static str, value: String, unit: &'static str, note: String) -> MetricTile {
+    MetricTile { name, value, unit, note, tone: ColorTone::Plain }
+}
+
+/// Throughput, p50, p99 and errors.
+pub fn key_metric_tiles(run: &RunView) -> Block {
+    let total = &run.total;
+    let value =
+        |column| super::TableCell::from(latency_table_cell(column, total, Measure::Cluster)).text;
+    let (mean, max) = number_format::format_mean_and_max(&total.cluster);
+    let (tone, kinds) = match total.errors() {
+        0 => (ColorTone::Plain, "none".into()),
+        _ => (ColorTone::Bad, format_error_summary(total)),
+    };
+    let kinds = kinds + &format_non_error_outcomes(total);
+    Block::Tiles(vec![
+        plain_tile(
+            "Throughput",
+            value(StatColumn::Rate),
+            "/s",
+            number_format::format_count(total.successes(), "answer"),
+        ),
+        plain_tile(
+            "p50 latency",
+            value(StatColumn::Percentile(0)),
+            "ms",
+            format!("mean {mean} ms"),
+        ),
+        plain_tile("p99 latency", value(StatColumn::Percentile(3)), "ms", format!("max {max} ms")),
+        MetricTile { tone, ..plain_tile("Errors", format_integer(total.errors()), "", kinds) },
+    ])
+}
+
+/// The key metrics at capacity. The totals of the whole search would mix all rates.
+pub(super) fn capacity_metric_tiles(search: &CapacityResult) -> Option<Block> {
+    let step = capacity::representative_step(search)?;
+    let caption = format!("in the step with {} requests/s", format_three_digits(step.rate_per_s));
+    Some(Block::Tiles(vec![
+        plain_tile("Throughput", format_three_digits(step.answers_per_s), "/s", caption.clone()),
+        plain_tile(
+            "p50 latency",
+            number_format::format_ms(step.p50_us as f64),
+            "ms",
+            caption.clone(),
+        ),
+        plain_tile(
+            "p99 latency",
+            number_format::format_ms(step.p99_us as f64),
+            "ms",
+            caption.clone(),
+        ),
+        plain_tile("Late or failed", format_percent(step.late), "", caption),
+    ]))
+}

@@ -1,0 +1,350 @@
+//! Builds the document of a run, which may be an fwit run, an imported run or a capacity search.
+
+use fwit_analysis::run::select::SelectionView;
+use fwit_analysis::run::view::{Measure, NodeRecord, RunView};
+use fwit_plan::plan::validate_plan;
+use fwit_quantities::units::format_three_digits;
+
+use super::table::table_row;
+use super::{
+    Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TextStyle, chart_block,
+    charts_block, combined_note_block, events, hint_block, latency_groups, lead, new_section,
+    number_column, plan_json_block, requests, text_block, text_column,
+};
+use crate::charts::small_multiples;
+use crate::charts::{self, CurveGrouping, TimelineMarks};
+use crate::page::view_state::ResultTab;
+use crate::run::table_cells::role_and_timing_labels;
+use crate::run::verdict::run_verdict;
+use crate::run::{
+    capacity, checks, contradiction, import_source, latency_breakdown, messages, server_metrics,
+    simulated,
+};
+use crate::statistical_methods;
+
+/// A connection limit of at least this value is shown as unlimited.
+const UNLIMITED_CONNECTIONS: u32 = 1_000_000;
+
+/// What the reader has selected in the page.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RunFilters<'a> {
+    /// `None` outside the page: the document then has tables of all latencies.
+    pub measure: Option<Measure>,
+    pub selection: Option<&'a SelectionView>,
+    pub clients: &'a [u32],
+    /// The address of a trace viewer, with `{trace_id}`.
+    pub trace_viewer: &'a str,
+}
+
+pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
+    let measure = filters.measure.unwrap_or(Measure::Cluster);
+    let part = filters.selection.map_or(run, |part| &part.run);
+    let has_multiples = [CurveGrouping::Operation, CurveGrouping::Node]
+        .into_iter()
+        .any(|by| small_multiples::has_small_multiples(run, by));
+    let multiples = has_multiples.then_some(Block::Control(PageControl::SmallMultiples));
+    let facts = simulated::measurement_facts(run).into_iter().chain(run.environment.clone());
+    let facts = Block::Facts([("id".into(), run.id.clone())].into_iter().chain(facts).collect());
+    let missing = import_source::unavailable_views(run)
+        .into_iter()
+        .map(|(view, reason)| (view.into(), reason));
+    let missing = Block::Facts(missing.collect());
+    let sections = vec![
+        new_section(
+            ResultTab::Operations,
+            "correctness",
+            "Correctness",
+            events::correctness_blocks(run),
+        )
+        .with_brief(true),
+        new_section(
+            ResultTab::Operations,
+            "operations",
+            "By operation",
+            requests::by_operation_blocks(run, filters),
+        )
+        .with_brief(true),
+        new_section(
+            ResultTab::Operations,
+            "slowest",
+            "Slowest requests",
+            requests::slowest_request_blocks(run, filters),
+        )
+        .with_brief(true)
+        .ignoring_selection(),
+        new_section(
+            ResultTab::Operations,
+            "parts",
+            "Where the time goes",
+            latency_breakdown_blocks(part),
+        ),
+        new_section(
+            ResultTab::Operations,
+            "bytes",
+            "Bytes sent and received",
+            requests::traffic_blocks(run),
+        )
+        .ignoring_selection(),
+        new_section(
+            ResultTab::Nodes,
+            "nodes-asked",
+            "By node",
+            requests::by_node_blocks(run, measure),
+        )
+        .ignoring_selection(),
+        new_section(
+            ResultTab::Nodes,
+            "nodes",
+            "Addresses and connections",
+            vec![connections_table(run)],
+        ),
+        new_section(
+            ResultTab::Nodes,
+            "vitals",
+            "Reported by the nodes",
+            vec![server_metrics_block(run)],
+        ),
+        new_section(
+            ResultTab::Clients,
+            "camps",
+            "Latency groups",
+            latency_groups::run_group_blocks(run),
+        )
+        .with_method(statistical_methods::GROUPS)
+        .ignoring_selection(),
+        new_section(ResultTab::Clients, "entities", "Clients", client_blocks(run, filters))
+            .ignoring_selection(),
+        new_section(ResultTab::Errors, "errors", "Errors", requests::error_blocks(run, filters))
+            .with_brief(!run.errors.is_empty()),
+        new_section(ResultTab::Events, "events", "Leader and events", events::episode_blocks(run))
+            .with_brief(!run.event_impacts.is_empty()),
+        new_section(
+            ResultTab::Events,
+            "subscribers",
+            "Subscribers",
+            events::subscriber_blocks(run),
+        ),
+        new_section(ResultTab::Events, "browsers", "Browsers", events::browser_blocks(run)),
+        new_section(
+            ResultTab::Charts,
+            "distribution",
+            "Distribution",
+            distribution_blocks(run, measure),
+        ),
+        new_section(ResultTab::Charts, "time", "By second", vec![time_series_block(run, measure)]),
+        new_section(
+            ResultTab::Charts,
+            "multiples",
+            "Side by side",
+            multiples.into_iter().collect(),
+        ),
+        new_section(ResultTab::Details, "source", "About this file", import_source_blocks(run))
+            .with_brief(true),
+        new_section(ResultTab::Details, "missing", "What this file can't show", vec![missing]),
+        new_section(ResultTab::Details, "environment", "Environment", vec![facts]),
+        new_section(ResultTab::Details, "plan", "Plan", plan_blocks(run)).with_brief(true),
+    ];
+    lead_only_document(run, filters.selection, measure).with_sections(sections)
+}
+
+/// The document without its sections: only the blocks above the tabs.
+pub fn lead_only_document(
+    run: &RunView,
+    part: Option<&SelectionView>,
+    measure: Measure,
+) -> Document {
+    let lead = lead_blocks(run, part, measure);
+    Document::new(&run.name, messages::run_facts(run), &run.started_at, lead)
+}
+
+/// The first sentence of the document.
+pub fn run_headline(run: &RunView) -> String {
+    checks::failed_check_headline(&run.checks).unwrap_or_else(|| run_verdict(run).headline)
+}
+
+fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) -> Vec<Block> {
+    let verdict = run_verdict(run);
+    let checked = run.verification.as_ref();
+    let problem = checks::failed_check_headline(&run.checks);
+    let has_no_problem = problem.is_none();
+    let (first, second) = match problem {
+        Some(problem_text) => {
+            let first =
+                checked.and_then(|checked| checked.linearizable.as_ref()?.contradictions.first());
+            (
+                problem_text,
+                Some(first.map_or(verdict.headline, contradiction::describe_contradiction)),
+            )
+        }
+        None => (verdict.headline, verdict.cause),
+    };
+    let mut blocks = vec![Block::Text(TextStyle::Verdict, first)];
+    blocks.extend(second.map(|text| Block::Text(TextStyle::Lead, text)));
+    blocks.extend(
+        (verdict.suggests_near_reads && has_no_problem)
+            .then_some(Block::Control(PageControl::NearReads)),
+    );
+    blocks.extend(lead::status_notes(run));
+    let import_warnings = run.source.iter().flat_map(|source| &source.warnings);
+    blocks.extend(combined_note_block(
+        ColorTone::Warn,
+        &import_warnings.chain(&run.warnings).cloned().collect::<Vec<_>>(),
+    ));
+    blocks.push(Block::Control(PageControl::ImporterChoice));
+    blocks.extend(lead::node_status_blocks(run, false));
+    let at_capacity =
+        run.capacity.as_ref().filter(|_| part.is_none()).and_then(lead::capacity_metric_tiles);
+    blocks.push(
+        at_capacity.unwrap_or_else(|| lead::key_metric_tiles(part.map_or(run, |part| &part.run))),
+    );
+    blocks.push(main_chart_block(run, measure));
+    blocks.extend((!run.seconds.is_empty()).then_some(Block::Control(PageControl::Selection)));
+    blocks
+}
+
+/// Picks the best available chart. Imported runs and shared links may lack per-second histograms,
+/// or per-second data altogether.
+fn main_chart_block(run: &RunView, measure: Measure) -> Block {
+    let over_time = if let Some(found) = &run.capacity {
+        return chart_block(300.0, capacity::latency_by_rate_chart(found));
+    } else if run.seconds.is_empty() {
+        return chart_block(
+            280.0,
+            charts::run_percentile_chart(run, measure, CurveGrouping::Operation),
+        );
+    } else if !run.heat.counts.is_empty() {
+        charts::latency_heatmap(run)
+    } else if run.seconds.iter().any(|second| second.cluster_us.is_some()) {
+        charts::latency_time_series_chart(
+            charts::complete_seconds(run),
+            TimelineMarks::from_run(run),
+            measure,
+        )
+    } else {
+        charts::throughput_chart(charts::complete_seconds(run), TimelineMarks::from_run(run))
+    };
+    charts_block(280.0, ChartSync::Time, vec![over_time])
+}
+
+pub(super) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block> {
+    match &run.total.parts {
+        _ if run.source.is_some() || run.total.successes() == 0 => Vec::new(),
+        None => vec![hint_block("The file does not have the parts of these response times.")],
+        Some(total) => vec![
+            text_block(
+                latency_breakdown::describe_largest_component(total, run.has_browser())
+                    .unwrap_or_default(),
+            ),
+            Block::LatencyBreakdown(latency_breakdown::operation_breakdown_bars(
+                &run.total,
+                &run.by_op,
+                run.has_browser(),
+            )),
+        ],
+    }
+}
+
+fn connections_table(run: &RunView) -> Block {
+    let heads = ["node", "address", "role", "HTTP version", "timing header"].map(text_column);
+    let more =
+        [number_column("in flight"), number_column("connections"), text_column("extra addresses")];
+    let node = |node: &NodeRecord| {
+        let (role, timing) = role_and_timing_labels(node);
+        let found = if node.discovered { " (found by redirect)" } else { "" };
+        table_row![
+            format!("{}{found}", node.name),
+            &node.url,
+            role,
+            &node.http_version,
+            timing,
+            format_three_digits(node.in_flight),
+            if node.slots < UNLIMITED_CONNECTIONS {
+                node.slots.to_string()
+            } else {
+                "no limit".into()
+            },
+            node.addresses.get(1..).unwrap_or_default().join(" "),
+        ]
+    };
+    let rows = run.nodes.iter().map(node).collect();
+    DocumentTable::new("Addresses of the nodes", [&heads[..], &more].concat(), rows).into_block()
+}
+
+fn server_metrics_block(run: &RunView) -> Block {
+    let known = run.vitals.iter().flat_map(server_metrics::reported_server_metrics);
+    let charts = known.map(|vital| {
+        server_metrics::server_metric_chart(
+            run.vitals.as_ref(),
+            TimelineMarks::from_run(run),
+            vital,
+        )
+    });
+    charts_block(200.0, ChartSync::Time, charts.collect())
+}
+
+fn client_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
+    if run.clients.is_empty() {
+        return Vec::new();
+    }
+    let colour = if run.latency_groups.has_multiple_groups() { "latency group" } else { "node" };
+    vec![
+        hint_block(format!(
+            "A dot is one client’s mean for an operation. Its colour shows its {colour}."
+        )),
+        charts_block(
+            480.0,
+            ChartSync::Clients,
+            vec![charts::client_strip_chart_with_selection(run, filters.clients)],
+        ),
+        Block::Control(PageControl::Clients),
+    ]
+}
+
+fn distribution_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
+    let mut curves = vec![charts::run_percentile_chart(run, measure, CurveGrouping::Operation)];
+    curves.extend(
+        (run.nodes.len() > 1)
+            .then(|| charts::run_percentile_chart(run, measure, CurveGrouping::Node)),
+    );
+    let histogram = |op: Option<&str>| {
+        (
+            op.unwrap_or("all operations").into(),
+            vec![chart_block(260.0, charts::latency_histogram(run, op))],
+        )
+    };
+    let histograms = run.histograms.iter().map(|h| histogram(h.op.as_deref())).collect();
+    vec![charts_block(320.0, ChartSync::None, curves), Block::Alternatives("Operation", histograms)]
+}
+
+fn time_series_block(run: &RunView, measure: Measure) -> Block {
+    let (seconds, marks) = (charts::complete_seconds(run), TimelineMarks::from_run(run));
+    let mut list = vec![
+        charts::throughput_chart(seconds, marks),
+        charts::latency_time_series_chart(seconds, marks, measure),
+        charts::p50_by_operation_chart(run, measure),
+    ];
+    let has_concurrency = seconds.iter().any(|second| second.in_flight > 0.0);
+    list.extend(has_concurrency.then(|| charts::concurrency_chart(seconds, marks)));
+    list.push(charts::littles_law_chart(seconds, marks));
+    list.extend(run.capacity.is_some().then(|| charts::latency_heatmap(run)));
+    charts_block(260.0, ChartSync::Time, list)
+}
+
+fn import_source_blocks(run: &RunView) -> Vec<Block> {
+    let Some(file) = &run.source else { return Vec::new() };
+    let facts = import_source::source_badges(file)
+        .into_iter()
+        .map(|(label, meaning, _)| (label, meaning.into()));
+    vec![
+        text_block(import_source::describe_latency_definition(file)),
+        Block::Facts(facts.collect()),
+    ]
+}
+
+fn plan_blocks(run: &RunView) -> Vec<Block> {
+    if run.source.is_some() {
+        return Vec::new();
+    }
+    let sentence = validate_plan(&run.plan).map(|plan| messages::describe_plan(&plan));
+    vec![text_block(sentence.unwrap_or_default()), plan_json_block(&run.plan)]
+}

@@ -1,0 +1,18 @@
+//! The view model: turns analyzed runs and experiments into text, tables and charts.
+//!
+//! This crate is responsible for the messages, tables and labels of every view, the draft state
+//! behind the views' forms, and the page's URLs ([`route`]). Browser APIs, Leptos, rendering and
+//! statistics are out of its scope.
+//!
+//! All functions are pure, so everything the page shows can be tested natively with `cargo test -p
+//! fwit-view-model`.
+
+pub mod charts;
+pub mod comparison;
+pub mod document;
+pub mod experiment;
+pub mod library;
+pub mod number_format;
+pub mod page;
+pub mod run;
+pub mod statistical_methods;

@@ -1,0 +1,402 @@
+//! Library cards: the summary of a saved run that the list shows without opening the run.
+
+pub mod edit;
+pub mod labels;
+pub mod order;
+pub mod published;
+pub mod search;
+pub mod selection;
+pub mod trend;
+
+use serde::{Deserialize, Serialize};
+
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
+use fwit_analysis::run::view::{PercentileVisibility, RunEndReason, RunView, shown};
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_run_file::labels::UserLabels;
+use fwit_run_file::timestamp::parse_rfc3339;
+
+/// Version of the card format. Cards of other versions are rebuilt from their runs.
+pub const CARD_VERSION: u32 = 7;
+
+/// The kind of file that a card describes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LibraryCardKind {
+    #[default]
+    Run,
+    Experiment,
+}
+
+/// A run's or experiment's entry in the library.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct LibraryCard {
+    /// A run or an experiment.
+    #[serde(default)]
+    pub kind: LibraryCardKind,
+    /// An experiment's variants, and its number of valid pairs.
+    #[serde(default)]
+    pub about: String,
+    /// The headline of the result.
+    #[serde(default)]
+    pub answer: String,
+    /// [`CARD_VERSION`] when it was written.
+    pub version: u32,
+    /// The run's ID.
+    pub id: String,
+    /// Its name, which the user may change.
+    pub name: String,
+    /// RFC 3339, UTC.
+    pub started_at: String,
+    /// How it ended.
+    pub ended: RunEndReason,
+    /// Length of the measured window, s.
+    pub measured_s: f64,
+    /// Number of the plan's clients.
+    #[serde(rename = "entities")]
+    pub clients: u32,
+    /// Number of the plan's nodes.
+    pub nodes: u32,
+    /// Whether leader stickiness was on.
+    pub sticky: bool,
+    /// Whether the run was simulated: no requests were sent.
+    pub simulated: bool,
+    /// Successful requests per second.
+    pub rate_per_s: f64,
+    /// Cluster latency of all operations: p50, µs.
+    pub p50_us: Option<u64>,
+    /// Cluster latency of all operations: p95, µs.
+    #[serde(default)]
+    pub p95_us: Option<u64>,
+    /// Cluster latency of all operations: p99, µs.
+    pub p99_us: Option<u64>,
+    /// 95 % confidence intervals of the rate, p50, p95 and p99, from the noise within the run;
+    /// `None` if not available.
+    #[serde(default)]
+    pub intervals: [Option<[f64; 2]>; 4],
+    /// Failed requests.
+    pub errors: u64,
+    /// The share of failed requests.
+    pub error_share: f64,
+    /// Number of warnings about the measurement and the cluster.
+    #[serde(rename = "doubts")]
+    pub warning_count: u32,
+    /// Size of the run file, bytes.
+    pub bytes: u64,
+    /// The tool that the file was imported from; empty for fwit's own runs.
+    #[serde(default)]
+    pub tool: String,
+    /// A key that is equal for runs with the same setting (`run::intervals::setting_key`).
+    pub setting: u64,
+    /// The run's plan as JSON text, to show how it differs from others. Empty for an experiment.
+    #[serde(default)]
+    pub plan: String,
+    /// When a recovered run is deleted automatically unless the user saves it (RFC 3339, UTC).
+    /// Empty if it does not expire.
+    #[serde(default)]
+    #[serde(rename = "until")]
+    pub expires_at: String,
+    /// The user's tags and note.
+    #[serde(default)]
+    pub labels: UserLabels,
+    /// Additional searchable text: the plan's name and protocol, and the names and addresses of its
+    /// nodes.
+    #[serde(default)]
+    #[serde(rename = "words")]
+    pub search_text: String,
+}
+
+impl LibraryCard {
+    /// `bytes` is the size of the run's file.
+    pub fn from_run(view: &RunView, bytes: u64) -> LibraryCard {
+        let cluster = &view.total.cluster;
+        let percentile_us = |i: usize, p: f64| {
+            let enough = shown(p, cluster.sample_count()) != PercentileVisibility::Hidden
+                && cluster.has_percentile(i);
+            enough.then(|| cluster.at_us[i])
+        };
+        let problems = view.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
+        let card = LibraryCard {
+            kind: LibraryCardKind::Run,
+            about: String::new(),
+            answer: crate::document::run::run_headline(view),
+            version: CARD_VERSION,
+            id: view.id.clone(),
+            name: view.name.clone(),
+            started_at: view.started_at.clone(),
+            ended: view.ended,
+            measured_s: view.window.measured_s,
+            clients: view.concurrency.clients,
+            nodes: u32::try_from(view.nodes.len()).unwrap_or(u32::MAX),
+            sticky: view.is_sticky(),
+            simulated: view.is_simulated(),
+            rate_per_s: view.total.rate_per_s,
+            p50_us: percentile_us(0, 0.5),
+            p95_us: percentile_us(2, 0.95),
+            p99_us: percentile_us(3, 0.99),
+            intervals: card_confidence_intervals(view),
+            errors: view.total.errors(),
+            error_share: view.total.error_share(),
+            warning_count: u32::try_from(
+                view.health.timing_warnings.len() + view.headlines.len().max(problems),
+            )
+            .unwrap_or(u32::MAX),
+            bytes,
+            tool: view.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
+            setting: settings_hash(&view.plan),
+            plan: fwit_plan::json::to_compact_string(&view.plan.with_defaults()),
+            expires_at: String::new(),
+            labels: view.labels.clone(),
+            search_text: plan_search_text(&view.plan),
+        };
+        match view.capacity.as_ref().and_then(crate::run::capacity::representative_step) {
+            Some(step) => LibraryCard {
+                rate_per_s: step.answers_per_s,
+                p50_us: Some(step.p50_us),
+                p95_us: None,
+                p99_us: Some(step.p99_us),
+                intervals: [None; 4],
+                ..card
+            },
+            None => card,
+        }
+    }
+
+    /// `bytes` is the size of the experiment's file. The metrics are those of the first variant.
+    pub fn from_experiment(view: &ExperimentView, bytes: u64) -> LibraryCard {
+        let variants: Vec<&str> = view.variants.iter().map(|a| a.name.as_str()).collect();
+        let about = format!(
+            "{}: {} of {} pairs count. Numbers: {}",
+            variants.join(" / "),
+            view.pairs_used,
+            view.pairs,
+            variants.first().unwrap_or(&"none")
+        );
+        let first = view
+            .variants
+            .first()
+            .and_then(|a| a.run.as_ref())
+            .map(|run| LibraryCard::from_run(run, bytes));
+        let card = LibraryCard {
+            kind: LibraryCardKind::Experiment,
+            about,
+            answer: view
+                .comparisons
+                .first()
+                .map(|c| crate::experiment::comparison_verdict(view, c))
+                .unwrap_or_default()
+                .into(),
+            version: CARD_VERSION,
+            id: view.id.clone(),
+            name: view.name.clone(),
+            started_at: view.started_at.clone(),
+            ended: view.ended.unwrap_or(RunEndReason::Stopped),
+            measured_s: 0.0,
+            clients: 0,
+            nodes: 0,
+            sticky: false,
+            simulated: view.is_simulated(),
+            rate_per_s: 0.0,
+            p50_us: None,
+            p95_us: None,
+            p99_us: None,
+            intervals: [None; 4],
+            errors: 0,
+            error_share: 0.0,
+            warning_count: 0,
+            setting: 0,
+            plan: String::new(),
+            tool: String::new(),
+            bytes,
+            expires_at: String::new(),
+            labels: view.labels.clone(),
+            search_text: plan_search_text(&view.plan),
+        };
+        match first {
+            Some(first) => LibraryCard {
+                measured_s: first.measured_s,
+                clients: first.clients,
+                nodes: first.nodes,
+                sticky: first.sticky,
+                rate_per_s: first.rate_per_s,
+                p50_us: first.p50_us,
+                p95_us: first.p95_us,
+                p99_us: first.p99_us,
+                intervals: first.intervals,
+                errors: first.errors,
+                error_share: first.error_share,
+                ..card
+            },
+            None => card,
+        }
+    }
+
+    /// The card as it is stored.
+    pub fn to_json(&self) -> String {
+        fwit_plan::json::to_compact_string(self)
+    }
+
+    /// Reads a stored card. `None` if it is damaged, or has another version.
+    pub fn from_json(json: &str) -> Option<LibraryCard> {
+        fwit_plan::json::parse_json::<LibraryCard>(json.as_bytes())
+            .ok()
+            .filter(|card| card.version == CARD_VERSION)
+    }
+}
+
+/// Confidence intervals of the rate, p50, p95 and p99.
+fn card_confidence_intervals(view: &RunView) -> [Option<[f64; 2]>; 4] {
+    let Some(spread) = &view.intervals else { return [None; 4] };
+    let spread_at = |p: f64| {
+        interval_quantile_index(p).and_then(|index| spread.at.get(index).copied().flatten())
+    };
+    let ends =
+        |interval: Option<IntervalEstimate>| interval.map(|interval| [interval.low, interval.high]);
+    [ends(spread.rate), ends(spread_at(0.5)), ends(spread_at(0.95)), ends(spread_at(0.99))]
+}
+
+/// When a run will be deleted, from a stored card of any version.
+pub fn parse_card_expiry(json: &str) -> String {
+    #[derive(Deserialize)]
+    struct CardExpiry {
+        #[serde(default)]
+        until: String,
+    }
+    fwit_plan::json::parse_object::<CardExpiry>(json.as_bytes())
+        .map(|c| c.until)
+        .unwrap_or_default()
+}
+
+fn plan_search_text(plan: &PlanFile) -> String {
+    let mut terms = vec![plan.name.as_str(), &plan.cluster.protocol];
+    terms.extend(plan.cluster.nodes.iter().flat_map(|node| [node.name.as_str(), &node.url]));
+    terms.retain(|term| !term.is_empty());
+    terms.join("\n")
+}
+
+/// IDs of unsaved recovered runs that have expired at `now` (RFC 3339, UTC).
+pub fn expired_run_ids(cards: &[LibraryCard], now: &str) -> Vec<String> {
+    let is_expired = |c: &&LibraryCard| !c.expires_at.is_empty() && c.expires_at.as_str() <= now;
+    cards.iter().filter(is_expired).map(|c| c.id.clone()).collect()
+}
+
+/// The recovered run that is deleted first if there is no space left.
+pub fn next_card_to_evict(cards: &[LibraryCard]) -> Option<&LibraryCard> {
+    let recovered = cards.iter().filter(|c| !c.expires_at.is_empty());
+    recovered.min_by(|a, b| (&a.expires_at, &a.id).cmp(&(&b.expires_at, &b.id)))
+}
+
+/// Sorts by start, newest first. Runs with the same start are sorted by ID, so that the order is
+/// stable.
+pub fn sort_newest_first(cards: &mut [LibraryCard]) {
+    cards.sort_by(|a, b| b.started_at.cmp(&a.started_at).then_with(|| a.id.cmp(&b.id)));
+}
+
+/// The ID of the run with this setting that started closest to `started_at`, skipping `excluded`.
+/// Completed runs are preferred.
+pub fn nearest_run_with_setting(
+    cards: &[LibraryCard],
+    setting: u64,
+    excluded: &[&str],
+    started_at: &str,
+) -> Option<String> {
+    let matching = || {
+        cards
+            .iter()
+            .filter(|c| c.setting == setting && setting != 0 && !excluded.contains(&c.id.as_str()))
+    };
+    let started_at = parse_rfc3339(started_at).unwrap_or_default();
+    let time_difference = |c: &LibraryCard| {
+        parse_rfc3339(&c.started_at).map_or(u64::MAX, |started| started.abs_diff(started_at))
+    };
+    matching()
+        .min_by_key(|c| (c.ended != RunEndReason::Completed, time_difference(c)))
+        .map(|c| c.id.clone())
+}
+
+/// The name of a run's file: letters, digits and dashes from its name, followed by its ID.
+pub fn run_file_name(name: &str, id: &str) -> String {
+    let mut slug = String::new();
+    for c in name.chars().take(80) {
+        if c.is_alphanumeric() {
+            slug.push(c.to_ascii_lowercase());
+        } else if !slug.ends_with('-') && !slug.is_empty() {
+            slug.push('-');
+        }
+    }
+    let slug = slug.trim_end_matches('-');
+    if slug.is_empty() { format!("{id}.fwit.json") } else { format!("{slug}-{id}.fwit.json") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+
+    #[test]
+    fn card_round_trips_through_json() {
+        let card = LibraryCard::from_run(&sample_run_view("a", 1.0), 12);
+        assert_eq!(LibraryCard::from_json(&card.to_json()), Some(card.clone()));
+        assert_eq!(LibraryCard::from_json(&LibraryCard { version: 0, ..card }.to_json()), None);
+        assert_eq!(LibraryCard::from_json("{"), None);
+    }
+
+    #[test]
+    fn recovered_runs_expire_and_are_evicted_oldest_first() {
+        let card = |id: &str, until: &str| LibraryCard {
+            expires_at: until.into(),
+            ..LibraryCard::from_run(&sample_run_view(id, 1.0), 12)
+        };
+        let cards = [
+            card("kept", ""),
+            card("later", "2026-12-30T00:00:00Z"),
+            card("over", "2026-12-01T00:00:00Z"),
+        ];
+        assert_eq!(expired_run_ids(&cards, "2026-12-02T00:00:00Z"), ["over"]);
+        assert_eq!(expired_run_ids(&cards, "2026-11-02T00:00:00Z"), Vec::<String>::new());
+        assert_eq!(next_card_to_evict(&cards).unwrap().id, "over");
+        assert!(next_card_to_evict(&cards[..1]).is_none());
+        assert_eq!(
+            LibraryCard::from_json(&cards[1].to_json()).unwrap().expires_at,
+            cards[1].expires_at
+        );
+    }
+
+    #[test]
+    fn card_omits_percentiles_with_too_few_samples() {
+        let mut view = sample_run_view("a", 1.0);
+        view.total.cluster.count = 10;
+        let card = LibraryCard::from_run(&view, 0);
+        assert!(card.p50_us.is_some() && card.p99_us.is_none());
+    }
+
+    #[test]
+    fn the_newest_run_comes_first() {
+        let card = |id: &str, at: &str| LibraryCard {
+            started_at: at.into(),
+            ..LibraryCard::from_run(&sample_run_view(id, 1.0), 0)
+        };
+        let mut cards =
+            vec![card("b", "2026-01-01"), card("a", "2026-01-01"), card("c", "2026-01-02")];
+        sort_newest_first(&mut cards);
+        assert_eq!(cards.into_iter().map(|c| c.id).collect::<Vec<_>>(), ["c", "a", "b"]);
+    }
+
+    #[test]
+    fn file_names_contain_no_special_characters() {
+        assert_eq!(run_file_name("50 clients, sticky!", "r-1"), "50-clients-sticky-r-1.fwit.json");
+        assert_eq!(run_file_name("../..", "r"), "r.fwit.json");
+    }
+
+    #[test]
+    fn a_capacity_search_is_listed_with_its_numbers_at_capacity() {
+        use fwit_run_file::capacity::{CapacityResult, CapacityStep};
+        let step =
+            |rate_per_s, p99_us| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
+        let steps = vec![step(95.0, 7), step(200.0, 900)];
+        let mut run = sample_run_view("r", 1.0);
+        run.capacity = Some(CapacityResult { per_s: 100.0, steps, ..CapacityResult::default() });
+        assert_eq!(LibraryCard::from_run(&run, 1).p99_us, Some(7));
+    }
+}

@@ -1,0 +1,222 @@
+//! The index of runs that are published with the page. `cargo xtask publish` writes it to
+//! `runs/index.json` next to the page, which reads it. This module does no I/O.
+//!
+//! An index refers only to files in its own folder, and its length is limited. A test in tests/e2e
+//! opens one.
+
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::view::RunView;
+use fwit_quantities::units::Micros;
+use serde::{Deserialize, Serialize};
+
+use crate::library::LibraryCard;
+use crate::number_format;
+use crate::run::messages;
+
+/// Version of the index format.
+pub const INDEX_VERSION: u32 = 1;
+
+pub const MAX_PUBLISHED_RUNS: usize = 1_000;
+
+/// Large enough for [`MAX_PUBLISHED_RUNS`] entries.
+pub const MAX_INDEX_BYTES: usize = 1_000_000;
+
+/// The contents of `runs/index.json`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PublishedRuns {
+    /// Always [`INDEX_VERSION`].
+    pub version: u32,
+    /// The runs, in the order in which they are shown.
+    pub runs: Vec<PublishedRun>,
+}
+
+/// One run in the list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PublishedRun {
+    pub name: String,
+    /// The name of its file, which is in the same folder as the list.
+    pub file: String,
+    /// The file's size, bytes.
+    pub bytes: u64,
+    /// RFC 3339, UTC.
+    pub started_at: String,
+    /// A one-line description.
+    #[serde(default)]
+    pub about: String,
+    /// Whether it is an experiment, which can't be compared with runs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub experiment: bool,
+}
+
+impl Default for PublishedRuns {
+    fn default() -> PublishedRuns {
+        PublishedRuns { version: INDEX_VERSION, runs: Vec::new() }
+    }
+}
+
+impl PublishedRuns {
+    /// Parses and validates an index.
+    ///
+    /// # Errors
+    /// Its format, version or length is invalid, or it refers to a file in another folder.
+    pub fn from_json(text: &str) -> Result<PublishedRuns, String> {
+        if text.len() > MAX_INDEX_BYTES {
+            return Err(format!(
+                "It is longer than {}.",
+                number_format::format_bytes(MAX_INDEX_BYTES as u64)
+            ));
+        }
+        let list: PublishedRuns = serde_json::from_slice(text.as_bytes())
+            .map_err(|error| format!("It is no such list: {error}."))?;
+        if list.version != INDEX_VERSION {
+            return Err(format!("It is of version {}, not {INDEX_VERSION}.", list.version));
+        }
+        if list.runs.len() > MAX_PUBLISHED_RUNS {
+            return Err(format!("It has more than {MAX_PUBLISHED_RUNS} runs."));
+        }
+        match list.runs.iter().find(|run| !is_plain_file_name(&run.file)) {
+            Some(run) => Err(format!("“{}” is no file of its folder.", run.file)),
+            None => Ok(list),
+        }
+    }
+
+    /// Adds a run, and replaces one with the same file. The newest comes first.
+    pub fn insert_run(&mut self, run: PublishedRun) -> Result<(), String> {
+        self.runs.retain(|other| other.file != run.file);
+        if self.runs.len() >= MAX_PUBLISHED_RUNS {
+            return Err(format!("The list has {MAX_PUBLISHED_RUNS} runs already."));
+        }
+        self.runs.push(run);
+        self.runs.sort_by(|a, b| b.started_at.cmp(&a.started_at).then(a.file.cmp(&b.file)));
+        Ok(())
+    }
+
+    /// The list as JSON.
+    pub fn to_json(&self) -> Result<String, String> {
+        serde_json::to_string_pretty(self).map_err(|error| error.to_string())
+    }
+}
+
+impl PublishedRun {
+    /// The entry for a run. `bytes`: size of its file.
+    pub fn from_run(view: &RunView, file: &str, bytes: u64) -> PublishedRun {
+        PublishedRun {
+            name: view.name.clone(),
+            file: file.to_string(),
+            bytes,
+            started_at: view.started_at.clone(),
+            about: describe_run(view),
+            experiment: false,
+        }
+    }
+
+    /// The entry for an experiment. `bytes`: size of its file.
+    pub fn from_experiment(view: &ExperimentView, file: &str, bytes: u64) -> PublishedRun {
+        let card = LibraryCard::from_experiment(view, bytes);
+        PublishedRun {
+            name: card.name,
+            file: file.to_string(),
+            bytes,
+            started_at: card.started_at,
+            about: format!("Experiment, {}", card.about),
+            experiment: true,
+        }
+    }
+}
+
+/// The runs that the page offers to compare: all of them, if there are two to four.
+pub fn runs_offered_for_comparison(runs: &[PublishedRun]) -> Vec<&PublishedRun> {
+    let plain: Vec<&PublishedRun> = runs.iter().filter(|run| !run.experiment).collect();
+    if (2..=4).contains(&plain.len()) { plain } else { Vec::new() }
+}
+
+/// Whether a text is a plain file name: letters, digits, `-`, `_` and `.`. Such a name can't refer
+/// to another folder, and needs no encoding in an address. The list's own name is not allowed.
+pub fn is_plain_file_name(text: &str) -> bool {
+    crate::page::route::is_valid_run_id(text) && !text.starts_with('.') && text != "index.json"
+}
+
+/// One line with the run's clients, nodes, duration, request count and origin.
+fn describe_run(view: &RunView) -> String {
+    let mut parts = Vec::new();
+    if view.is_simulated() {
+        parts.push("simulated".to_string());
+    }
+    if view.concurrency.clients > 0 {
+        parts.push(format!(
+            "{} clients",
+            number_format::format_integer(view.concurrency.clients.into())
+        ));
+    }
+    if !view.nodes.is_empty() {
+        parts.push(format!("{} nodes", view.nodes.len()));
+    }
+    parts
+        .push(messages::format_planned_duration(Micros::from_secs(view.window.measured_s.round())));
+    parts.push(format!("{} requests", number_format::format_integer(view.total.successes())));
+    if let Some(tool) = &view.source {
+        parts.push(format!("from {}", tool.tool));
+    }
+    parts.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+
+    fn sample_entry(file: &str, started_at: &str) -> PublishedRun {
+        let mut run = PublishedRun::from_run(&sample_run_view("a", 1.0), file, 1_234);
+        run.started_at = started_at.to_string();
+        run
+    }
+
+    #[test]
+    fn index_round_trips_and_lists_newest_first() {
+        let mut list = PublishedRuns::default();
+        list.insert_run(sample_entry("a.json", "2026-11-21T10:00:00Z")).unwrap();
+        list.insert_run(sample_entry("b.json.gz", "2026-11-22T10:00:00Z")).unwrap();
+        // A run with the same file replaces the first.
+        list.insert_run(PublishedRun {
+            bytes: 5,
+            ..sample_entry("a.json", "2026-11-23T10:00:00Z")
+        })
+        .unwrap();
+        let read = PublishedRuns::from_json(&list.to_json().unwrap()).unwrap();
+        assert_eq!(read, list);
+        let short: Vec<_> = read.runs.iter().map(|r| (r.file.as_str(), r.bytes)).collect();
+        assert_eq!(short, [("a.json", 5), ("b.json.gz", 1_234)]);
+        assert_eq!(runs_offered_for_comparison(&read.runs).len(), 2);
+        list.runs[0].experiment = true;
+        assert!(runs_offered_for_comparison(&list.runs).is_empty(), "one alone is not compared");
+        assert_eq!(read.runs[0].name, "run a");
+        let requests = format!(" s, {} requests", number_format::format_integer(2_000));
+        assert!(read.runs[0].about.ends_with(&requests), "{}", read.runs[0].about);
+    }
+
+    #[test]
+    fn rejects_invalid_index_with_a_reason() {
+        let list = |file: &str, version: u32| {
+            let runs = vec![sample_entry(file, "2026-11-21T10:00:00Z")];
+            PublishedRuns { version, runs }.to_json().unwrap()
+        };
+        for file in ["../a.json", "/a.json", "https://x/a", "", ".hidden", "a b", "index.json"] {
+            let error = PublishedRuns::from_json(&list(file, 1)).unwrap_err();
+            assert!(error.contains("no file of its folder"), "{file}: {error}");
+        }
+        assert!(PublishedRuns::from_json(&list("a.json", 2)).unwrap_err().contains("version 2"));
+        assert!(PublishedRuns::from_json("<!DOCTYPE html>").unwrap_err().contains("no such list"));
+        assert!(
+            PublishedRuns::from_json(&" ".repeat(MAX_INDEX_BYTES + 1))
+                .unwrap_err()
+                .contains("longer")
+        );
+        let runs = vec![sample_entry("a.json", ""); MAX_PUBLISHED_RUNS];
+        let mut full = PublishedRuns { version: INDEX_VERSION, runs };
+        for (i, run) in full.runs.iter_mut().enumerate() {
+            run.file = format!("{i}.json");
+        }
+        assert!(full.insert_run(sample_entry("new.json", "")).unwrap_err().contains("already"));
+        full.insert_run(sample_entry("7.json", "")).unwrap();
+    }
+}

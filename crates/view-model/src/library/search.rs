@@ -1,0 +1,241 @@
+//! Searches the library. A query consists of terms, which must all match, and filters, as in
+//! `sticky tag:"base line" is:experiment`. Case and accents are ignored.
+
+use super::labels;
+use crate::library::{LibraryCard, LibraryCardKind};
+use fwit_analysis::run::view::RunEndReason;
+
+/// Values accepted by the `is:` filter.
+pub const IS_FILTER_VALUES: [&str; 7] =
+    ["experiment", "run", "simulated", "imported", "doubtful", "stopped", "recovered"];
+
+/// A parsed search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LibraryQuery {
+    /// Free-text terms that must all match.
+    terms: Vec<String>,
+    /// Tags that the run must have.
+    tags: Vec<String>,
+    /// Parts of the tool's name.
+    tools: Vec<String>,
+    /// A subset of [`IS_FILTER_VALUES`].
+    kinds: Vec<String>,
+}
+
+impl LibraryQuery {
+    /// Terms are separated by spaces, and quotes group several words into one term. `tag:`, `tool:`
+    /// and `is:` are filters.
+    pub fn parse(text: &str) -> LibraryQuery {
+        let mut search = LibraryQuery::default();
+        for term in split_query_terms(text) {
+            let term = fold_case_and_accents(&term);
+            let list = match term.split_once(':') {
+                Some(("tag", tag)) if !tag.is_empty() => (&mut search.tags, tag),
+                Some(("tool", tool)) if !tool.is_empty() => (&mut search.tools, tool),
+                Some(("is", kind)) if IS_FILTER_VALUES.contains(&kind) => (&mut search.kinds, kind),
+                _ => (&mut search.terms, term.as_str()),
+            };
+            list.0.push(list.1.to_string());
+        }
+        search
+    }
+
+    pub fn matches(&self, card: &LibraryCard) -> bool {
+        let tags =
+            || card.labels.tags.iter().map(|tag| fold_case_and_accents(&tag.replace('"', "")));
+        let tool = fold_case_and_accents(if card.tool.is_empty() { "fwit" } else { &card.tool });
+        self.tags.iter().all(|required| tags().any(|tag| tag == *required))
+            && self.tools.iter().all(|required| tool.contains(required))
+            && self.kinds.iter().all(|kind| card_has_kind(card, kind))
+            && (self.terms.is_empty() || {
+                let text = searchable_text(card);
+                self.terms.iter().all(|term| text.contains(term))
+            })
+    }
+}
+
+/// Adds a filter for this tag to a search.
+pub fn add_tag_filter(search: &str, tag: &str) -> String {
+    let tag = tag.replace('"', "");
+    if LibraryQuery::parse(search).tags.contains(&fold_case_and_accents(&tag)) {
+        return search.to_string();
+    }
+    let quoted = if tag.contains(char::is_whitespace) { format!("\"{tag}\"") } else { tag };
+    format!("{search} tag:{quoted}").trim().to_string()
+}
+
+fn card_has_kind(card: &LibraryCard, kind: &str) -> bool {
+    match kind {
+        "experiment" => card.kind == LibraryCardKind::Experiment,
+        "run" => card.kind == LibraryCardKind::Run,
+        "simulated" => card.simulated,
+        "imported" => !card.tool.is_empty(),
+        "doubtful" => card.warning_count > 0,
+        "stopped" => card.ended == RunEndReason::Stopped,
+        "recovered" => card.ended == RunEndReason::Recovered,
+        _ => false,
+    }
+}
+
+/// The text in which terms are searched. Its parts are separated by line breaks, so that no match
+/// spans two of them.
+fn searchable_text(card: &LibraryCard) -> String {
+    let parts = [
+        card.name.as_str(),
+        &card.labels.tags.join("\n"),
+        &card.labels.note,
+        &card.tool,
+        &card.search_text,
+        &labels::card_plan_summary(card),
+        &card.id,
+        &card.answer,
+        &card.started_at,
+        // The badges.
+        if card.kind == LibraryCardKind::Experiment { "experiment" } else { "" },
+        if card.simulated { "simulated" } else { "" },
+        if card.warning_count > 0 { "warnings" } else { "" },
+    ];
+    fold_case_and_accents(&parts.join("\n"))
+}
+
+/// Splits at spaces outside quotes, and removes the quotes.
+fn split_query_terms(text: &str) -> Vec<String> {
+    let (mut terms, mut term, mut quoted) = (Vec::new(), String::new(), false);
+    for c in text.chars().chain([' ']) {
+        match c {
+            '"' => quoted = !quoted,
+            c if c.is_whitespace() && !quoted => terms.push(std::mem::take(&mut term)),
+            c => term.push(c),
+        }
+    }
+    // A quote that is not closed extends to the end.
+    terms.push(term.trim_end().to_string());
+    terms.retain(|term| !term.is_empty());
+    terms
+}
+
+/// Converts to lower case, and removes the accents of European alphabets.
+pub fn fold_case_and_accents(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for c in text.chars().flat_map(char::to_lowercase) {
+        match c {
+            // Combining accents, which follow their letter.
+            '\u{300}'..='\u{36f}' => {}
+            'à'..='å' | 'ā' | 'ă' | 'ą' => out.push('a'),
+            'ç' | 'ć' | 'ĉ' | 'ċ' | 'č' => out.push('c'),
+            'ď' | 'đ' => out.push('d'),
+            'è'..='ë' | 'ē' | 'ĕ' | 'ė' | 'ę' | 'ě' => out.push('e'),
+            'ĝ' | 'ğ' | 'ġ' | 'ģ' => out.push('g'),
+            'ì'..='ï' | 'ĩ' | 'ī' | 'ĭ' | 'į' | 'ı' => out.push('i'),
+            'ĺ' | 'ļ' | 'ľ' | 'ł' => out.push('l'),
+            'ñ' | 'ń' | 'ņ' | 'ň' => out.push('n'),
+            'ò'..='ö' | 'ø' | 'ō' | 'ŏ' | 'ő' => out.push('o'),
+            'ŕ' | 'ŗ' | 'ř' => out.push('r'),
+            'ś' | 'ŝ' | 'ş' | 'š' | 'ș' => out.push('s'),
+            'ţ' | 'ť' | 'ț' => out.push('t'),
+            'ù'..='ü' | 'ũ' | 'ū' | 'ŭ' | 'ů' | 'ű' | 'ų' => out.push('u'),
+            'ý' | 'ÿ' => out.push('y'),
+            'ź' | 'ż' | 'ž' => out.push('z'),
+            'ß' => out.push_str("ss"),
+            'æ' => out.push_str("ae"),
+            'œ' => out.push_str("oe"),
+            c => out.push(c),
+        }
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_run_file::labels::UserLabels;
+
+    fn sample_card() -> LibraryCard {
+        let labels =
+            UserLabels::from_user_input("Base line, größe", "After the\nupdate to 1.2").unwrap();
+        LibraryCard {
+            name: "Señor Sticky".into(),
+            labels,
+            warning_count: 0,
+            ..LibraryCard::from_run(&sample_run_view("r1", 1.0), 1)
+        }
+    }
+
+    fn matches_sample_card(text: &str) -> bool {
+        LibraryQuery::parse(text).matches(&sample_card())
+    }
+
+    #[test]
+    fn every_term_must_match_some_field() {
+        for text in [
+            "",
+            "  ",
+            "sticky",
+            "SEN stick",
+            "senor",
+            "base",
+            "GRÖSSE",
+            "update 1.2",
+            "r1",
+            "\"after the\"",
+            "n1",
+            "127.0.0.1",
+            "insi",
+            "50 clients",
+            "sen\u{303}or",
+        ] {
+            assert!(matches_sample_card(text), "{text}");
+        }
+        for text in ["stucky", "sticky nothing", "\"sticky base\"", "\"the update\""] {
+            assert!(!matches_sample_card(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn filters_by_tag_tool_and_kind() {
+        for text in
+            ["tag:\"base line\"", "tag:grosse", "is:run", "is:run tag:GRÖßE sticky", "TAG:größe"]
+        {
+            assert!(matches_sample_card(text), "{text}");
+        }
+        for text in ["tag:base", "is:experiment", "is:simulated", "tool:k6", "is:nothing", "tag:x"]
+        {
+            assert!(!matches_sample_card(text), "{text}");
+        }
+        let k6 =
+            LibraryCard { tool: "k6".into(), simulated: true, warning_count: 1, ..sample_card() };
+        for text in ["tool:K6", "is:imported", "is:simulated is:doubtful", "k6"] {
+            assert!(LibraryQuery::parse(text).matches(&k6), "{text}");
+        }
+        let all = |kind: &str| {
+            let card = LibraryCard {
+                ended: RunEndReason::Stopped,
+                kind: LibraryCardKind::Experiment,
+                ..sample_card()
+            };
+            LibraryQuery::parse(&format!("is:{kind}")).matches(&card)
+        };
+        assert_eq!(IS_FILTER_VALUES.map(all), [true, false, false, false, false, true, false]);
+        // A URL is not a filter, and an incomplete filter is a plain term.
+        assert!(
+            matches_sample_card("http://127.0.0.1")
+                && !matches_sample_card("tag:")
+                && !matches_sample_card("is:")
+        );
+    }
+
+    #[test]
+    fn adds_tag_filter_only_once() {
+        let search = add_tag_filter("sticky", "Base line");
+        assert_eq!(search, "sticky tag:\"Base line\"");
+        assert_eq!(add_tag_filter(&search, "base LINE"), search);
+        assert_eq!(add_tag_filter("", "größe"), "tag:größe");
+        assert!(matches_sample_card(&search));
+        let quotes = LibraryCard {
+            labels: UserLabels::from_user_input("a\"b", "").unwrap(),
+            ..sample_card()
+        };
+        assert!(LibraryQuery::parse(&add_tag_filter("", "a\"b")).matches(&quotes));
+    }
+}

@@ -1,0 +1,197 @@
+//! Formats numbers for tables and tiles: latencies, counts, percentages, durations and sizes.
+
+use fwit_analysis::run::compare::percentile_name;
+use fwit_analysis::run::view::{LatencySummary, PERCENTILES, PercentileVisibility, shown};
+use fwit_quantities::units::{format_thousands, format_three_digits};
+
+/// A latency in milliseconds, with three significant digits. The unit is not included, because
+/// headings have it.
+pub fn format_ms(us: f64) -> String {
+    let ms = us / 1_000.0;
+    if us > 0.0 && ms < 0.005 { "<0.01".into() } else { format_three_digits(ms) }
+}
+
+pub fn format_integer(n: u64) -> String {
+    format_thousands(i64::try_from(n).unwrap_or(i64::MAX))
+}
+
+pub use fwit_run_file::count_format::format_count;
+
+/// Formats a fraction (0 to 1) as a percentage.
+pub fn format_percent(share: f64) -> String {
+    let percent = share * 100.0;
+    if !percent.is_finite() {
+        "–".into()
+    } else if percent > 0.0 && percent < 0.005 {
+        "<0.01\u{202f}%".into()
+    } else {
+        format!("{}\u{202f}%", format_three_digits(percent))
+    }
+}
+
+/// A duration in the form `0:07`, `9:59`, `1:02:03`.
+pub fn format_clock_time(us: u64) -> String {
+    let s = us.div_ceil(1_000_000);
+    let (h, m, s) = (s / 3_600, s / 60 % 60, s % 60);
+    if h > 0 { format!("{h}:{m:02}:{s:02}") } else { format!("{m}:{s:02}") }
+}
+
+/// A size in B, kB, MB or GB.
+pub fn format_bytes(n: u64) -> String {
+    match n {
+        0..1_000 => format!("{n} B"),
+        1_000..1_000_000 => format!("{} kB", format_three_digits(n as f64 / 1e3)),
+        1_000_000..1_000_000_000 => format!("{} MB", format_three_digits(n as f64 / 1e6)),
+        _ => format!("{} GB", format_three_digits(n as f64 / 1e9)),
+    }
+}
+
+/// A cell of a table: its text, whether it is reliable, and the reason if not.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FormattedValue {
+    /// The text; a dash if the value is hidden.
+    pub text: String,
+    /// Whether the value is shown, greyed or hidden.
+    pub visibility: PercentileVisibility,
+    /// Why it is greyed or hidden.
+    pub caveat: Option<String>,
+}
+
+impl FormattedValue {
+    /// A cell that is always shown in full.
+    pub fn without_caveat(text: String) -> FormattedValue {
+        FormattedValue { text, visibility: PercentileVisibility::Full, caveat: None }
+    }
+}
+
+/// The cell for the percentile `PERCENTILES[i]`, in milliseconds.
+pub fn percentile_cell(summary: &LatencySummary, i: usize) -> FormattedValue {
+    let (Some(&p), Some(&value)) = (PERCENTILES.get(i), summary.at_us.get(i)) else {
+        return FormattedValue::without_caveat("–".into());
+    };
+    let name = percentile_name(p);
+    if !summary.has_percentile(i) {
+        let caveat = Some(format!("The file does not hold {name}."));
+        return FormattedValue {
+            text: "–".into(),
+            visibility: PercentileVisibility::Hidden,
+            caveat,
+        };
+    }
+    let visibility = shown(p, summary.sample_count());
+    let needed = (10.0 / (1.0 - p)).round() as u64;
+    let samples_text = if summary.sample_count() == 1 {
+        "1 answer".to_string()
+    } else {
+        format!("{} answers", format_integer(summary.sample_count()))
+    };
+    let caveat = match visibility {
+        PercentileVisibility::Full => None,
+        PercentileVisibility::Greyed => Some(format!(
+            "A rough value: of {samples_text}, fewer than ten were slower than {name}. It is reliable \
+             from {} on.",
+            format_integer(needed)
+        )),
+        PercentileVisibility::Hidden => Some(format!(
+            "{samples_text}: too few for {name}, which needs {} to say anything.",
+            format_integer(needed)
+        )),
+    };
+    let timed_out = summary.censored.filter(|_| {
+        visibility != PercentileVisibility::Hidden && summary.is_percentile_lower_bound(i)
+    });
+    let caveat = match timed_out {
+        Some(censored) => Some(format!(
+            "{name} falls among the {} requests that were given up without an answer: it is longer \
+             than this. Of answers alone it is {} ms.",
+            format_integer(censored.count),
+            censored.answers_at_us.get(i).map_or_else(|| "–".into(), |us| format_ms(*us as f64)),
+        )),
+        None => caveat,
+    };
+    let text = match visibility {
+        PercentileVisibility::Hidden => "–".into(),
+        _ => format_ms_or_lower_bound(timed_out.is_some(), value),
+    };
+    FormattedValue { text, visibility, caveat }
+}
+
+/// Mean and maximum, in milliseconds. A dash if there are no samples.
+pub fn format_mean_and_max(summary: &LatencySummary) -> (String, String) {
+    let mean = if summary.count == 0 || !summary.has_mean() {
+        "–".into()
+    } else {
+        format_ms(summary.mean_us)
+    };
+    let max = if summary.sample_count() == 0 || !summary.has_max() {
+        "–".into()
+    } else {
+        format_ms_or_lower_bound(summary.is_max_lower_bound(), summary.max_us)
+    };
+    (mean, max)
+}
+
+/// Milliseconds, with `>` if only a lower bound is known.
+fn format_ms_or_lower_bound(is_lower_bound: bool, us: u64) -> String {
+    format!("{}{}", if is_lower_bound { "> " } else { "" }, format_ms(us as f64))
+}
+
+/// Explains censored requests, which were abandoned without a response, and lists the percentiles
+/// of successful requests only. `None` if no request was censored.
+pub fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
+    let censored = summary.censored?;
+    let describe_percentile = |i: usize, p: f64| {
+        let us = censored.answers_at_us.get(i)?;
+        let known = shown(p, summary.count) != PercentileVisibility::Hidden;
+        known.then(|| format!("{} {} ms", percentile_name(p), format_ms(*us as f64)))
+    };
+    let list: Vec<_> =
+        PERCENTILES.iter().enumerate().filter_map(|(i, p)| describe_percentile(i, *p)).collect();
+    let censored_count = format_integer(censored.count);
+    let are = if censored.count == 1 { "request was" } else { "requests were" };
+    let successful_only = if list.is_empty() {
+        String::new()
+    } else {
+        format!(" Of answers alone: {}.", list.join(", "))
+    };
+    Some(format!(
+        "{censored_count} {are} given up without an answer (timeout, Stop, or no free connection). \
+         Percentiles count these requests as slower than the time that was waited.{successful_only}"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formats_numbers_with_units() {
+        assert_eq!(format_ms(12_345.0), "12.3");
+        assert_eq!(format_ms(3.0), "<0.01");
+        assert_eq!(format_ms(0.0), "0");
+        assert_eq!(format_percent(0.000_01), "<0.01\u{202f}%");
+        assert_eq!(format_percent(0.1234), "12.3\u{202f}%");
+        assert_eq!(format_percent(f64::NAN), "–");
+        assert_eq!(format_clock_time(599_000_001), "10:00");
+        assert_eq!(format_clock_time(3_723_000_000), "1:02:03");
+        assert_eq!(format_bytes(1_234), "1.23 kB");
+        assert_eq!(PERCENTILES.map(percentile_name), ["p50", "p90", "p95", "p99", "p99.9"]);
+    }
+
+    #[test]
+    fn explains_percentiles_hidden_for_too_few_samples() {
+        let summary_with_count = |count| LatencySummary {
+            count,
+            at_us: [1_000, 2_000, 3_000, 4_000, 5_000],
+            ..LatencySummary::default()
+        };
+        let full = percentile_cell(&summary_with_count(1_000), 3);
+        assert_eq!((full.text.as_str(), full.caveat), ("4.00", None));
+        let greyed = percentile_cell(&summary_with_count(500), 3);
+        assert_eq!(greyed.text, "4.00");
+        assert!(greyed.caveat.unwrap().contains("1000"));
+        let hidden = percentile_cell(&summary_with_count(10), 4);
+        assert_eq!((hidden.text.as_str(), hidden.visibility), ("–", PercentileVisibility::Hidden));
+        assert_eq!(percentile_cell(&summary_with_count(10), 9).text, "–");
+    }
+}

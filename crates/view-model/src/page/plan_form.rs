@@ -1,0 +1,421 @@
+//! Helpers for the plan form: field labels, the control that shows each validation problem, presets
+//! and automatic names.
+
+use fwit_plan::plan::name::{self, PlanNameParts};
+use fwit_plan::plan::{
+    BaseUrl, NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem,
+    default_nodes, find_plan_field, preset_sim_cluster, sim_cluster_to_json, sim_node_index,
+    stages,
+};
+use fwit_plan::protocol::SIMULATED_PROTOCOL;
+
+pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
+
+/// The control that shows a problem of this field. Problems of a single extra address are shown at
+/// the node's list of extra addresses. Problems of fields without a control are shown at the form.
+pub fn control_for_field(field: &str) -> String {
+    let parts: Vec<&str> = field.split('.').collect();
+    match parts.as_slice() {
+        ["cluster", "nodes", i, "lanes", _] => format!("cluster.nodes.{i}.lanes"),
+        ["format" | "version"] => String::new(),
+        ["thresholds", ..] => "thresholds".into(),
+        ["chaos", ..] => "chaos".into(),
+        ["cluster", "sim", ..] => "cluster.sim".into(),
+        ["cluster", "custom", ..] => "cluster.custom".into(),
+        ["cluster", "trusted_origins", ..] => "cluster.trusted_origins".into(),
+        _ => field.to_string(),
+    }
+}
+
+/// The ID of a control in the page. `form`: the ID of its form.
+pub fn control_id(form: &str, field: &str) -> String {
+    let mut id = String::from(form);
+    for part in control_for_field(field).split('.').filter(|p| !p.is_empty()) {
+        id.push('-');
+        id.extend(
+            part.chars().map(|c| if c.is_ascii_alphanumeric() || c == '_' { c } else { '-' }),
+        );
+    }
+    id
+}
+
+/// Formats the JSON value of a plan field to match [`field_label`]. Booleans become yes and no.
+/// `disable_leader_stickiness` is inverted, because its label is "Leader-sticky".
+pub fn format_field_value(field: &str, value: &str) -> String {
+    match (field, value) {
+        ("disable_leader_stickiness", "true") => "no".into(),
+        ("disable_leader_stickiness", "false") | (_, "true") => "yes".into(),
+        (_, "false") => "no".into(),
+        (_, "null") => "none".into(),
+        _ => value.into(),
+    }
+}
+
+/// The label of a field in the page.
+pub fn field_label(field: &str) -> String {
+    let parts: Vec<&str> = field.split('.').collect();
+    let number =
+        |i: &str| i.parse::<usize>().map_or_else(|_| i.to_string(), |i| (i + 1).to_string());
+    match parts.as_slice() {
+        ["cluster", "nodes", i, "url"] => format!("Node {}, address", number(i)),
+        ["cluster", "nodes", i, "name"] => format!("Node {}, name", number(i)),
+        ["cluster", "nodes", i, "lanes", j] => {
+            format!("Node {}, extra address {}", number(i), number(j))
+        }
+        ["cluster", "nodes", i, ..] => format!("Node {}, extra addresses", number(i)),
+        ["cluster", "custom"] => "Protocol".into(),
+        ["cluster", "custom", rest @ ..] => format!("Protocol, {}", rest.join(".")),
+        ["cluster", "sim"] => "Simulated cluster".into(),
+        ["cluster", "sim", rest @ ..] => format!("Simulated cluster, {}", rest.join(".")),
+        ["cluster", "trusted_origins"] => "Trusted origins".into(),
+        ["cluster", "trusted_origins", i, ..] => format!("Trusted origin {}", number(i)),
+        ["mix", op] => format!("Weight of {op}"),
+        ["mix"] => "Mix".into(),
+        ["thresholds", i] => format!("Threshold {}", number(i)),
+        ["chaos", i] => format!("What happens, line {}", number(i)),
+        _ => match field {
+            "" => "Plan".into(),
+            "cluster.dialect" => "Protocol".into(),
+            "cluster.nodes" => "Nodes".into(),
+            "thresholds" => "Thresholds".into(),
+            "chaos" => "What happens meanwhile".into(),
+            "load.stages" => "Stages".into(),
+            other => find_plan_field(other).map_or_else(|| other.into(), |f| f.label.into_owned()),
+        },
+    }
+}
+
+/// The HTML `inputmode`, which selects the on-screen keyboard.
+pub fn input_mode(kind: PlanFieldKind) -> &'static str {
+    match kind {
+        PlanFieldKind::Integer => "numeric",
+        PlanFieldKind::Number | PlanFieldKind::Seconds => "decimal",
+        _ => "text",
+    }
+}
+
+/// Sorts problems in the order of the form's fields.
+pub fn sort_problems(problems: &mut [ValidationProblem]) {
+    const FIELD_ORDER: [&str; 16] = [
+        "",
+        "cluster.dialect",
+        "cluster.custom",
+        "cluster.nodes",
+        "cluster.trusted_origins",
+        "cluster.sim",
+        "name",
+        "load.entities",
+        "load.duration_s",
+        "load.",
+        "thresholds",
+        "chaos",
+        "mix",
+        "keys.",
+        "subscribers",
+        "seed",
+    ];
+    let rank = |problem: &ValidationProblem| {
+        let field = control_for_field(&problem.field);
+        let exact = FIELD_ORDER.iter().position(|prefix| *prefix == field);
+        let begins = || {
+            FIELD_ORDER.iter().skip(1).position(|prefix| field.starts_with(prefix)).map(|i| i + 1)
+        };
+        exact.or_else(begins).unwrap_or(FIELD_ORDER.len())
+    };
+    problems.sort_by_key(|a| rank(a));
+}
+
+/// The messages to show at a control.
+pub fn problem_messages_for_field(problems: &[ValidationProblem], field: &str) -> Vec<String> {
+    let (target, mut list) = (control_for_field(field), Vec::new());
+    for problem in problems.iter().filter(|p| control_for_field(&p.field) == target) {
+        let text = if problem.field == target {
+            problem.message.clone()
+        } else {
+            format!("{} {}", field_label(&problem.field), problem.message)
+        };
+        list.push(capitalize(&text));
+    }
+    list
+}
+
+/// Messages are written to follow a field's label. On their own, they begin with a capital.
+pub use fwit_quantities::units::capitalize;
+
+/// The automatic name of a draft, which is the name that its plan would get. It also works for
+/// drafts that are not valid plans yet.
+pub fn automatic_plan_name(draft: &PlanDraft) -> String {
+    let level = if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" };
+    let level = draft.field_text(level).unwrap_or_default();
+    let stages = stages::parse_stages(&draft.stages).unwrap_or_default();
+    let scenario = || simulated_preset(draft).unwrap_or(name::CUSTOM_SCENARIO_NAME).to_string();
+    let parts = PlanNameParts {
+        scenario: draft.is_simulated().then(scenario),
+        load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
+        sticky: !draft.is_switch_on(DISABLE_STICKINESS_FIELD),
+        nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
+    };
+    parts.full_name()
+}
+
+/// Changes a draft. If its name is automatic, it is updated.
+pub fn edit_draft(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
+    let automatic = current_name_if_automatic(draft);
+    change(draft);
+    if automatic.is_some_and(|name| draft.name == name) {
+        draft.name = automatic_plan_name(draft);
+    }
+}
+
+fn current_name_if_automatic(draft: &PlanDraft) -> Option<String> {
+    let automatic = name::is_default_name(&draft.name)
+        || name::upgrade_legacy_name(&draft.name) == automatic_plan_name(draft);
+    automatic.then(|| draft.name.clone())
+}
+
+/// The draft of a preset. It keeps the nodes of `draft`, if there are any.
+pub fn apply_preset(draft: &PlanDraft, name: &str) -> Option<PlanDraft> {
+    let mut new = PlanDraft::from_plan(&fwit_plan::plan::preset_plan(name)?);
+    if draft.nodes.iter().any(|n| !n.url.trim().is_empty()) {
+        new.nodes.clone_from(&draft.nodes);
+    }
+    new.trusted_origins.clone_from(&draft.trusted_origins);
+    // A preset for a simulated cluster has its own protocol and parameters.
+    if !new.is_simulated() {
+        (new.protocol, new.sim) = (draft.protocol.clone(), draft.sim.clone());
+        new.custom.clone_from(&draft.custom);
+        new.apply_protocol_change();
+    }
+    new.set_field_text(
+        DISABLE_STICKINESS_FIELD,
+        draft.field_text(DISABLE_STICKINESS_FIELD).unwrap_or_default(),
+    );
+    new.name = automatic_plan_name(&new);
+    Some(new)
+}
+
+/// Switches a draft to the simulated cluster with this name. The addresses of the real cluster are
+/// kept in the draft.
+pub fn use_simulated_cluster(draft: &mut PlanDraft, name: &str) {
+    if let Some(sim) = preset_sim_cluster(name) {
+        edit_draft(draft, |draft| {
+            draft.protocol = SIMULATED_PROTOCOL.into();
+            draft.apply_protocol_change();
+            draft.sim = sim_cluster_to_json(&sim);
+            draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
+        });
+    }
+}
+
+/// Switches a draft back to the user's cluster: to its previous addresses, or to those of the local
+/// cluster.
+pub fn use_own_cluster(draft: &mut PlanDraft) {
+    edit_draft(draft, |draft| {
+        draft.protocol = "insi".into();
+        draft.apply_protocol_change();
+        draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
+        if draft.nodes.is_empty() {
+            let node = |n: NodeConfig| NodeDraft {
+                name: n.name,
+                url: n.url.to_string(),
+                extra_addresses: String::new(),
+            };
+            draft.nodes = default_nodes().into_iter().map(node).collect();
+        }
+    });
+}
+
+/// The name of the simulated cluster in a draft. `None` if its parameters are not those of a
+/// preset.
+pub fn simulated_preset(draft: &PlanDraft) -> Option<&'static str> {
+    SIM_PRESETS
+        .iter()
+        .map(|p| p.name)
+        .find(|name| preset_sim_cluster(name).is_some_and(|s| sim_cluster_to_json(&s) == draft.sim))
+}
+
+/// Whether a page with this host came from the user's own machine.
+pub fn is_loopback_host(host: &str) -> bool {
+    BaseUrl::parse(&format!("http://{host}")).is_ok_and(|url| url.is_loopback())
+}
+
+/// Whether a draft equals the preset, apart from nodes, stickiness and name.
+pub fn is_preset(draft: &PlanDraft, name: &str) -> bool {
+    apply_preset(draft, name).is_some_and(|mut preset| {
+        preset.name.clone_from(&draft.name);
+        preset == *draft
+    })
+}
+
+/// Replaces the nodes of a draft. Nodes without a name get one.
+pub fn draft_with_nodes(mut draft: PlanDraft, nodes: &[(String, String)]) -> PlanDraft {
+    edit_draft(&mut draft, |draft| {
+        draft.nodes.clear();
+        for (name, url) in nodes {
+            let name = if name.is_empty() { next_unused_node_name(draft) } else { name.clone() };
+            draft.nodes.push(NodeDraft { name, url: url.clone(), extra_addresses: String::new() });
+        }
+    });
+    draft
+}
+
+/// The first unused name for a node: `n1`, `n2` …
+pub fn next_unused_node_name(draft: &PlanDraft) -> String {
+    let taken = |name: &str| draft.nodes.iter().any(|n| n.name.trim() == name);
+    (1..).map(|i| format!("n{i}")).find(|name| !taken(name)).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_plan::plan::{Plan, preset_plan};
+
+    fn quick_preset_draft() -> PlanDraft {
+        PlanDraft::from_plan(&preset_plan("quick").unwrap())
+    }
+
+    #[test]
+    fn only_loopback_hosts_are_local() {
+        for local in ["localhost:7080", "127.0.0.1", "[::1]:80", "x.localhost"] {
+            assert!(is_loopback_host(local), "{local}");
+        }
+        for hosted in ["fwit.example", "192.168.1.5:80", ""] {
+            assert!(!is_loopback_host(hosted), "{hosted}");
+        }
+    }
+
+    #[test]
+    fn switching_to_simulation_and_back_preserves_draft() {
+        let mut original = quick_preset_draft();
+        edit_draft(&mut original, |_| {});
+        let mut changed = original.clone();
+        use_simulated_cluster(&mut changed, "busy leader");
+        assert_eq!(
+            (changed.is_simulated(), simulated_preset(&changed)),
+            (true, Some("busy leader"))
+        );
+        let plan = changed.to_plan().unwrap();
+        assert_eq!(plan.cluster.nodes.len(), 3);
+        assert_eq!(PlanDraft::from_plan(&plan).to_plan(), Ok(plan.clone()));
+        assert!(is_preset(&changed, "quick"));
+        use_own_cluster(&mut changed);
+        assert_eq!(changed.to_plan(), original.to_plan());
+        // A simulated plan from a link has no addresses of a real cluster.
+        let mut linked = PlanDraft::from_plan(&plan);
+        use_own_cluster(&mut linked);
+        assert_eq!(linked.to_plan().unwrap().cluster.nodes, default_nodes());
+        linked.sim = "{".into();
+        assert!(linked.to_plan().is_ok() && simulated_preset(&linked).is_none());
+        linked.protocol = "sim".into();
+        let problems = linked.to_plan().unwrap_err();
+        assert_eq!(problem_messages_for_field(&problems, "cluster.sim").len(), 1, "{problems:?}");
+        linked.sim = r#"{"nodes":[{"read":{"mean_ms":-1}}]}"#.into();
+        assert_eq!(
+            problem_messages_for_field(&linked.to_plan().unwrap_err(), "cluster.sim"),
+            ["Simulated cluster, nodes.0.read.mean_ms -1 is out of range: from 0 to 600000"]
+        );
+    }
+
+    #[test]
+    fn maps_fields_to_controls_and_labels() {
+        assert_eq!(control_for_field("cluster.nodes.0.lanes.3"), "cluster.nodes.0.lanes");
+        assert_eq!(control_id("f", "cluster.nodes.0.lanes.3"), "f-cluster-nodes-0-lanes");
+        assert_eq!(control_id("f", "mix.fly \"<"), "f-mix-fly---");
+        assert_eq!(control_id("f", ""), "f");
+        assert_eq!(field_label("cluster.nodes.1.url"), "Node 2, address");
+        assert_eq!(field_label("cluster.nodes.0.lanes.3"), "Node 1, extra address 4");
+    }
+
+    #[test]
+    fn sorts_problems_in_form_order() {
+        let fields = [
+            "seed",
+            "load.timeout_ms",
+            "mix.get",
+            "load.entities",
+            "cluster.nodes.1.url",
+            "format",
+        ];
+        let mut problems = fields.map(|f| ValidationProblem::new(f, "is wrong")).to_vec();
+        sort_problems(&mut problems);
+        let sorted: Vec<String> = problems.into_iter().map(|p| p.field).collect();
+        assert_eq!(
+            sorted,
+            [
+                "format",
+                "cluster.nodes.1.url",
+                "load.entities",
+                "load.timeout_ms",
+                "mix.get",
+                "seed"
+            ]
+        );
+    }
+
+    #[test]
+    fn field_shows_only_its_own_problems() {
+        let problems = [
+            ValidationProblem::new("cluster.nodes.0.lanes.1", "is empty"),
+            ValidationProblem::new("cluster.nodes.0.url", "is empty"),
+        ];
+        assert_eq!(problem_messages_for_field(&problems, "cluster.nodes.0.url"), ["Is empty"]);
+        assert_eq!(
+            problem_messages_for_field(&problems, "cluster.nodes.0.lanes"),
+            ["Node 1, extra address 2 is empty"]
+        );
+        assert!(problem_messages_for_field(&problems, "name").is_empty());
+    }
+
+    #[test]
+    fn new_nodes_get_unused_names() {
+        let mut draft = quick_preset_draft();
+        assert_eq!(next_unused_node_name(&draft), "n4");
+        draft.nodes.remove(0);
+        assert_eq!(next_unused_node_name(&draft), "n1");
+    }
+
+    #[test]
+    fn edits_update_automatic_name_but_not_custom_name() {
+        let mut draft = quick_preset_draft();
+        edit_draft(&mut draft, |d| d.set_field_text(DISABLE_STICKINESS_FIELD, "true"));
+        assert_eq!(draft.name, "50 clients, not sticky, 3 nodes");
+        use_simulated_cluster(&mut draft, "busy leader");
+        assert_eq!(draft.name, "busy leader, 50 clients, not sticky");
+        assert_eq!(
+            draft.to_plan().map(|p| Plan { name: String::new(), ..p }.with_generated_name().name),
+            Ok(draft.name.clone()),
+            "as a run of it would be named"
+        );
+        use_own_cluster(&mut draft);
+        edit_draft(&mut draft, |d| d.name = "mine".into());
+        edit_draft(&mut draft, |d| d.set_field_text("load.entities", "60"));
+        assert_eq!(draft.name, "mine");
+        edit_draft(&mut draft, |d| d.name = String::new());
+        edit_draft(&mut draft, |d| d.set_field_text("load.model", "open"));
+        assert_eq!(draft.name, "100/s, not sticky, 3 nodes");
+        edit_draft(&mut draft, |d| d.stages = "0→300 in 5s, 300 for 15s".into());
+        assert_eq!(draft.name, "up to 300/s, not sticky, 3 nodes");
+    }
+
+    #[test]
+    fn presets_keep_the_users_nodes() {
+        let mut draft = draft_with_nodes(
+            quick_preset_draft(),
+            &[(String::new(), "http://a:1".into()), ("x".into(), "http://b:1".into())],
+        );
+        assert_eq!(draft.nodes.iter().map(|n| n.name.as_str()).collect::<Vec<_>>(), ["n1", "x"]);
+        draft.set_field_text(DISABLE_STICKINESS_FIELD, "true");
+        assert!(is_preset(&draft, "quick") && !is_preset(&draft, "fwit-t"));
+        let long = apply_preset(&draft, "fwit-t").unwrap();
+        assert_eq!(long.nodes, draft.nodes);
+        assert!(long.is_switch_on(DISABLE_STICKINESS_FIELD) && is_preset(&long, "fwit-t"));
+        assert!(apply_preset(&draft, "none").is_none());
+    }
+
+    #[test]
+    fn formats_booleans_as_yes_and_no() {
+        assert_eq!(format_field_value("disable_leader_stickiness", "true"), "no");
+        assert_eq!(format_field_value("disable_leader_stickiness", "false"), "yes");
+        assert_eq!(format_field_value("verify", "true") + &format_field_value("seed", "7"), "yes7");
+    }
+}

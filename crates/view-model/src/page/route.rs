@@ -1,0 +1,426 @@
+//! The page's routes: parses and formats the URL fragment, without using browser APIs.
+//!
+//! Every string parses to a route, at worst [`Route::Unknown`]. Formatting a route and parsing it
+//! again gives the same route.
+
+use std::fmt;
+
+use fwit_plan::plan::{BaseUrl, MAX_NODES};
+use fwit_plan::protocol::encode_query;
+
+use crate::comparison::compared_runs::ComparedRuns;
+
+/// A view of the page.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Route {
+    /// `#/`: the plan form, with values to prefill.
+    Plan(PlanPrefill),
+    /// `#/run`: the current run.
+    Live,
+    /// `#/watch`: a run in other browsers, which this page's server coordinates.
+    Watch,
+    /// `#/runs`: the runs in this browser. `#/runs?q=…`: those that match a search.
+    Library(String),
+    /// `#/run/ID`: one run's result.
+    Result(String),
+    /// `#/experiment`: the form for an experiment, or the current one; `#/experiment/ID`: its
+    /// result.
+    Experiment(Option<String>),
+    /// `#/compare/ID,ID?names=…&colors=…&lines=…`: a comparison of two or more runs.
+    Compare(ComparedRuns),
+    /// `#/trend/ID,ID` or `#/trend?q=…`: how the metrics changed from run to run.
+    Trend(TrendQuery),
+    /// `#/open?run=URL&run=URL&title=…`: files to open from other URLs, and names for their runs,
+    /// in order.
+    Open {
+        /// The URLs of the files.
+        runs: Vec<String>,
+        /// Names for the runs.
+        titles: Vec<String>,
+    },
+    /// `#/link?run=…`: a run embedded in the URL, as encoded by [`fwit_analysis::run::link`].
+    Linked(String),
+    /// Anything else, unchanged.
+    Unknown(String),
+}
+
+/// The runs of a trend, and their positions on its axis.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TrendQuery {
+    /// The IDs of the runs. If empty, all runs that match the search.
+    pub ids: Vec<String>,
+    /// A search in the library; empty for all runs.
+    pub search: String,
+    /// `by=time`: runs are positioned by their start time. Otherwise they are evenly spaced.
+    pub by_time: bool,
+}
+
+/// Values for the plan's form, from the query of `#/`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PlanPrefill {
+    /// `preset=quick`
+    pub preset: Option<String>,
+    /// `plan=…`: a plan as [`fwit_plan::plan::to_link`] writes it.
+    pub plan: Option<String>,
+    /// `nodes=n1=http://127.0.0.1:7101,n2=…`: name (may be empty) and address. Commas, equals
+    /// signs and percent signs in them are percent-encoded.
+    pub nodes: Vec<(String, String)>,
+    /// `dialect=etcd`: the protocol.
+    pub protocol: Option<String>,
+}
+
+impl PlanPrefill {
+    pub fn is_empty(&self) -> bool {
+        *self == PlanPrefill::default()
+    }
+
+    /// The problems of its nodes, one sentence each.
+    pub fn node_problems(&self) -> Vec<String> {
+        if self.has_too_many_nodes() {
+            return vec![format!(
+                "The link names {} nodes: up to {MAX_NODES} are possible, and none was taken.",
+                self.nodes.len()
+            )];
+        }
+        let problem = |(i, (name, url)): (usize, &(String, String))| {
+            let error = BaseUrl::parse(url).err()?;
+            let name = if name.is_empty() { String::new() } else { format!(" “{name}”") };
+            Some(format!("The link's node {}{name}: the address “{url}” {error}.", i + 1))
+        };
+        self.nodes.iter().enumerate().filter_map(problem).collect()
+    }
+
+    /// Whether it has more nodes than a plan may have.
+    pub fn has_too_many_nodes(&self) -> bool {
+        self.nodes.len() > MAX_NODES
+    }
+}
+
+impl Route {
+    /// All runs in this browser.
+    pub const LIBRARY: Route = Route::Library(String::new());
+
+    /// Parses a URL fragment, with or without the leading `#`.
+    pub fn parse(hash: &str) -> Route {
+        let hash = hash.strip_prefix('#').unwrap_or(hash);
+        let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
+        let mut parts = path.split('/').filter(|p| !p.is_empty()).map(percent_decode);
+        match (parts.next().as_deref(), parts.next(), parts.next()) {
+            (None, _, _) => Route::Plan(parse_prefill(query)),
+            (Some("run"), None, _) => Route::Live,
+            (Some("watch"), None, _) => Route::Watch,
+            (Some("runs"), None, _) => Route::Library(query_values(query, "q").concat()),
+            (Some("open"), None, _) => {
+                let runs: Vec<String> =
+                    query_values(query, "run").into_iter().take(MAX_FILES_PER_LINK).collect();
+                if runs.is_empty() {
+                    Route::Unknown(hash.to_string())
+                } else {
+                    Route::Open { runs, titles: query_values(query, "title") }
+                }
+            }
+            (Some("link"), None, _) => Route::Linked(query_values(query, "run").concat()),
+            (Some("run"), Some(id), None) if is_valid_run_id(&id) => Route::Result(id),
+            (Some("experiment"), None, _) => Route::Experiment(None),
+            (Some("experiment"), Some(id), None) if is_valid_run_id(&id) => {
+                Route::Experiment(Some(id))
+            }
+            (Some("compare"), Some(list), None) => {
+                let ids: Vec<String> = list.split(',').map(ToString::to_string).collect();
+                if ids.len() >= 2 && ids.iter().all(|id| is_valid_run_id(id)) {
+                    let [names, colors, lines] =
+                        ["names", "colors", "lines"].map(|name| query_list_values(query, name));
+                    let mut runs = ComparedRuns::from_query_values(ids, &names, &colors, &lines);
+                    let pairs = query_list_values(query, "pairs");
+                    let pairs = pairs.as_chunks().0.iter().cloned();
+                    runs.pairs = pairs.map(|[from, to]| (from, to)).collect();
+                    Route::Compare(runs)
+                } else {
+                    Route::Unknown(hash.to_string())
+                }
+            }
+            (Some("trend"), list, None) => {
+                let ids: Vec<String> =
+                    list.iter().flat_map(|l| l.split(',')).map(ToString::to_string).collect();
+                let by_time = query_values(query, "by").iter().any(|by| by == "time");
+                if ids.iter().all(|id| is_valid_run_id(id)) {
+                    Route::Trend(TrendQuery {
+                        ids,
+                        search: query_values(query, "q").concat(),
+                        by_time,
+                    })
+                } else {
+                    Route::Unknown(hash.to_string())
+                }
+            }
+            _ => Route::Unknown(hash.to_string()),
+        }
+    }
+}
+
+impl fmt::Display for Route {
+    /// The URL fragment, including the `#`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Route::Plan(prefill) => write!(f, "#/{}", format_prefill_query(prefill)),
+            Route::Live => write!(f, "#/run"),
+            Route::Watch => write!(f, "#/watch"),
+            Route::Library(search) if search.is_empty() => write!(f, "#/runs"),
+            Route::Library(search) => write!(f, "#/runs?q={}", encode_query(search)),
+            Route::Open { runs, titles } => {
+                let pair = |name: &str, value: &String| format!("{name}={}", encode_query(value));
+                let runs = runs.iter().map(|run| pair("run", run));
+                let titles = titles.iter().map(|title| pair("title", title));
+                write!(f, "#/open?{}", runs.chain(titles).collect::<Vec<_>>().join("&"))
+            }
+            Route::Linked(run) => write!(f, "#/link?run={}", encode_query(run)),
+            Route::Result(id) => write!(f, "#/run/{id}"),
+            Route::Experiment(None) => write!(f, "#/experiment"),
+            Route::Experiment(Some(id)) => write!(f, "#/experiment/{id}"),
+            Route::Compare(compared_runs) => write!(f, "#/compare/{compared_runs}"),
+            Route::Trend(TrendQuery { ids, search, by_time }) => {
+                let ids =
+                    if ids.is_empty() { String::new() } else { format!("/{}", ids.join(",")) };
+                let mut pairs = Vec::new();
+                if !search.is_empty() {
+                    pairs.push(format!("q={}", encode_query(search)));
+                }
+                if *by_time {
+                    pairs.push("by=time".into());
+                }
+                let mark = if pairs.is_empty() { "" } else { "?" };
+                write!(f, "#/trend{ids}{mark}{}", pairs.join("&"))
+            }
+            Route::Unknown(hash) => write!(f, "#{hash}"),
+        }
+    }
+}
+
+const MAX_FILES_PER_LINK: usize = 50;
+
+/// Whether a text can be a run's ID: letters, digits, `-`, `_` and `.`, at most 100 characters.
+pub fn is_valid_run_id(text: &str) -> bool {
+    (1..=100).contains(&text.len())
+        && text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.'))
+}
+
+/// All values of a parameter in a query.
+pub(crate) fn query_values(query: &str, key: &str) -> Vec<String> {
+    let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+    let matching = pairs.filter(|(name, _)| *name == key);
+    matching.map(|(_, value)| percent_decode(&value.replace('+', " "))).collect()
+}
+
+/// The items of a comma-separated parameter. Commas within an item are percent-encoded.
+fn query_list_values(query: &str, key: &str) -> Vec<String> {
+    let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+    let matching = pairs.filter(|(name, _)| *name == key);
+    matching.flat_map(|(_, value)| value.split(',')).map(percent_decode).collect()
+}
+
+fn parse_prefill(query: &str) -> PlanPrefill {
+    let mut prefill = PlanPrefill::default();
+    for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
+        match name {
+            "preset" => prefill.preset = Some(percent_decode(value)),
+            "plan" => prefill.plan = Some(percent_decode(value)),
+            "nodes" => prefill.nodes = parse_node_list(value),
+            "dialect" => prefill.protocol = Some(percent_decode(value)),
+            _ => {}
+        }
+    }
+    prefill
+}
+
+/// Reads a comma-separated list of nodes. Some tools percent-encode the whole list once more.
+fn parse_node_list(list: &str) -> Vec<(String, String)> {
+    let is_double_encoded = !list.contains('=') && !list.contains("://");
+    let list = if is_double_encoded { percent_decode(list) } else { list.to_string() };
+    list.split(',').filter(|node| !node.trim().is_empty()).map(parse_node).collect()
+}
+
+/// Reads `n1=http://…`, or an address without a name. A `=` after `://` belongs to the address.
+fn parse_node(text: &str) -> (String, String) {
+    let (name, url) = match text.split_once('=') {
+        Some((name, url)) if !name.contains("://") => (name, url),
+        _ => ("", text),
+    };
+    (percent_decode(name).trim().to_string(), percent_decode(url).trim().to_string())
+}
+
+fn format_prefill_query(prefill: &PlanPrefill) -> String {
+    let mut pairs = Vec::new();
+    if let Some(preset) = &prefill.preset {
+        pairs.push(format!("preset={}", encode_query(preset)));
+    }
+    if let Some(plan) = &prefill.plan {
+        pairs.push(format!("plan={}", encode_query(plan)));
+    }
+    if !prefill.nodes.is_empty() {
+        let list: Vec<_> = prefill
+            .nodes
+            .iter()
+            .map(|(name, url)| format!("{}={}", encode_query(name), encode_query(url)))
+            .collect();
+        pairs.push(format!("nodes={}", list.join(",")));
+    }
+    if let Some(protocol) = &prefill.protocol {
+        pairs.push(format!("dialect={}", encode_query(protocol)));
+    }
+    if pairs.is_empty() { String::new() } else { format!("?{}", pairs.join("&")) }
+}
+
+/// Decodes percent-encoding. Invalid escapes are kept, and invalid UTF-8 is replaced.
+fn percent_decode(text: &str) -> String {
+    let bytes = text.as_bytes();
+    let mut out = Vec::with_capacity(bytes.len());
+    let mut i = 0;
+    while i < bytes.len() {
+        let escape = (bytes[i] == b'%')
+            .then(|| bytes.get(i + 1..i + 3))
+            .flatten()
+            .and_then(|hex| std::str::from_utf8(hex).ok())
+            .and_then(|hex| u8::from_str_radix(hex, 16).ok());
+        match escape {
+            Some(byte) => {
+                out.push(byte);
+                i += 3;
+            }
+            None => {
+                out.push(bytes[i]);
+                i += 1;
+            }
+        }
+    }
+    String::from_utf8_lossy(&out).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn routes_round_trip_through_url() {
+        let prefill = PlanPrefill {
+            preset: Some("quick".into()),
+            plan: Some("a-b_c".into()),
+            nodes: vec![
+                ("n1".into(), "http://127.0.0.1:7101".into()),
+                (String::new(), "http://[::1]:7/a&b".into()),
+            ],
+            protocol: Some("etcd".into()),
+        };
+        for route in [
+            Route::Plan(PlanPrefill::default()),
+            Route::Plan(prefill),
+            Route::Live,
+            Route::Watch,
+            Route::LIBRARY,
+            Route::Library("tag:\"base line\" 50 % + é&#".into()),
+            Route::Result("20261121-a".into()),
+            Route::Linked("1.aB-_.0f".into()),
+            Route::Compare(vec!["a".into(), "b".into(), "c".into()].into()),
+            Route::Compare(
+                ComparedRuns::from(vec!["a".into(), "b".into()]).with_run_moved(1, 0).with_style(
+                    0,
+                    |look| {
+                        look.name = "new, 50 % & more".into();
+                        look.color = 7;
+                    },
+                ),
+            ),
+            Route::Trend(TrendQuery::default()),
+            Route::Trend(TrendQuery { search: "tag:\"a b\"".into(), ..TrendQuery::default() }),
+            Route::Trend(TrendQuery {
+                ids: vec!["a".into()],
+                by_time: true,
+                ..TrendQuery::default()
+            }),
+            Route::Open {
+                runs: vec!["https://a.example/x y.json?z=1&b".into(), "./runs/b.gz".into()],
+                titles: vec!["before + after".into()],
+            },
+            Route::Unknown("/nowhere".into()),
+        ] {
+            assert_eq!(Route::parse(&route.to_string()), route);
+        }
+    }
+
+    #[test]
+    fn parses_hand_typed_urls() {
+        assert_eq!(Route::parse(""), Route::Plan(PlanPrefill::default()));
+        assert_eq!(Route::parse("#"), Route::Plan(PlanPrefill::default()));
+        assert_eq!(Route::parse("#/runs/"), Route::LIBRARY);
+        let Route::Plan(prefill) =
+            Route::parse("#/?nodes=n1=http://127.0.0.1:7101,http://b:1/?x=1&preset=quick")
+        else {
+            unreachable!()
+        };
+        assert_eq!(prefill.nodes[0], ("n1".into(), "http://127.0.0.1:7101".into()));
+        assert_eq!(prefill.nodes[1], (String::new(), "http://b:1/?x=1".into()));
+        assert_eq!(prefill.preset.as_deref(), Some("quick"));
+    }
+
+    #[test]
+    fn node_names_with_special_characters_round_trip() {
+        for (name, url) in [
+            ("a,b=c", "http://a:1/x,y=z"),
+            ("", "http://a/%2C?x=1"),
+            ("50 % & more, http://x = #1", "http://[::1]:7"),
+            ("日本", "kein URL"),
+            ("no address", ""),
+        ] {
+            let nodes = vec![(name.to_string(), url.to_string()), ("n2".into(), "b:1".into())];
+            let route = Route::Plan(PlanPrefill { nodes, ..PlanPrefill::default() });
+            assert_eq!(Route::parse(&route.to_string()), route, "{route}");
+            // Some tools encode the list as a whole.
+            let text = route.to_string();
+            let (before, list) = text.split_once("nodes=").unwrap();
+            let whole = format!("{before}nodes={}", encode_query(list));
+            assert_eq!(Route::parse(&whole), route, "{whole}");
+        }
+        let nodes = |list: &str| match Route::parse(&format!("#/?nodes={list}")) {
+            Route::Plan(prefill) => prefill.nodes,
+            _ => unreachable!(),
+        };
+        let two = [("n1", "http://a:1"), ("", "b:2")].map(|(n, u)| (n.to_string(), u.to_string()));
+        assert_eq!(nodes("n1=http://a:1,b:2,"), two);
+        assert_eq!(nodes("n1%3Dhttp%3A%2F%2Fa%3A1%2Cb%3A2"), two);
+    }
+
+    #[test]
+    fn reports_invalid_nodes_in_link() {
+        let problems = |list: &str| match Route::parse(&format!("#/?nodes={list}")) {
+            Route::Plan(prefill) => prefill.node_problems(),
+            _ => unreachable!(),
+        };
+        assert_eq!(problems("n1=http://a,b:1"), Vec::<String>::new());
+        let found = problems("http://a,n2=ftp://b,n3=");
+        assert_eq!(found.len(), 2, "{found:?}");
+        assert!(found[0].starts_with("The link's node 2 “n2”: the address “ftp://b” has the"));
+        assert!(found[1].starts_with("The link's node 3 “n3”: the address “” is empty"));
+        assert_eq!(problems(&vec!["a:1"; MAX_NODES].join(",")), Vec::<String>::new());
+        let many = problems(&vec!["a:1"; MAX_NODES + 1].join(","));
+        assert!(many.len() == 1 && many[0].contains("65 nodes: up to 64"), "{many:?}");
+    }
+
+    #[test]
+    fn malformed_urls_parse_as_unknown_route() {
+        for hash in [
+            "#/run/a/b",
+            "#/open",
+            "#/open?title=x",
+            "#/compare/one",
+            "#/compare/",
+            "#/run/a%2Fb",
+            "#/compare/a,<b>",
+            "#/trend/a,",
+            "#/%",
+            "#/%zz",
+        ] {
+            assert!(matches!(Route::parse(hash), Route::Unknown(_)), "{hash}");
+        }
+        assert_eq!(percent_decode("%C3%A9%"), "é%");
+        assert_eq!(percent_decode("%é"), "%é");
+    }
+}

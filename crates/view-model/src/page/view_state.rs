@@ -1,0 +1,195 @@
+//! The state of a result's view, stored in the URL's query: the tab, the latency measure, the
+//! selection and the hidden series. It therefore survives reloads, the back button and links. No
+//! browser APIs are used here.
+//!
+//! Unknown parameters are preserved after the known ones, so the run in a shared link stays the
+//! last parameter. If the link is truncated, part of the run is missing, which is detected.
+
+use std::collections::BTreeMap;
+
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::view::Measure;
+use fwit_plan::protocol::encode_query;
+
+use super::route::query_values;
+
+/// Further values in a URL are ignored.
+const MAX_VALUES_PER_PARAMETER: usize = 100;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ResultTab {
+    /// The tables by operation, and where the time goes.
+    #[default]
+    Operations,
+    /// Tables by node, and the nodes' connections.
+    Nodes,
+    /// The clients and their latency groups.
+    Clients,
+    /// Failed requests.
+    Errors,
+    /// Elections, faults, checks, subscribers.
+    Events,
+    Charts,
+    /// Statistical tests and confidence intervals.
+    Statistics,
+    /// Browser, machine and plan.
+    Details,
+    /// All tabs, one below the other.
+    All,
+}
+
+impl ResultTab {
+    /// In the order of the page.
+    pub const ALL: [ResultTab; 9] = [
+        ResultTab::Operations,
+        ResultTab::Nodes,
+        ResultTab::Clients,
+        ResultTab::Errors,
+        ResultTab::Events,
+        ResultTab::Charts,
+        ResultTab::Statistics,
+        ResultTab::Details,
+        ResultTab::All,
+    ];
+
+    /// Existing links use this name, so it must not change.
+    fn url_name(self) -> String {
+        format!("{self:?}").to_ascii_lowercase()
+    }
+
+    /// Its label on the page.
+    pub fn label(self) -> &'static str {
+        match self {
+            ResultTab::Operations => "Operations",
+            ResultTab::Nodes => "Nodes",
+            ResultTab::Clients => "Clients",
+            ResultTab::Errors => "Errors",
+            ResultTab::Events => "Events",
+            ResultTab::Charts => "Charts",
+            ResultTab::Statistics => "Statistics",
+            ResultTab::Details => "Details",
+            ResultTab::All => "All",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ResultViewState {
+    /// `show=nodes`: the selected tab.
+    pub tab: ResultTab,
+    /// `measure=response`: the latency in tables and charts.
+    pub measure: Measure,
+    /// `at=10-20`, `op=get`, `node=n1`: the selection.
+    pub selection: RunSelection,
+    /// `hide=p99@Latency`: hidden series, by the title of their chart.
+    pub hidden: BTreeMap<String, Vec<String>>,
+}
+
+impl Default for ResultViewState {
+    fn default() -> ResultViewState {
+        let selection = RunSelection::default();
+        let (tab, hidden) = (ResultTab::default(), BTreeMap::new());
+        ResultViewState { tab, measure: Measure::Cluster, selection, hidden }
+    }
+}
+
+/// The query parameters that hold the view state.
+const QUERY_PARAMETERS: [&str; 6] = ["show", "measure", "at", "op", "node", "hide"];
+
+impl ResultViewState {
+    /// Parses the state from a URL fragment. Invalid values are ignored.
+    pub fn from_fragment(hash: &str) -> ResultViewState {
+        let query = hash.split_once('?').map_or("", |(_, query)| query);
+        let first = |name: &str| query_values(query, name).into_iter().next();
+        let measure = first("measure")
+            .and_then(|name| Measure::ALL.into_iter().find(|measure| measure.name() == name));
+        let seconds = first("at").and_then(|at| {
+            let (from, to) = at.split_once('-')?;
+            let (from, to) = (from.parse().ok()?, to.parse().ok()?);
+            (from < to).then_some((from, to))
+        });
+        let names = |name: &str| {
+            query_values(query, name).into_iter().take(MAX_VALUES_PER_PARAMETER).collect()
+        };
+        let mut hidden: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for text in query_values(query, "hide").into_iter().take(MAX_VALUES_PER_PARAMETER) {
+            // Titles are defined by the page, and do not contain @.
+            if let Some((series, title)) = text.rsplit_once('@') {
+                hidden.entry(title.to_string()).or_default().push(series.to_string());
+            }
+        }
+        let tab = first("show").and_then(|label| {
+            ResultTab::ALL.into_iter().find(|tab| tab.url_name().eq_ignore_ascii_case(&label))
+        });
+        ResultViewState {
+            tab: tab.unwrap_or_default(),
+            measure: measure.unwrap_or(Measure::Cluster),
+            selection: RunSelection { seconds, ops: names("op"), nodes: names("node") },
+            hidden,
+        }
+    }
+
+    /// Returns the URL fragment `hash` with its view state replaced by this one.
+    pub fn apply_to_fragment(&self, hash: &str) -> String {
+        let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
+        let mut pairs = Vec::new();
+        let mut put =
+            |name: &str, value: &str| pairs.push(format!("{name}={}", encode_query(value)));
+        if self.tab != ResultTab::default() {
+            put("show", &self.tab.url_name());
+        }
+        if self.measure != Measure::Cluster {
+            put("measure", self.measure.name());
+        }
+        if let Some((from, to)) = self.selection.seconds {
+            put("at", &format!("{from}-{to}"));
+        }
+        self.selection.ops.iter().for_each(|op| put("op", op));
+        self.selection.nodes.iter().for_each(|node| put("node", node));
+        for (title, series) in &self.hidden {
+            series.iter().for_each(|series| put("hide", &format!("{series}@{title}")));
+        }
+        let is_unrelated = |pair: &&str| {
+            let name = pair.split('=').next().unwrap_or_default();
+            !pair.is_empty() && !QUERY_PARAMETERS.contains(&name)
+        };
+        pairs.extend(query.split('&').filter(is_unrelated).map(ToString::to_string));
+        if pairs.is_empty() { path.to_string() } else { format!("{path}?{}", pairs.join("&")) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn view_state_round_trips_through_url() {
+        let state = ResultViewState {
+            tab: ResultTab::Nodes,
+            measure: Measure::Response,
+            selection: RunSelection {
+                seconds: Some((3, 20)),
+                ops: vec!["get".into(), "a&b=c".into()],
+                nodes: vec!["n 1".into()],
+            },
+            hidden: BTreeMap::from([("Latency, 50 %".into(), vec!["p50".into(), "a@b".into()])]),
+        };
+        let hash = state.apply_to_fragment("#/link?op=old&run=1.abc_-.0f");
+        assert!(
+            hash.starts_with("#/link?show=nodes&measure=response&at=3-20&op=get&op="),
+            "{hash}"
+        );
+        assert!(hash.ends_with("&run=1.abc_-.0f"), "{hash}");
+        assert_eq!(ResultViewState::from_fragment(&hash), state);
+        assert_eq!(ResultViewState::default().apply_to_fragment(&hash), "#/link?run=1.abc_-.0f");
+        assert_eq!(ResultViewState::default().apply_to_fragment("#/run/a?at=1-2"), "#/run/a");
+    }
+
+    #[test]
+    fn ignores_invalid_parameters() {
+        for query in ["", "?at=9-3&measure=x&hide=Latency", "?at=a-b&hide=", "?at&op&hide=x"] {
+            let state = ResultViewState::from_fragment(&format!("#/run/a{query}"));
+            assert_eq!(state, ResultViewState::default(), "{query}");
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! Presents the progress of a run that other browsers are executing.
+
+use fwit_analysis::run::remote_progress::{
+    BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
+};
+use fwit_analysis::run::view::LiveRunPhase;
+use fwit_quantities::units::{Micros, format_three_digits};
+
+use crate::number_format::{format_clock_time, format_integer, format_ms};
+use crate::run::messages;
+
+/// One browser's cells.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WatchedBrowserRow {
+    pub name: String,
+    /// What it is doing, or why it left.
+    pub status: String,
+    /// Whether that is a problem.
+    pub is_warning: bool,
+    /// Successful requests, their rate per second, failed requests, p50 and p99 in ms, and requests
+    /// in flight.
+    pub cells: [String; 6],
+}
+
+/// Headings of [`WatchedBrowserRow::cells`].
+pub const WATCH_HEADINGS: [&str; 6] =
+    ["answers", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
+
+pub fn watched_browser_rows(progress: &RemoteProgress) -> Vec<WatchedBrowserRow> {
+    progress.browsers.iter().map(watched_browser_row).collect()
+}
+
+fn watched_browser_row(browser: &BrowserProgress) -> WatchedBrowserRow {
+    let status = match &browser.state {
+        RemoteBrowserState::Starting => "starting".into(),
+        RemoteBrowserState::Running => "runs".into(),
+        RemoteBrowserState::Done => "done".into(),
+        RemoteBrowserState::Gone(reason) => {
+            let reason = reason.trim_end_matches('.');
+            let data_note = if browser.has_checkpoint {
+                "its part until then counts"
+            } else {
+                "nothing is kept"
+            };
+            format!("went away: {reason}; {data_note}")
+        }
+    };
+    WatchedBrowserRow {
+        name: browser.name.clone(),
+        status,
+        is_warning: matches!(browser.state, RemoteBrowserState::Gone(_)),
+        cells: progress_cells(&browser.numbers),
+    }
+}
+
+/// The metrics of one browser, or of all together, in the order of [`WATCH_HEADINGS`].
+pub fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
+    let time =
+        |time: Option<Micros>| time.map_or_else(|| "–".into(), |time| format_ms(time.0 as f64));
+    [
+        format_integer(numbers.answers),
+        format_three_digits(numbers.rate_per_s),
+        format_integer(numbers.errors),
+        time(numbers.p50),
+        time(numbers.p99),
+        format_integer(numbers.in_flight.into()),
+    ]
+}
+
+/// The current period of an experiment, as a prefix: `pair 2 of 6, sticky: `. Empty for a plan.
+pub fn period_prefix(progress: &RemoteProgress) -> String {
+    progress.period.as_ref().map_or_else(String::new, |period| {
+        format!("pair {} of {}, {}: ", period.pair, period.pairs, period.variant)
+    })
+}
+
+/// The progress: `measuring, 0:12 of 0:30`. For an experiment, the pair and the variant come first.
+pub fn progress_label(progress: &RemoteProgress) -> String {
+    let period = period_prefix(progress);
+    let phase = messages::phase_label(progress.phase, false);
+    if progress.phase == LiveRunPhase::Starting {
+        return format!("{period}{phase}");
+    }
+    let (elapsed, total) = (progress.elapsed.min(progress.total), progress.total);
+    format!("{period}{phase}, {} of {}", format_clock_time(elapsed.0), format_clock_time(total.0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::remote_progress::PeriodProgress;
+
+    #[test]
+    fn formats_browser_rows_and_progress() {
+        let numbers = ProgressStats {
+            rate_per_s: 12.34,
+            answers: 1_234,
+            p50: Some(Micros(4_200)),
+            in_flight: 3,
+            ..ProgressStats::default()
+        };
+        let gone = RemoteBrowserState::Gone("it did not answer.".into());
+        let seen = |state| BrowserProgress {
+            name: "browser 1".into(),
+            state,
+            phase: LiveRunPhase::Measuring,
+            has_checkpoint: true,
+            numbers,
+        };
+        let progress = RemoteProgress {
+            phase: LiveRunPhase::Measuring,
+            elapsed: Micros::from_secs(12.0),
+            total: Micros::from_secs(30.0),
+            browsers: vec![seen(RemoteBrowserState::Running), seen(gone)],
+            ..RemoteProgress::default()
+        };
+        let rows = watched_browser_rows(&progress);
+        assert_eq!(rows[0].cells, ["1234", "12.3", "0", "4.20", "–", "3"]);
+        assert!(!rows[0].is_warning && rows[1].is_warning);
+        assert_eq!(rows[1].status, "went away: it did not answer; its part until then counts");
+        assert_eq!(progress_label(&progress), "measuring, 0:12 of 0:30");
+        let period = PeriodProgress { variant: "a".into(), pair: 2, pairs: 6, left: Micros::ZERO };
+        let progress = RemoteProgress { period: Some(period), ..progress };
+        assert_eq!(progress_label(&progress), "pair 2 of 6, a: measuring, 0:12 of 0:30");
+        assert_eq!(progress_label(&RemoteProgress::default()), "starting");
+    }
+}

@@ -1,0 +1,195 @@
+//! The latency that the browser itself adds to a request: its description, the marks on affected
+//! percentiles in tables, and the hosts on which it may be measured.
+
+use fwit_analysis::run::view::{
+    BrowserCalibration, Measure, PERCENTILES, PercentileVisibility, RunView, StatsRow, shown,
+};
+use fwit_plan::plan::BaseUrl;
+use fwit_quantities::units::Micros;
+
+use super::table_cells::StatColumn;
+
+/// Percentiles below this multiple of the browser overhead are marked.
+const OVERHEAD_MARK_FACTOR: u64 = 10;
+/// Appended to a value that the browser overhead may distort.
+pub const OVERHEAD_MARK: &str = "†";
+/// Explains the mark in tooltips and to screen readers.
+pub const OVERHEAD_MARK_DESCRIPTION: &str = "less than ten times what this browser adds";
+
+/// The latency of a request in this browser, measured against a no-op server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BrowserOverhead {
+    pub p50_us: u64,
+    /// Number of simultaneous requests in the measurement.
+    pub in_flight: u32,
+    /// Whether it was measured with the page's clock, like the run's times. Otherwise with the
+    /// browser's timing entries.
+    pub by_page_clock: bool,
+}
+
+impl BrowserOverhead {
+    /// `by_page_clock` says whether the run was timed with the page's clock. Older files have no
+    /// values for concurrent requests, so the overhead of a single request is used for them.
+    pub fn from_calibration(
+        calibration: &BrowserCalibration,
+        by_page_clock: bool,
+    ) -> BrowserOverhead {
+        let wire = calibration.service_p50_us.filter(|_| !by_page_clock);
+        let page = calibration.page_p50_us;
+        let (us, in_flight) = match wire.or(page) {
+            Some(us) => (us, calibration.in_flight),
+            None => (calibration.overhead_p50_us, 1),
+        };
+        BrowserOverhead { p50_us: us, in_flight, by_page_clock: wire.is_none() }
+    }
+
+    /// Whether a cell is a percentile that includes the service time and is small enough for the
+    /// browser overhead to matter.
+    pub fn should_mark(self, column: StatColumn, row: &StatsRow, measure: Measure) -> bool {
+        let StatColumn::Percentile(i) = column else { return false };
+        let summary = row.latency(measure);
+        let (Some(&p), Some(&value)) = (PERCENTILES.get(i), summary.at_us.get(i)) else {
+            return false;
+        };
+        measure != Measure::Wait
+            && shown(p, summary.count) != PercentileVisibility::Hidden
+            && value < OVERHEAD_MARK_FACTOR * self.p50_us
+    }
+
+    /// The explanation below a table with marks.
+    pub fn legend_text(self) -> String {
+        format!(
+            "{OVERHEAD_MARK} marks percentiles below {}, ten times what this browser adds: a good part of \
+             them may be the browser's.",
+            Micros(OVERHEAD_MARK_FACTOR * self.p50_us)
+        )
+    }
+
+    fn description(self) -> String {
+        let how = match self.in_flight {
+            1 => "one at a time".to_string(),
+            6 => "at six in flight".into(),
+            n => format!("at {n} in flight"),
+        };
+        let clock = if self.by_page_clock { ", by the page's clock" } else { "" };
+        format!(
+            "This browser adds about {} to a request, measured {how} against its own server{clock}.",
+            Micros(self.p50_us)
+        )
+    }
+}
+
+/// The browser overhead in a run's latencies. `None` if it is unknown or the cluster was simulated.
+pub fn run_browser_overhead(run: &RunView) -> Option<BrowserOverhead> {
+    let calibration = run.health.calibration.as_ref().filter(|_| !is_simulated(run))?;
+    let sources = run.time_sources;
+    Some(BrowserOverhead::from_calibration(calibration, sources.page_clock > sources.wire))
+}
+
+/// The note shown with the service times. `None` for simulated and native runs.
+pub fn describe_browser_overhead(run: &RunView) -> Option<String> {
+    let unknown = "The browser's own delay is unknown. “Measure browser overhead” measures it.";
+    let known =
+        run_browser_overhead(run).map_or_else(|| unknown.into(), BrowserOverhead::description);
+    (!is_simulated(run) && !run.is_native()).then_some(known)
+}
+
+fn is_simulated(run: &RunView) -> bool {
+    run.environment.iter().any(|(label, text)| label == "cluster" && text == "simulated")
+}
+
+/// Checks that a page served from `host` (including the port) may send load to its own server. Only
+/// loopback hosts are allowed.
+pub fn check_calibration_allowed(host: &str) -> Result<(), String> {
+    let url = BaseUrl::parse(&format!("http://{host}"));
+    if url.is_ok_and(|url| url.is_loopback()) {
+        return Ok(());
+    }
+    Err(format!(
+        "Not measured: this page comes from {host}, and fwit loads no host that you did not \
+         name. Open it from this machine: cargo xtask demo."
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::view::TimeSourceCounts;
+
+    fn sample_calibration() -> BrowserCalibration {
+        BrowserCalibration {
+            requests_per_s: 1_450.0,
+            overhead_p50_us: 610,
+            overhead_p99_us: 1_900,
+            in_flight: 6,
+            service_p50_us: Some(900),
+            page_p50_us: Some(4_000),
+            ..BrowserCalibration::default()
+        }
+    }
+
+    #[test]
+    fn allows_calibration_only_on_loopback_hosts() {
+        for host in ["localhost:8080", "127.0.0.1:8290", "[::1]:80", "l1.localhost", "127.0.0.1"] {
+            assert_eq!(check_calibration_allowed(host), Ok(()), "{host}");
+        }
+        for host in ["fwit.example.org", "192.168.1.7:8080", "localhost.example.org", "127.a.org"] {
+            let message = check_calibration_allowed(host).unwrap_err();
+            assert!(
+                message.contains(&format!("comes from {host},")) && message.contains("xtask demo")
+            );
+        }
+        assert!(check_calibration_allowed("").is_err());
+    }
+
+    #[test]
+    fn description_states_how_overhead_was_measured() {
+        let mut run = sample_run_view("a", 1.0);
+        let unknown = describe_browser_overhead(&run).unwrap();
+        assert!(unknown.contains("is unknown") && run_browser_overhead(&run).is_none());
+        run.health.calibration = Some(sample_calibration());
+        assert_eq!(
+            describe_browser_overhead(&run).unwrap(),
+            "This browser adds about 900 µs to a request, measured at six in flight against its \
+             own server."
+        );
+        run.time_sources = TimeSourceCounts { wire: 1, page_clock: 1_999 };
+        let text = describe_browser_overhead(&run).unwrap();
+        assert!(text.contains("about 4.00 ms") && text.ends_with("by the page's clock."), "{text}");
+        // Older files only have the overhead of a single request.
+        let old =
+            BrowserCalibration { service_p50_us: None, page_p50_us: None, ..sample_calibration() };
+        run.health.calibration = Some(old);
+        assert!(
+            describe_browser_overhead(&run)
+                .unwrap()
+                .contains("610 µs to a request, measured one at a time")
+        );
+        run.environment.insert("cluster".into(), "simulated".into());
+        assert_eq!((describe_browser_overhead(&run), run_browser_overhead(&run)), (None, None));
+    }
+
+    #[test]
+    fn marks_percentiles_below_ten_times_overhead() {
+        let mut run = sample_run_view("a", 1.0);
+        run.health.calibration = Some(sample_calibration());
+        let overhead = run_browser_overhead(&run).unwrap();
+        // 4, 8, 9, 20 and 50 ms, against 9 ms.
+        let marks = |measure| {
+            StatColumn::ALL.map(|column| overhead.should_mark(column, &run.total, measure))
+        };
+        let marked = [StatColumn::Percentile(0), StatColumn::Percentile(1)];
+        assert_eq!(marks(Measure::Service), StatColumn::ALL.map(|c| marked.contains(&c)));
+        assert_eq!(marks(Measure::Cluster), marks(Measure::Service));
+        // Wait time does not include the browser overhead, and hidden values are not marked.
+        assert!(!marks(Measure::Wait).contains(&true));
+        let empty = StatsRow::default();
+        assert!(!StatColumn::ALL.iter().any(|c| overhead.should_mark(
+            *c,
+            &empty,
+            Measure::Service
+        )));
+        assert!(overhead.legend_text().contains("below 9.00 ms"));
+    }
+}

@@ -1,0 +1,247 @@
+//! Presents a capacity search: a two-sentence summary, progress messages, and a chart of latency by
+//! request rate.
+
+use fwit_analysis::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
+use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
+use fwit_chart::axis::ChartAxis;
+use fwit_chart::figure::ChartError;
+use fwit_chart::line::LineChart;
+use fwit_chart::number::AxisQuantity;
+use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
+use fwit_quantities::units::{Micros, format_three_digits};
+
+use super::messages::format_planned_duration;
+use crate::charts::{OptionalChart, some_chart};
+use crate::number_format::format_integer;
+
+const MAX_NAMED_NODES: usize = 5;
+
+/// Steps whose rates differ by a smaller ratio are drawn as one point.
+const SAME_RATE_RATIO: f64 = 1.01;
+
+/// A rate with three digits, or as a whole number from 100 on.
+fn format_rate(per_s: f64) -> String {
+    if per_s >= 100.0 { format_integer(per_s.round() as u64) } else { format_three_digits(per_s) }
+}
+
+/// The result in one sentence.
+pub fn capacity_headline(capacity: &CapacityResult) -> String {
+    let CapacityResult { limit, per_s, .. } = capacity;
+    match (capacity.found, capacity.interval_per_s) {
+        (CapacityFinding::Nothing, _) => "No rate was tried to its end.".into(),
+        (CapacityFinding::Missed, _) => {
+            format!("{limit} does not hold even at {} requests/s.", format_rate(*per_s))
+        }
+        (CapacityFinding::Between, Some([low, high])) => format!(
+            "The cluster sustains {} requests/s ({} to {}) with {limit}.",
+            format_rate(*per_s),
+            format_rate(low),
+            format_rate(high)
+        ),
+        _ => format!(
+            "The cluster sustains at least {} requests/s with {limit}.",
+            format_rate(*per_s)
+        ),
+    }
+}
+
+/// What limits the capacity, and how to find out more. `None` if it is unknown.
+pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
+    if capacity.found == CapacityFinding::Missed {
+        let step = capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s))?;
+        return Some(format!("A request takes {} there (median).", Micros(step.p50_us)));
+    }
+    let above = match &capacity.bottleneck {
+        None if capacity.found == CapacityFinding::AtLeast => {
+            let most = format_rate(capacity.at_most_per_s);
+            return Some(if capacity.per_s < capacity.at_most_per_s {
+                "The search ended before a rate was too high.".into()
+            } else {
+                format!("{most} requests/s is the highest rate that was allowed.")
+            });
+        }
+        None => return None,
+        Some(Bottleneck::Client) => {
+            return Some(
+                "Above that, the client was too slow: it can't send more, or other programs kept \
+                 this computer busy. `fwit capacity` sends more than a page."
+                    .into(),
+            );
+        }
+        Some(Bottleneck::Errors(outcome)) => {
+            format!("requests fail first: {}", outcome.label())
+        }
+        Some(Bottleneck::Node { name, leads: true }) => {
+            format!("requests to {name}, the leader, take too long first")
+        }
+        Some(Bottleneck::Node { name, leads: false }) => {
+            format!("requests to {name} take too long first")
+        }
+        Some(Bottleneck::Operation(op)) => format!("“{op}” takes too long first"),
+        Some(Bottleneck::Cluster) => "requests to all nodes take too long".into(),
+    };
+    Some(format!("Above that, {above}."))
+}
+
+/// The step that best represents the latencies at capacity: the median of the steps just below it,
+/// or else the nearest step. A step above capacity is overloaded, so it is the last choice.
+pub fn representative_step(capacity: &CapacityResult) -> Option<&CapacityStep> {
+    let share = |step: &CapacityStep| step.rate_per_s / capacity.per_s;
+    let mut below: Vec<_> =
+        capacity.steps.iter().filter(|step| (0.9..=1.0).contains(&share(step))).collect();
+    below.sort_by_key(|step| step.p99_us);
+    let distance =
+        |step: &&CapacityStep| if share(step) <= 1.0 { 1.0 - share(step) } else { share(step) };
+    let nearest = capacity.steps.iter().min_by(|a, b| distance(a).total_cmp(&distance(b)));
+    below.get(below.len().saturating_sub(1) / 2).copied().or(nearest)
+}
+
+/// The headline followed by the bottleneck.
+pub fn capacity_summary(capacity: &CapacityResult) -> String {
+    [capacity_headline(capacity)]
+        .into_iter()
+        .chain(describe_bottleneck(capacity))
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+/// The load that a search will send, shown before it starts.
+pub fn search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
+    let more = nodes.len().saturating_sub(MAX_NAMED_NODES);
+    let mut names: Vec<String> =
+        nodes.iter().take(MAX_NAMED_NODES).map(ToString::to_string).collect();
+    names.extend((more > 0).then(|| format!("{more} more")));
+    format!(
+        "Sends up to {} requests/s to {}, for at most {}.",
+        format_rate(at_most_per_s),
+        names.join(", "),
+        format_planned_duration(length)
+    )
+}
+
+/// What the search is doing.
+pub fn search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> String {
+    let now = if target_per_s < 0.1 {
+        "Waiting for the cluster to recover".to_string()
+    } else {
+        format!("Trying {} requests/s", format_rate(target_per_s))
+    };
+    match capacity.interval_per_s {
+        Some([low, high]) => {
+            format!(
+                "{now}. The capacity is between {} and {}.",
+                format_rate(low),
+                format_rate(high)
+            )
+        }
+        None if capacity.found == CapacityFinding::AtLeast => {
+            format!("{now}. {} holds up to {}.", capacity.limit, format_rate(capacity.per_s))
+        }
+        None => format!("{now}."),
+    }
+}
+
+/// Latency by request rate, with the confidence interval of the capacity marked.
+pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart, ChartError> {
+    let mut steps: Vec<CapacityStep> = capacity.steps.clone();
+    steps.retain(|step| step.rate_per_s.is_finite() && step.answers_per_s > 0.0);
+    steps.sort_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s));
+    // Steps near the estimate differ by chance, so those with almost the same rate are shown as
+    // their median.
+    let near = |a: &CapacityStep, b: &CapacityStep| b.rate_per_s < SAME_RATE_RATIO * a.rate_per_s;
+    let median = |group: &[CapacityStep]| {
+        let mut group = group.to_vec();
+        group.sort_by_key(|step| step.p99_us);
+        let rate_per_s = group.iter().map(|s| s.rate_per_s).sum::<f64>() / group.len() as f64;
+        CapacityStep { rate_per_s, ..group[group.len() / 2] }
+    };
+    let steps: Vec<CapacityStep> = steps.chunk_by(near).map(median).collect();
+    if steps.len() < 2 {
+        return Ok(None);
+    }
+    let us = |us: u64| (us > 0).then_some(us as f64);
+    let interval = capacity.interval_per_s.map(|[from, to]| HighlightedRange {
+        from,
+        to,
+        label: "capacity".into(),
+        kind: HighlightKind::Event,
+    });
+    let marks = TimeAnnotations {
+        highlights: interval.into_iter().collect(),
+        ..TimeAnnotations::default()
+    };
+    let chart = LineChart::new(
+        "Latency by rate",
+        ChartAxis::linear("requests", AxisQuantity::PerSecond),
+        ChartAxis::log("latency", AxisQuantity::Micros),
+        steps.iter().map(|step| step.rate_per_s).collect(),
+    )?
+    .with_values("p50", steps.iter().map(|step| us(step.p50_us)))?
+    .with_values("p99", steps.iter().map(|step| us(step.p99_us)))?
+    .with_annotations(marks);
+    Ok(some_chart(match parse_threshold(&capacity.limit, &[]) {
+        Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => {
+            chart.with_values("limit", steps.iter().map(|_| Some(limit)))?
+        }
+        _ => chart,
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_quantities::sample::RequestOutcome;
+
+    #[test]
+    fn describes_each_search_outcome() {
+        let mut capacity = CapacityResult {
+            skipped_checks: Vec::new(),
+            limit: "cluster.p99 < 200ms".into(),
+            at_most_per_s: 5_000.0,
+            found: CapacityFinding::Between,
+            per_s: 1_840.4,
+            interval_per_s: Some([1_790.0, 1_881.0]),
+            bottleneck: Some(Bottleneck::Node { name: "n1".into(), leads: true }),
+            steps: Vec::new(),
+        };
+        assert_eq!(
+            capacity_headline(&capacity),
+            "The cluster sustains 1840 requests/s (1790 to 1881) with cluster.p99 < 200ms."
+        );
+        let cause_of = |capacity: &CapacityResult| describe_bottleneck(capacity).unwrap();
+        assert_eq!(
+            cause_of(&capacity),
+            "Above that, requests to n1, the leader, take too long first."
+        );
+        capacity.bottleneck = Some(Bottleneck::Errors(RequestOutcome::RateLimited));
+        assert_eq!(cause_of(&capacity), "Above that, requests fail first: rate limited.");
+        (capacity.found, capacity.interval_per_s, capacity.bottleneck) =
+            (CapacityFinding::AtLeast, None, Some(Bottleneck::Client));
+        assert!(capacity_headline(&capacity).contains("at least 1840 requests/s"));
+        assert!(cause_of(&capacity).starts_with("Above that, the client was too slow"));
+        (capacity.found, capacity.per_s) = (CapacityFinding::Missed, 2.5);
+        capacity.steps =
+            vec![CapacityStep { rate_per_s: 2.5, p50_us: 413_000, ..Default::default() }];
+        assert_eq!(cause_of(&capacity), "A request takes 413 ms there (median).");
+        assert_eq!(
+            capacity_headline(&capacity),
+            "cluster.p99 < 200ms does not hold even at 2.50 requests/s."
+        );
+    }
+
+    #[test]
+    fn representative_step_is_not_above_capacity() {
+        let step =
+            |(rate_per_s, p99_us)| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
+        let steps =
+            [(100.0, 5), (540.0, 300), (550.0, 900), (555.0, 400), (559.0, 3_441)].map(step).into();
+        let capacity = CapacityResult { per_s: 558.0, steps, ..CapacityResult::default() };
+        assert_eq!(representative_step(&capacity).unwrap().p99_us, 400);
+        let far = |share: f64| CapacityStep {
+            rate_per_s: share * capacity.per_s,
+            ..CapacityStep::default()
+        };
+        let coarse = CapacityResult { steps: vec![far(0.6), far(1.2)], ..capacity };
+        assert_eq!(representative_step(&coarse), coarse.steps.first());
+    }
+}

@@ -1,0 +1,103 @@
+//! Describes a run's checks: the overall summary and each individual check.
+
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_quantities::units::capitalize;
+
+use crate::number_format::{format_count, format_integer};
+
+/// How many checks have each status: `1 of 7 checks failed, 2 not checked.`
+pub fn summarize_checks(checks: &[Check]) -> String {
+    let number = |status| checks.iter().filter(|check| check.status == status).count() as u64;
+    let all = format_count(checks.len() as u64, "check");
+    let others = [CheckStatus::Failed, CheckStatus::NotChecked, CheckStatus::Inconclusive];
+    let mut others = others.into_iter().filter(|status| number(*status) > 0);
+    let Some(worst) = others.next() else {
+        return match checks {
+            [_] => "The check passed.".into(),
+            _ => format!("All {all} passed."),
+        };
+    };
+    let rest: String =
+        others.map(|s| format!(", {} {}", format_integer(number(s)), s.label())).collect();
+    format!("{} of {all} {}{rest}.", format_integer(number(worst)), worst.label())
+}
+
+/// A check's name and evidence, and why it does not count if it is waived.
+pub fn describe_check(check: &Check) -> String {
+    let waiver = check.waiver.filter(|_| check.status != CheckStatus::Passed);
+    let waiver = waiver.map(|waiver| format!(" ({})", waiver.label())).unwrap_or_default();
+    format!("{}: {}{waiver}", check.full_name(), check.detail)
+}
+
+/// Describes the most serious check that failed or was not checked. Checks that are not waived take
+/// priority, and among those, fault checks.
+pub fn describe_worst_problem<'a>(
+    checks: impl DoubleEndedIterator<Item = &'a Check>,
+) -> Option<String> {
+    let problems = checks.filter(|check| check.is_failed_or_unchecked()).rev();
+    let worst =
+        problems.max_by_key(|c| (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status))?;
+    Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
+}
+
+/// The headline of a result if a check matters more than the latency: a fault that was not
+/// injected, or incorrect data.
+pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
+    let in_variant = |check: &Check, sentence: &str| match &check.variant {
+        Some(variant) => format!("With {variant}, {sentence}."),
+        None => format!("{}.", capitalize(sentence)),
+    };
+    if let Some(fault) = checks.iter().find(|c| c.is_failed_fault()) {
+        return Some(in_variant(fault, &format!("“{}”: {}", fault.name, fault.detail)));
+    }
+    let failures = [
+        (CheckKind::WritesKept, "the cluster loses acknowledged writes"),
+        (
+            CheckKind::Linearizable,
+            "the cluster loses or reorders values: clients read an old value after a newer one",
+        ),
+        (CheckKind::Counters, "the cluster loses or repeats increments"),
+        (CheckKind::NodesAgree, "the cluster returns wrong data"),
+        (CheckKind::RefusedWrites, "the cluster returns wrong data"),
+        (CheckKind::ValuesMatch, "the cluster returns wrong data"),
+        (CheckKind::ReadsAreFresh, "the cluster returns wrong data"),
+        (CheckKind::EventsDelivered, "the cluster loses events"),
+    ];
+    failures.into_iter().find_map(|(kind, sentence)| {
+        // The last variant comes first, because a failure of the baseline does not count.
+        let failed = checks.iter().rfind(|c| c.kind == kind && c.status == CheckStatus::Failed)?;
+        Some(in_variant(failed, sentence))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+
+    use super::*;
+
+    #[test]
+    fn only_passed_checks_are_summarized_as_passed() {
+        let summarize = |statuses: &[CheckStatus]| {
+            let check = |s: &CheckStatus| Check::new(CheckKind::Threshold, "x").with_result(*s, "");
+            summarize_checks(&statuses.iter().map(check).collect::<Vec<_>>())
+        };
+        assert_eq!(summarize(&[Passed, Passed]), "All 2 checks passed.");
+        assert_eq!(summarize(&[Passed, Inconclusive]), "1 of 2 checks inconclusive.");
+        assert_eq!(
+            summarize(&[NotChecked, Failed, Passed]),
+            "1 of 3 checks failed, 1 not checked."
+        );
+    }
+
+    #[test]
+    fn headline_prefers_failed_fault_to_lost_writes() {
+        let lost = Check::new(CheckKind::WritesKept, "x").with_result(Failed, "");
+        let fault = Check::new(CheckKind::Fault, "at 1s: cut n1").with_result(NotChecked, "no");
+        assert_eq!(failed_check_headline(&[lost.clone(), fault]).unwrap(), "“at 1s: cut n1”: no.");
+        assert_eq!(
+            failed_check_headline(&[lost]).unwrap(),
+            "The cluster loses acknowledged writes."
+        );
+    }
+}

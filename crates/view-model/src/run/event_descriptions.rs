@@ -1,0 +1,299 @@
+//! Describes the events of a run: leaders, elections, write outages, and the metrics before, during
+//! and after each event.
+
+use fwit_analysis::run::view::{
+    EventImpact, LeaderElection, LeadershipHistory, RunView, ThroughputRecovery, TimeRangeStats,
+    TimelineEventKind,
+};
+use fwit_quantities::units::{Micros, format_three_digits};
+
+use crate::number_format::{format_clock_time, format_integer, format_percent};
+
+/// A write outage is attributed to a fault if it begins at most this long after the fault ends.
+const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
+
+/// Describes the effect of the worst fault in the measured window. If the run injected no faults,
+/// elections count as faults.
+pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
+    let of_kind = |kind| {
+        let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.window.warmup_s);
+        measured.filter(|e| e.kind == kind).collect::<Vec<_>>()
+    };
+    let faults = [Some(TimelineEventKind::Fault), None]
+        .into_iter()
+        .map(of_kind)
+        .find(|list| !list.is_empty())?;
+    let no_writes_s = |e: &EventImpact| {
+        let gaps = run.leadership.iter().flat_map(|leadership| &leadership.gaps);
+        let near = gaps.filter(|gap| {
+            gap.until_s >= e.at_s && gap.from_s <= e.until_s + MAX_FAULT_EFFECT_DELAY_S
+        });
+        near.map(|gap| gap.until_s - gap.from_s).reduce(f64::max)
+    };
+    let outage_s = |e: &EventImpact| match e.recovery {
+        ThroughputRecovery::Never => f64::INFINITY,
+        ThroughputRecovery::After(s) => s.max(no_writes_s(e).unwrap_or_default()),
+        ThroughputRecovery::Undisturbed | ThroughputRecovery::Unknown => {
+            no_writes_s(e).unwrap_or_default()
+        }
+    };
+    let worst = faults.iter().max_by(|a, b| outage_s(a).total_cmp(&outage_s(b)))?;
+    let writes =
+        no_writes_s(worst).map(|s| format!("no write was acknowledged for {}", format_duration(s)));
+    let throughput = match worst.recovery {
+        ThroughputRecovery::Unknown => None,
+        ThroughputRecovery::Undisturbed => {
+            writes.is_none().then(|| "throughput stayed above 90 %".into())
+        }
+        ThroughputRecovery::After(s) => {
+            Some(format!("throughput recovered in {}", format_approximate_duration(s)))
+        }
+        ThroughputRecovery::Never => Some("throughput did not recover by the end".into()),
+    };
+    let effects: Vec<String> = writes.into_iter().chain(throughput).collect();
+    let others = match faults.len() {
+        1 => String::new(),
+        n => format!(" This was the worst of {n} faults."),
+    };
+    (!effects.is_empty()).then(|| {
+        format!(
+            "After “{}” at {}, {}.{others}",
+            worst.words,
+            format_elapsed(worst.at_s),
+            effects.join(", and ")
+        )
+    })
+}
+
+/// The leaders, and the effects of elections; one sentence each.
+pub fn describe_leadership(leadership: &LeadershipHistory) -> Vec<String> {
+    let mut sentences = Vec::new();
+    sentences.extend(describe_leader_sequence(leadership));
+    let elections = leadership.elections();
+    sentences.extend(elections.iter().take(20).map(describe_election));
+    if elections.len() > 20 {
+        sentences.push(format!("{} more changes of the leader.", elections.len() - 20));
+    }
+    let is_outside_election = |gap: &&fwit_analysis::run::view::WriteGap| {
+        let of_election = |e: &LeaderElection| e.no_writes_s == Some(gap.until_s - gap.from_s);
+        !elections.iter().any(of_election)
+    };
+    let gaps: Vec<_> = leadership.gaps.iter().filter(is_outside_election).collect();
+    sentences.extend(gaps.iter().take(10).map(|gap| {
+        format!(
+            "No write was acknowledged for {} from {} on.",
+            format_duration(gap.until_s - gap.from_s),
+            format_elapsed(gap.from_s)
+        )
+    }));
+    if gaps.len() > 10 {
+        sentences.push(format!("{} more such gaps.", gaps.len() - 10));
+    }
+    if leadership.writes > 0 {
+        let share = leadership.to_leader as f64 / leadership.writes as f64;
+        let unknown = match leadership.unknown {
+            0 => String::new(),
+            n => format!("; {} more were issued while no leader was known", format_integer(n)),
+        };
+        sentences.push(format!(
+            "{} of {} writes were issued to the leader itself{unknown}.",
+            format_percent(share),
+            format_integer(leadership.writes)
+        ));
+    }
+    sentences
+}
+
+fn describe_leader_sequence(leadership: &LeadershipHistory) -> Option<String> {
+    let mut names: Vec<&String> = leadership.spans.iter().filter_map(|s| s.node.as_ref()).collect();
+    names.dedup();
+    let (first, rest) = names.split_first()?;
+    let terms: Vec<u64> = leadership.spans.iter().filter_map(|s| s.term).collect();
+    let term = match (terms.first(), terms.last()) {
+        (Some(a), Some(b)) if a == b => format!(" (term {a})"),
+        (Some(a), Some(b)) => format!(" (terms {a} to {b})"),
+        _ => String::new(),
+    };
+    let leaderless_s: f64 =
+        leadership.spans.iter().filter(|s| s.node.is_none()).map(|s| s.until_s - s.from_s).sum();
+    let leaderless_text = if leaderless_s > 0.0 {
+        format!("; for {} no node said that it leads", format_duration(leaderless_s))
+    } else {
+        String::new()
+    };
+    Some(if rest.is_empty() && leaderless_s == 0.0 {
+        format!("{first} led throughout{term}.")
+    } else if rest.is_empty() {
+        format!("{first} led{term}{leaderless_text}.")
+    } else {
+        let shown: Vec<&str> = rest.iter().take(8).map(|name| name.as_str()).collect();
+        let more = match rest.len().saturating_sub(8) {
+            0 => String::new(),
+            n => format!(" and so on, {n} more times"),
+        };
+        format!("{first} led first, then {}{more}{term}{leaderless_text}.", shown.join(", "))
+    })
+}
+
+pub(super) fn describe_election_outcome(e: &LeaderElection) -> String {
+    match &e.to {
+        Some(to) if *to == e.from => format!("{to} leads again"),
+        Some(to) => format!("{to} took over from {}", e.from),
+        None => format!("{} stopped leading, and there was no new leader", e.from),
+    }
+}
+
+fn describe_election(e: &LeaderElection) -> String {
+    let to = describe_election_outcome(e);
+    let term = e.term.map(|term| format!(", term {term}")).unwrap_or_default();
+    let mut cost = Vec::new();
+    if e.no_leader_s > 0.0 {
+        cost.push(format!("no leader seen for {}", format_duration(e.no_leader_s)));
+    }
+    cost.extend(e.no_writes_s.map(|s| format!("no acknowledged write for {}", format_duration(s))));
+    let cost = if cost.is_empty() { String::new() } else { format!(": {}", cost.join(", ")) };
+    // A new leader takes over at the end of the time without one.
+    let at_s = if e.to.is_some() { e.at_s + e.no_leader_s } else { e.at_s };
+    format!("At {} {to}{term}{cost}.", format_elapsed(at_s))
+}
+
+/// The cost of redirects. `None` if there were no redirects.
+pub fn describe_redirect_cost(run: &RunView) -> Option<String> {
+    let (redirected, issued) = (run.total.redirected, run.total.issued);
+    if redirected == 0 || issued == 0 {
+        return None;
+    }
+    let share = format_percent(redirected as f64 / issued as f64);
+    // Requests that were not redirected may have searched for the leader, so this is not per
+    // redirect.
+    let cost = run.total.parts.as_ref().map(|parts| {
+        format!(
+            " Finding the leader adds {} to the mean response time.",
+            Micros(parts.redirect_us as u64)
+        )
+    });
+    Some(format!(
+        "{share} of the requests were redirected to the leader.{}",
+        cost.unwrap_or_default()
+    ))
+}
+
+/// A time since the start.
+pub fn format_elapsed(s: f64) -> String {
+    format_clock_time(1_000_000 * (s.max(0.0) as u64))
+}
+
+fn format_duration(s: f64) -> String {
+    Micros((s.max(0.0) * 1e6) as u64).to_string()
+}
+
+/// A duration that was measured in whole seconds.
+fn format_approximate_duration(s: f64) -> String {
+    format!("about {:.0} s", s.max(1.0))
+}
+
+/// The time of an episode: `0:08 to 0:11`.
+pub fn format_episode_time(e: &EventImpact) -> String {
+    if e.until_s - e.at_s < 0.5 {
+        format_elapsed(e.at_s)
+    } else {
+        format!("{} to {}", format_elapsed(e.at_s), format_elapsed(e.until_s))
+    }
+}
+
+/// Formats the throughput, p50, p99 and error count of a time range for a table cell.
+pub fn format_range_metrics(s: Option<&TimeRangeStats>) -> String {
+    let Some(s) = s else { return "–".into() };
+    let latency = s.cluster_us.map(|[p50, p99]| {
+        format!(", p50 {}, p99 {}", Micros(u64::from(p50)), Micros(u64::from(p99)))
+    });
+    let errors = match s.errors {
+        0 => String::new(),
+        1 => ", 1 error".into(),
+        n => format!(", {} errors", format_integer(n)),
+    };
+    format!("{}/s{}{errors}", format_three_digits(s.rate_per_s), latency.unwrap_or_default())
+}
+
+/// How the throughput recovered, for a table.
+pub fn recovery_label(e: &EventImpact) -> String {
+    match e.recovery {
+        ThroughputRecovery::Unknown => "–".into(),
+        ThroughputRecovery::Undisturbed => "no dip below 90 %".into(),
+        ThroughputRecovery::After(s) => format!("after {}", format_approximate_duration(s)),
+        ThroughputRecovery::Never => "not by the end".into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::view::{LeaderSpan, WriteGap};
+
+    fn leader_span(from_s: f64, until_s: f64, node: Option<&str>, term: Option<u64>) -> LeaderSpan {
+        LeaderSpan { from_s, until_s, node: node.map(Into::into), term }
+    }
+
+    #[test]
+    fn describes_stable_leader_in_one_sentence() {
+        let mut l = LeadershipHistory {
+            spans: vec![leader_span(0.0, 60.0, Some("n1"), Some(2))],
+            writes: 2_000,
+            to_leader: 1_900,
+            ..LeadershipHistory::default()
+        };
+        assert_eq!(
+            describe_leadership(&l),
+            [
+                "n1 led throughout (term 2).",
+                "95.0\u{202f}% of 2000 writes were issued to the leader itself."
+            ]
+        );
+        (l.writes, l.spans) = (0, Vec::new());
+        assert!(describe_leadership(&l).is_empty());
+    }
+
+    #[test]
+    fn describes_elections_and_write_outages_with_durations() {
+        let l = LeadershipHistory {
+            spans: vec![
+                leader_span(0.0, 10.0, Some("n1"), Some(1)),
+                leader_span(10.0, 12.5, None, Some(1)),
+                leader_span(12.5, 60.0, Some("n2"), Some(2)),
+            ],
+            gaps: vec![
+                WriteGap { from_s: 9.5, until_s: 12.5 },
+                WriteGap { from_s: 40.0, until_s: 42.0 },
+            ],
+            ..LeadershipHistory::default()
+        };
+        assert_eq!(
+            describe_leadership(&l),
+            [
+                "n1 led first, then n2 (terms 1 to 2); for 2.50 s no node said that it leads.",
+                "At 0:12 n2 took over from n1, term 2: no leader seen for 2.50 s, no acknowledged \
+                 write for 3.00 s.",
+                "No write was acknowledged for 2.00 s from 0:40 on.",
+            ]
+        );
+    }
+
+    #[test]
+    fn formats_range_metrics_and_recovery_for_cells() {
+        let s = TimeRangeStats {
+            seconds: 10,
+            rate_per_s: 123.4,
+            errors: 2,
+            cluster_us: Some([5_000, 12_000]),
+        };
+        assert_eq!(format_range_metrics(Some(&s)), "123/s, p50 5.00 ms, p99 12.0 ms, 2 errors");
+        assert_eq!(format_range_metrics(None), "–");
+        let mut e = EventImpact { at_s: 8.0, until_s: 11.0, ..EventImpact::default() };
+        assert_eq!(
+            (format_episode_time(&e).as_str(), recovery_label(&e).as_str()),
+            ("0:08 to 0:11", "–")
+        );
+        e.recovery = ThroughputRecovery::After(3.5);
+        assert_eq!(recovery_label(&e), "after about 4 s");
+    }
+}

@@ -1,0 +1,187 @@
+//! Describes a run imported from another tool: its badges, and why some views are unavailable.
+
+use fwit_analysis::run::view::{ImportSource, LatencyDetail, OmissionCorrection, RunView};
+
+/// A badge: its text, an explanation, and whether it is a warning.
+pub type SourceBadge = (String, &'static str, bool);
+
+pub fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
+    let tool = match &source.version {
+        Some(version) => format!("{} {version}, {}", source.tool, source.form),
+        None => format!("{}, {}", source.tool, source.form),
+    };
+    let (carries, detail_explanation, coarse) = detail_level_badge(source.carries);
+    let (corrected, correction_explanation, is_uncertain) =
+        omission_correction_badge(source.corrected);
+    vec![
+        (tool, "The tool that made this run, and which of its files was opened.", false),
+        (carries.into(), detail_explanation, coarse),
+        (
+            format!("times in {}", source.unit),
+            "How the file writes durations: finer differences are not in it.",
+            false,
+        ),
+        (corrected.into(), correction_explanation, is_uncertain),
+    ]
+}
+
+/// The label of the button that imports a file again with another interpretation, identified by
+/// `name`.
+pub fn reimport_button_label(name: &str) -> Option<&'static str> {
+    Some(match name {
+        "s" => "Read times as seconds",
+        "ms" => "Read times as milliseconds",
+        "us" => "Read times as microseconds",
+        "ns" => "Read times as nanoseconds",
+        "day-first" => "Read dates as day/month",
+        "month-first" => "Read dates as month/day",
+        "decimal-comma" => "Read 1,234 as 1.234",
+        "decimal-point" => "Read 1,234 as 1234",
+        _ => return None,
+    })
+}
+
+fn detail_level_badge(carries: LatencyDetail) -> (&'static str, &'static str, bool) {
+    match carries {
+        LatencyDetail::Samples => ("every request", "The file lists each request.", false),
+        LatencyDetail::Histogram => {
+            ("histogram", "The file has the latencies as a histogram.", false)
+        }
+        LatencyDetail::Percentiles => (
+            "percentiles only",
+            "The file has some percentiles: they can't be added up or split.",
+            true,
+        ),
+        LatencyDetail::Means => {
+            ("means only", "The file has counts and means: nothing is known of the spread.", true)
+        }
+    }
+}
+
+fn omission_correction_badge(corrected: OmissionCorrection) -> (&'static str, &'static str, bool) {
+    match corrected {
+        OmissionCorrection::Corrected => (
+            "corrected for omission",
+            "Latencies are from when each request was due, so waiting for slow ones counts.",
+            false,
+        ),
+        OmissionCorrection::Uncorrected => (
+            "not corrected",
+            "Latencies are from when each request was sent: requests that a slow answer held back \
+             are not in them (coordinated omission).",
+            false,
+        ),
+        OmissionCorrection::Unknown => (
+            "correction unknown",
+            "The file does not say whether latencies were corrected for coordinated omission.",
+            true,
+        ),
+    }
+}
+
+/// What the tool measures as latency, in one sentence.
+pub fn describe_latency_definition(source: &ImportSource) -> String {
+    format!("What {} measures as latency: {}.", source.tool, source.latency)
+}
+
+/// Views that the file has no data for, each with the reason.
+pub fn unavailable_views(view: &RunView) -> Vec<(&'static str, String)> {
+    let Some(source) = &view.source else { return Vec::new() };
+    let file = "This file";
+    let mut list = vec![(
+        "Where the time goes",
+        format!("{file} does not split waiting, redirects and service as fwit does."),
+    )];
+    if view.seconds.is_empty() {
+        list.push(("Over time", format!("{file} has no times of single requests or seconds.")));
+    } else if view.seconds.iter().all(|s| s.cluster_us.is_none()) {
+        list.push(("Latency over time", format!("{file} has counts by second, no latencies.")));
+    }
+    match source.carries {
+        LatencyDetail::Samples | LatencyDetail::Histogram => {}
+        LatencyDetail::Percentiles => {
+            list.push(("Histogram and heat map", format!("{file} has percentiles only.")));
+        }
+        LatencyDetail::Means => {
+            list.push((
+                "Percentiles, histogram and heat map",
+                format!("{file} has counts and means only."),
+            ));
+        }
+    }
+    if view.clients.is_empty() {
+        list.push(("Clients", format!("{file} does not say who sent a request.")));
+    }
+    if view.total.issued == 0 {
+        list.push(("Throughput and errors", format!("{file} does not count requests.")));
+    }
+    list.push((
+        "Health of the instrument",
+        format!("{} does not say whether it was itself the limit.", source.tool),
+    ));
+    list
+}
+
+/// Files without a start time are dated to the Unix epoch.
+pub fn has_start_time(started_at: &str) -> bool {
+    !started_at.starts_with("1970-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+
+    fn imported_run(carries: LatencyDetail) -> RunView {
+        let source = ImportSource {
+            tool: "k6".into(),
+            version: Some("1.1.0".into()),
+            form: "summary".into(),
+            file: "a.json".into(),
+            unit: "ms".into(),
+            carries,
+            corrected: OmissionCorrection::Uncorrected,
+            latency: "from the first byte sent to the last byte received".into(),
+            warnings: Vec::new(),
+            readings: Vec::new(),
+        };
+        let mut run = sample_run_view("a", 1.0);
+        run.source = Some(source);
+        run
+    }
+
+    #[test]
+    fn lists_unavailable_views_with_reasons() {
+        let view = imported_run(LatencyDetail::Percentiles);
+        let names: Vec<_> = unavailable_views(&view).into_iter().map(|(name, _)| name).collect();
+        assert_eq!(
+            names,
+            [
+                "Where the time goes",
+                "Over time",
+                "Histogram and heat map",
+                "Clients",
+                "Health of the instrument"
+            ]
+        );
+        assert!(
+            unavailable_views(&view)
+                .iter()
+                .all(|(_, reason)| reason.contains("k6") || reason.contains("This file"))
+        );
+        assert_eq!(unavailable_views(&sample_run_view("own", 1.0)), []);
+    }
+
+    #[test]
+    fn badges_name_tool_unit_and_correction() {
+        let view = imported_run(LatencyDetail::Means);
+        let texts: Vec<_> = source_badges(view.source.as_ref().unwrap())
+            .into_iter()
+            .map(|(text, ..)| text)
+            .collect();
+        assert_eq!(texts, ["k6 1.1.0, summary", "means only", "times in ms", "not corrected"]);
+        assert!(
+            !has_start_time("1970-01-01T00:00:00.000Z") && has_start_time("2026-11-21T10:00:00Z")
+        );
+    }
+}

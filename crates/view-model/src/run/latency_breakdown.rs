@@ -1,0 +1,312 @@
+//! "Where the time goes": the components of the mean response time, as stacked bars and as text.
+
+use fwit_analysis::run::view::{LatencyBreakdown, RunView, StatsRow};
+use fwit_quantities::units::format_three_digits;
+
+/// The largest component is mentioned only if it is at least this fraction of the response time.
+const MIN_NOTABLE_FRACTION: f64 = 0.05;
+
+/// One component of a stacked bar.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LatencySegment {
+    pub name: &'static str,
+    /// An explanation, as a sentence fragment.
+    pub description: &'static str,
+    /// Its index in [`BROWSER_SEGMENTS`], which determines the colour.
+    pub index: usize,
+    pub mean_us: f64,
+}
+
+/// Name and description of each component, in chronological order. If nodes report their processing
+/// time, "node" (server) and "way" (network) replace the service time.
+pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
+    ("wait", "waiting for a connection"),
+    ("redirect", "nodes that sent the request on, and looking for the leader"),
+    ("browser", "in the browser before it was sent: its queue, a connection, a preflight"),
+    ("service", "request start to last byte"),
+    ("way", "service time minus the time that the node reports: network and sockets"),
+    ("node", "what the node says that it took (Server-Timing)"),
+    ("page", "last byte to this page's code"),
+];
+
+/// Like [`BROWSER_SEGMENTS`], for native and simulated runs.
+const NON_BROWSER_SEGMENTS: [(&str, &str); 7] = [
+    ("wait", "waiting for a connection"),
+    ("redirect", "nodes that sent the request on, and looking for the leader"),
+    ("connection", "setting up a connection"),
+    ("service", "request start to last byte"),
+    ("way", "between client and node, there and back"),
+    ("node", "in the node: queue, work, replication"),
+    ("rest", "last byte to the end of the request"),
+];
+
+/// One stacked bar.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LatencyBreakdownBar {
+    /// What the bar represents: an operation, or a run.
+    pub label: String,
+    /// Mean response time, µs.
+    pub response_us: f64,
+    /// The nonzero components, in chronological order.
+    pub segments: Vec<LatencySegment>,
+    /// Number of successful requests.
+    pub successes: u64,
+    /// How many of them were timed with the page's clock, which provides no breakdown.
+    pub unsplit_count: u64,
+}
+
+impl LatencyBreakdownBar {
+    pub fn new(
+        label: impl Into<String>,
+        view: &LatencyBreakdown,
+        has_browser: bool,
+    ) -> LatencyBreakdownBar {
+        let (service, network, server) = match view.server_us {
+            // The node's clock may show more than the service time.
+            Some(server) => {
+                (0.0, view.service_us - server.min(view.service_us), server.min(view.service_us))
+            }
+            None => (view.service_us, 0.0, 0.0),
+        };
+        let values = [
+            view.wait_us,
+            view.redirect_us,
+            view.browser_us,
+            service,
+            network,
+            server,
+            view.page_us,
+        ];
+        let parts = if has_browser { &BROWSER_SEGMENTS } else { &NON_BROWSER_SEGMENTS }
+            .iter()
+            .zip(values)
+            .enumerate()
+            .filter(|(_, (_, us))| *us > 0.0)
+            .map(|(index, (&(name, description), us))| LatencySegment {
+                name,
+                description,
+                index,
+                mean_us: us,
+            });
+        LatencyBreakdownBar {
+            label: label.into(),
+            response_us: view.response_us(),
+            segments: parts.collect(),
+            successes: view.answers,
+            unsplit_count: view.not_split,
+        }
+    }
+
+    /// The part's share of the response time.
+    pub fn segment_fraction(&self, part: &LatencySegment) -> f64 {
+        if self.response_us > 0.0 { part.mean_us / self.response_us } else { 0.0 }
+    }
+
+    /// Describes the bar for screen readers.
+    pub fn accessible_label(&self) -> String {
+        let parts: Vec<String> = self
+            .segments
+            .iter()
+            .map(|p| format!("{} {} ms", p.name, format_segment_ms(p.mean_us)))
+            .collect();
+        format!(
+            "{}: {} ms, of it {}",
+            self.label,
+            format_segment_ms(self.response_us),
+            parts.join(", ")
+        )
+    }
+}
+
+/// Milliseconds with three digits.
+pub fn format_segment_ms(us: f64) -> String {
+    format_three_digits(us / 1e3)
+}
+
+/// The meaning of the bars' colours, in order of time: index, name and explanation. If both real
+/// and simulated runs have a part, the name is that of the real run.
+pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<(usize, &'static str, &'static str)> {
+    let parts = || bars.iter().flat_map(|bar| &bar.segments);
+    (0..BROWSER_SEGMENTS.len())
+        .filter_map(|index| {
+            let here = || parts().filter(|part| part.index == index);
+            let real =
+                here().find(|part| BROWSER_SEGMENTS.get(index).is_some_and(|p| p.0 == part.name));
+            real.or_else(|| here().next()).map(|part| (index, part.name, part.description))
+        })
+        .collect()
+}
+
+/// The bars of a run: one for all operations, then one for each. Empty if no request has a
+/// breakdown.
+pub fn operation_breakdown_bars(
+    total: &StatsRow,
+    by_op: &[StatsRow],
+    has_browser: bool,
+) -> Vec<LatencyBreakdownBar> {
+    let bar = |row: &StatsRow, label: &str| {
+        row.parts.as_ref().map(|p| LatencyBreakdownBar::new(label, p, has_browser))
+    };
+    let all = bar(total, "all");
+    let each = by_op.iter().filter_map(|row| bar(row, row.op.as_deref().unwrap_or_default()));
+    all.into_iter().chain(each).collect()
+}
+
+/// One bar per run, for all its operations.
+pub fn run_breakdown_bars<'a>(
+    runs: impl IntoIterator<Item = (String, &'a RunView)>,
+) -> Vec<LatencyBreakdownBar> {
+    let bar = |(label, run): (String, &RunView)| {
+        run.total
+            .parts
+            .as_ref()
+            .map(|parts| LatencyBreakdownBar::new(label, parts, run.has_browser()))
+    };
+    runs.into_iter().filter_map(bar).collect()
+}
+
+/// Describes the largest component other than the service time, if it is large enough to mention.
+pub fn describe_largest_component(view: &LatencyBreakdown, has_browser: bool) -> Option<String> {
+    let (wait, before, after) = if has_browser {
+        (
+            "waiting for a connection: the browser has six connections to an address",
+            "in the browser, before it sent the request",
+            "in this page, after the answer was there",
+        )
+    } else {
+        ("waiting for a connection", "setting up connections", "after the answer was there")
+    };
+    let parts = [
+        (view.wait_us, wait),
+        (view.redirect_us, "redirects: nodes that sent requests on to the leader"),
+        (view.browser_us, before),
+        (view.page_us, after),
+    ];
+    let (us, description) = parts.into_iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
+    let response = view.response_us();
+    (us >= MIN_NOTABLE_FRACTION * response && us > 0.0).then(|| {
+        format!(
+            "Of a mean response of {} ms, {} ms were service; the largest other part, {} ms, was \
+             {description}.",
+            format_segment_ms(response),
+            format_segment_ms(view.service_us),
+            format_segment_ms(us)
+        )
+    })
+}
+
+/// A note about requests without a breakdown, for the bar with the largest fraction of them. `None`
+/// if there are none.
+pub fn unsplit_requests_note(bars: &[LatencyBreakdownBar]) -> Option<String> {
+    let share = |bar: &LatencyBreakdownBar| bar.unsplit_count as f64 / bar.successes.max(1) as f64;
+    // If shares are equal, the first bar is used: "all" comes before its operations.
+    let worst = bars.iter().rev().max_by(|a, b| share(a).total_cmp(&share(b)))?;
+    (worst.unsplit_count > 0).then(|| {
+        format!(
+            "{} of the answers ({}) were timed by the page's clock: their service has the browser's \
+             and the page's part in it.",
+            crate::number_format::format_percent(share(worst)),
+            worst.label
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn sample_breakdown() -> LatencyBreakdown {
+        LatencyBreakdown {
+            answers: 100,
+            not_split: 0,
+            wait_us: 45_000.0,
+            redirect_us: 7_000.0,
+            browser_us: 500.0,
+            service_us: 24_000.0,
+            page_us: 1_500.0,
+            server_us: Some(20_000.0),
+        }
+    }
+
+    #[test]
+    fn segments_add_up_to_response_time() {
+        for server_us in [Some(20_000.0), None, Some(99_000.0)] {
+            let bar = LatencyBreakdownBar::new(
+                "set",
+                &LatencyBreakdown { server_us, ..sample_breakdown() },
+                true,
+            );
+            let sum: f64 = bar.segments.iter().map(|p| p.mean_us).sum();
+            assert!((sum - 78_000.0).abs() < 1e-6 && bar.response_us == 78_000.0);
+            let shares: f64 = bar.segments.iter().map(|p| bar.segment_fraction(p)).sum();
+            assert!((shares - 1.0).abs() < 1e-12);
+            let names: Vec<_> = bar.segments.iter().map(|p| p.name).collect();
+            assert!(
+                names.is_sorted_by_key(|name| BROWSER_SEGMENTS.iter().position(|p| p.0 == *name))
+            );
+        }
+        let bar = LatencyBreakdownBar::new("set", &sample_breakdown(), true);
+        assert!(
+            bar.accessible_label()
+                .starts_with("set: 78.0 ms, of it wait 45.0 ms, redirect 7.00 ms")
+        );
+    }
+
+    #[test]
+    fn names_largest_component_other_than_service() {
+        assert!(
+            describe_largest_component(&sample_breakdown(), true)
+                .unwrap()
+                .contains("45.0 ms, was waiting for a connection")
+        );
+        let redirected = LatencyBreakdown { wait_us: 0.0, ..sample_breakdown() };
+        assert!(
+            describe_largest_component(&redirected, true)
+                .unwrap()
+                .contains("7.00 ms, was redirects")
+        );
+        let quick = LatencyBreakdown { wait_us: 0.0, redirect_us: 0.0, ..sample_breakdown() };
+        assert_eq!(
+            describe_largest_component(&LatencyBreakdown { page_us: 900.0, ..quick }, true),
+            None
+        );
+        assert_eq!(describe_largest_component(&LatencyBreakdown::default(), true), None);
+    }
+
+    #[test]
+    fn notes_requests_without_breakdown() {
+        let row = |op: Option<&str>, parts| StatsRow {
+            op: op.map(Into::into),
+            parts,
+            ..StatsRow::default()
+        };
+        let half = LatencyBreakdown { not_split: 50, ..sample_breakdown() };
+        let list = operation_breakdown_bars(
+            &row(None, Some(half)),
+            &[row(Some("get"), Some(sample_breakdown()))],
+            true,
+        );
+        assert_eq!(list.iter().map(|b| b.label.as_str()).collect::<Vec<_>>(), ["all", "get"]);
+        assert!(unsplit_requests_note(&list).unwrap().starts_with("50"));
+        assert_eq!(unsplit_requests_note(&list[1..]), None);
+        assert_eq!(operation_breakdown_bars(&row(None, None), &[], true), Vec::new());
+    }
+
+    #[test]
+    fn non_browser_run_has_no_browser_segment() {
+        let bar = |has_browser| LatencyBreakdownBar::new("set", &sample_breakdown(), has_browser);
+        let legend_names = |list: &[LatencyBreakdownBar]| {
+            legend_entries(list).iter().map(|l| l.1).collect::<Vec<_>>()
+        };
+        assert_eq!(legend_names(&[bar(false)])[..3], ["wait", "redirect", "connection"]);
+        assert!(legend_entries(&[bar(false)]).iter().all(|l| !l.2.contains("browser")));
+        assert_eq!(
+            legend_names(&[bar(false), bar(true)]),
+            legend_names(&[bar(true)]),
+            "a browser's bar names them"
+        );
+        assert!(
+            !describe_largest_component(&sample_breakdown(), false).unwrap().contains("browser")
+        );
+    }
+}

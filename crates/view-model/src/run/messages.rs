@@ -1,0 +1,482 @@
+//! Messages and labels that describe plans and runs.
+
+use crate::library::{LibraryCard, LibraryCardKind};
+use crate::number_format;
+use fwit_analysis::run::resource_estimate;
+use fwit_analysis::run::view::{
+    BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
+    LiveRunPhase, LiveSnapshot, PercentileVisibility, RunEndReason, RunView, shown,
+};
+use fwit_plan::plan::{
+    ArrivalDistribution, LoadModel, Plan, SIM_PRESETS, preset_sim_cluster, stages,
+};
+use fwit_plan::protocol::SIMULATED_PROTOCOL;
+use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_run_file::warning::WarningKind;
+
+/// Asks whether to send the API key to these origins, where the nodes report a leader. Returns the
+/// question, and the label of the button that allows it.
+pub fn trust_origins_prompt(origins: &[String]) -> [String; 2] {
+    let them = if origins.len() == 1 { "it" } else { "them" };
+    let text = format!(
+        "The nodes report a leader at {}. The plan does not name {them}, so nothing was sent \
+         there. Send this run's API key there?",
+        origins.join(" and at ")
+    );
+    [text, format!("Trust {them} and start")]
+}
+
+/// A plan in one sentence.
+pub fn describe_plan(plan: &Plan) -> String {
+    let load = &plan.load;
+    let nodes = plan.cluster.nodes.len();
+    let load_text = match load.model {
+        LoadModel::Closed { think, jitter } => {
+            let think = match (think, jitter) {
+                (Micros(0), Micros(0)) => "no think time".to_string(),
+                (think, Micros(0)) => format!("{think} think time"),
+                (think, jitter) => {
+                    format!(
+                        "{}–{} ms think time",
+                        format_ms_one_decimal(think),
+                        format_ms_one_decimal(think + jitter)
+                    )
+                }
+            };
+            if load.stages.is_empty() {
+                format!("{} ({think})", pluralize(load.clients, "client", "clients"))
+            } else {
+                format!("{} clients in stages ({think})", stages::format_stages(&load.stages))
+            }
+        }
+        LoadModel::Open { arrivals, .. } if !load.stages.is_empty() => {
+            let spacing =
+                if arrivals == ArrivalDistribution::Poisson { "Poisson" } else { "constant" };
+            format!(
+                "{} requests/s in stages ({spacing} arrivals)",
+                stages::format_stages(&load.stages)
+            )
+        }
+        LoadModel::Open { rate_per_s, arrivals } => {
+            let spacing = match arrivals {
+                ArrivalDistribution::Poisson => "Poisson",
+                ArrivalDistribution::Constant => "constant",
+            };
+            format!("{} requests/s ({spacing} arrivals)", format_three_digits(rate_per_s))
+        }
+    };
+    let warmup = if load.warmup == Micros::ZERO {
+        String::new()
+    } else {
+        format!(" after {} warm-up", format_planned_duration(load.warmup))
+    };
+    let protocol = &plan.cluster.protocol;
+    let sticky = match (protocol.supports_leader_discovery(), plan.disable_leader_stickiness) {
+        (false, _) => "",
+        (true, true) => "; not leader-sticky",
+        (true, false) => "; leader-sticky",
+    };
+    // The default protocol is not mentioned.
+    let protocol = match protocol.name() {
+        "insi" | SIMULATED_PROTOCOL => String::new(),
+        _ => format!(" of {}", protocol.source_file().title),
+    };
+    let subscribers = match plan.subscribers {
+        0 => String::new(),
+        n => format!(", {}", pluralize(n, "subscriber", "subscribers")),
+    };
+    let simulated = plan.cluster.sim.as_ref().map_or_else(String::new, |sim| {
+        let preset = SIM_PRESETS.iter().find(|p| preset_sim_cluster(p.name).as_ref() == Some(sim));
+        let scenario = preset.map_or("with parameters of its own", |p| p.name);
+        format!("Simulated cluster ({scenario}), nothing is really sent: ")
+    });
+    let verify = if plan.verify { "; checks correctness" } else { "" };
+    format!(
+        "{simulated}{load_text} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}{verify}.",
+        pluralize(nodes as u32, "node", "nodes"),
+        format_planned_duration(load.duration),
+        describe_operation_mix(&plan.mix)
+    )
+}
+
+/// A planned duration, without decimals that are zero.
+pub fn format_planned_duration(t: Micros) -> String {
+    t.to_string().replace(".00 ", " ").replace(".0 ", " ")
+}
+
+/// Milliseconds with at most one decimal.
+fn format_ms_one_decimal(t: Micros) -> String {
+    ((t.as_millis() * 10.0).round() / 10.0).to_string()
+}
+
+fn pluralize(n: u32, one: &str, many: &str) -> String {
+    format!("{n} {}", if n == 1 { one } else { many })
+}
+
+fn describe_operation_mix(mix: &[(String, u32)]) -> String {
+    let enabled: Vec<_> = mix.iter().filter(|(_, weight)| *weight > 0).collect();
+    let even = enabled.windows(2).all(|pair| pair[0].1 == pair[1].1);
+    match enabled.as_slice() {
+        [(op, _)] => format!("{op} only"),
+        _ if even && enabled.len() == mix.len() => {
+            format!("all {} operations evenly", enabled.len())
+        }
+        _ if even && enabled.len() <= 4 => {
+            format!(
+                "{} evenly",
+                enabled.iter().map(|(op, _)| op.as_str()).collect::<Vec<_>>().join(", ")
+            )
+        }
+        _ => enabled
+            .iter()
+            .map(|(op, weight)| format!("{op} {weight}"))
+            .collect::<Vec<_>>()
+            .join(" : "),
+    }
+}
+
+pub fn end_reason_label(ended: RunEndReason) -> &'static str {
+    match ended {
+        RunEndReason::Completed => "completed",
+        RunEndReason::Stopped => "stopped early",
+        RunEndReason::Recovered => "recovered",
+    }
+}
+
+/// A message about an interrupted run, and what was saved of it.
+pub fn recovered_run_message(card: &LibraryCard) -> String {
+    let saved = match (card.kind, card.measured_s) {
+        (LibraryCardKind::Experiment, _) => "its finished pairs are in Runs".to_string(),
+        (LibraryCardKind::Run, s) if s <= 0.0 => "nothing was measured until then".to_string(),
+        (LibraryCardKind::Run, s) => {
+            format!(
+                "{} that were measured are in Runs",
+                format_planned_duration(Micros::from_secs(s.round()))
+            )
+        }
+    };
+    format!("“{}” was cut off: {saved}.", card.name)
+}
+
+/// The space that a plan will need for its file and in memory. `None` if it is small.
+pub fn describe_resource_estimate(plan: &Plan) -> Option<String> {
+    let needs = resource_estimate::estimate_resources(plan);
+    (needs.file_bytes.max(needs.memory_bytes / 8.0) >= MIN_NOTABLE_FILE_BYTES).then(|| {
+        format!(
+            "It may need up to {} as a file and {} of memory.",
+            number_format::format_bytes(needs.file_bytes as u64),
+            number_format::format_bytes(needs.memory_bytes as u64)
+        )
+    })
+}
+
+/// Smaller estimates are not mentioned.
+const MIN_NOTABLE_FILE_BYTES: f64 = 20e6;
+
+/// The warning that another tab of this browser runs a load, with the consequences.
+pub fn other_tab_running_warning(name: &str) -> String {
+    format!(
+        "Another tab of this browser runs “{name}”. Two loads would share this browser's \
+         connections and CPU, and both results would be wrong."
+    )
+}
+
+/// What a run is currently doing. `verify`: whether it checks correctness.
+pub fn phase_label(phase: LiveRunPhase, verify: bool) -> &'static str {
+    match phase {
+        LiveRunPhase::Starting => "starting",
+        LiveRunPhase::Warmup => "warming up",
+        LiveRunPhase::Measuring => "measuring",
+        LiveRunPhase::Draining if verify => "reading every key back, to check correctness",
+        LiveRunPhase::Draining => "waiting for the last answers and events",
+    }
+}
+
+/// A simulation has no measurement to evaluate, but its model may have reached a limit.
+pub fn health_label_and_meaning(
+    verdict: HealthVerdict,
+    simulated: bool,
+) -> (&'static str, &'static str) {
+    match verdict {
+        HealthVerdict::Healthy if simulated => {
+            ("Simulated.", "Nothing was sent: these are the model's numbers.")
+        }
+        _ if simulated => {
+            ("Simulated.", "Nothing was sent: these are the model's numbers. To keep in mind:")
+        }
+        HealthVerdict::Healthy => ("Healthy.", "What sent the load did not distort these results."),
+        HealthVerdict::Doubtful => ("Doubtful.", "One thing may have distorted these results:"),
+        HealthVerdict::NotJudged => ("Not judged.", "Nothing was measured."),
+        HealthVerdict::ClientLimited => ("Client-limited.", "What sent the load limited this run:"),
+    }
+}
+
+/// The health of a measurement in one line: its label and the first reason.
+pub fn health_label_and_reason(
+    health: &GeneratorHealth,
+    simulated: bool,
+) -> (&'static str, String) {
+    let short = health.warnings.iter().find(|warning| warning.kind == WarningKind::TooShort);
+    if let (HealthVerdict::Healthy, Some(hint)) = (health.verdict, short) {
+        return ("Too short.", hint.text.clone());
+    }
+    let (label, meaning) = match health.verdict {
+        // Several warnings give this verdict too, although none of them limits the load.
+        HealthVerdict::ClientLimited if health.limits.is_empty() => {
+            health_label_and_meaning(HealthVerdict::Doubtful, simulated)
+        }
+        other => health_label_and_meaning(other, simulated),
+    };
+    let first = health.limits.iter().chain(&health.timing_warnings).next();
+    let first = first.map(|text| match text.find(". ") {
+        Some(end) => text[..=end].to_string(),
+        None => text.clone(),
+    });
+    (label, first.unwrap_or_else(|| meaning.to_string()))
+}
+
+/// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.
+pub fn run_facts(run: &RunView) -> Vec<String> {
+    let mut facts = Vec::new();
+    if let Some(source) = &run.source {
+        let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
+        return vec![tool.trim().into(), source.form.clone(), format!("from “{}”", source.file)];
+    }
+    if run.capacity.is_some() {
+        facts.push("capacity search".into());
+    } else if run.concurrency.clients > 0 {
+        facts.push(pluralize(run.concurrency.clients, "client", "clients"));
+    }
+    facts.push(pluralize(run.nodes.len() as u32, "node", "nodes"));
+    facts.push(format_planned_duration(Micros::from_secs(run.window.measured_s)));
+    facts.push(if run.is_sticky() { "leader-sticky" } else { "not sticky" }.to_string());
+    if run.is_simulated() {
+        facts.push("simulated".to_string());
+    }
+    if run.is_native() {
+        facts.push("native client".to_string());
+    }
+    if run.ended != RunEndReason::Completed {
+        facts.push(end_reason_label(run.ended).to_string());
+    }
+    facts
+}
+
+/// The speed of the browser, in a sentence.
+pub fn describe_calibration(c: &BrowserCalibration) -> String {
+    let service = c.service_p50_us.map(|us| {
+        format!(
+            " With that many requests at once, the browser adds about {} to each \
+                 (median).",
+            Micros(us)
+        )
+    });
+    format!(
+        "This browser: {}/s at most, {} at a time on one address, against a server that does \
+         nothing.{} One request alone takes {} by the page's clock (p99 {}). This is saved with \
+         your next runs. Keep the load below half of that rate.",
+        format_three_digits(c.requests_per_s),
+        c.in_flight,
+        service.unwrap_or_default(),
+        Micros(c.overhead_p50_us),
+        Micros(c.overhead_p99_us)
+    )
+}
+
+/// Whether charts mark a disturbance. CPU pressure is not marked, because it usually lasts for most
+/// of a run.
+pub fn is_marked_in_charts(annotation: &DisturbanceSpan) -> bool {
+    annotation.kind != DisturbanceKind::Pressure
+}
+
+/// The disturbances that charts over time mark, in a sentence. `None` if there are none.
+pub fn describe_marked_disturbances(annotations: &[DisturbanceSpan]) -> Option<String> {
+    let phrase = |a: &DisturbanceSpan| {
+        if a.until_s - a.at_s < 0.05 {
+            format!("{} at {:.1} s", a.description, a.at_s)
+        } else {
+            format!("{} {:.1} to {:.1} s", a.description, a.at_s, a.until_s)
+        }
+    };
+    let marked: Vec<&DisturbanceSpan> =
+        annotations.iter().filter(|a| is_marked_in_charts(a)).collect();
+    let mut list: Vec<String> = marked.iter().take(8).map(|a| phrase(a)).collect();
+    let more = marked.len().saturating_sub(8);
+    list.extend((more > 0).then(|| format!("{more} more")));
+    (!list.is_empty()).then(|| format!("Marked in the charts: {}.", list.join("; ")))
+}
+
+/// The state of a running test for screen readers: short, and rarely changing.
+pub fn accessible_progress_message(live: &LiveSnapshot) -> String {
+    let done =
+        (10 * live.elapsed_us.min(live.total_us)).checked_div(live.total_us).unwrap_or(0) * 10;
+    let errors = match live.total.errors() {
+        0 => "no errors".to_string(),
+        n => format!("{n} errors"),
+    };
+    let phase = crate::page::plan_form::capitalize(phase_label(live.phase, live.plan.verify));
+    format!("{phase}, {done} percent done, {errors}.")
+}
+
+/// A run's result in one sentence, for its heading and for screen readers.
+pub fn describe_run_totals(view: &RunView) -> String {
+    let cluster = &view.total.cluster;
+    let known = |i: usize, p: f64| {
+        shown(p, cluster.sample_count()) != PercentileVisibility::Hidden
+            && cluster.has_percentile(i)
+            && !cluster.is_percentile_lower_bound(i)
+    };
+    let latency = match (known(0, 0.5), known(3, 0.99)) {
+        _ if view.latencies_include_failures() => String::new(),
+        (false, _) => String::new(),
+        (_, false) => format!(", half of them within {}", Micros(cluster.at_us[0])),
+        _ => format!(
+            ", half of them within {} and 99% within {}",
+            Micros(cluster.at_us[0]),
+            Micros(cluster.at_us[3])
+        ),
+    };
+    let errors = match view.total.errors() {
+        0 => "no errors".to_string(),
+        n => format!(
+            "{} {} ({})",
+            crate::number_format::format_integer(n),
+            if n == 1 { "error" } else { "errors" },
+            crate::number_format::format_percent(view.total.error_share())
+        ),
+    };
+    // Files of other tools may lack the duration of a run.
+    let rate = if view.window.measured_s > 0.0 {
+        let rate = format_three_digits(view.total.rate_per_s);
+        format!(" in {}: {rate} a second", Micros::from_secs(view.window.measured_s))
+    } else {
+        String::new()
+    };
+    let prefix = if view.capacity.is_some() { "All rates together: " } else { "" };
+    let successes_text = match view.total.successes() {
+        1 => "1 answer".to_string(),
+        n => format!("{} answers", crate::number_format::format_integer(n)),
+    };
+    format!(
+        "{prefix}{successes_text}{rate}{latency}; {errors}{}.",
+        crate::run::table_cells::format_non_error_outcomes(&view.total)
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_plan::plan::preset_plan;
+    use fwit_quantities::sample::RequestOutcome;
+    use fwit_run_file::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
+
+    #[test]
+    fn omits_latencies_that_include_failed_requests() {
+        let mut view = fwit_analysis::run::sample::sample_run_view("a", 1.0);
+        assert!(
+            describe_run_totals(&view).contains("half of them within"),
+            "{}",
+            describe_run_totals(&view)
+        );
+        // Files of other tools may have the latencies of all requests.
+        view.source = Some(ImportSource {
+            tool: "JMeter".into(),
+            version: None,
+            form: "CSV".into(),
+            file: "a.jtl".into(),
+            unit: "ms".into(),
+            carries: LatencyDetail::Samples,
+            corrected: OmissionCorrection::Uncorrected,
+            latency: "elapsed".into(),
+            warnings: Vec::new(),
+            readings: Vec::new(),
+        });
+        let successes = view.total.successes();
+        view.total.outcomes[RequestOutcome::Rejected.index()] = 30;
+        view.total.cluster.count = successes + 30;
+        let text = describe_run_totals(&view);
+        assert!(!text.contains("half") && text.contains("30 errors"), "{text}");
+        view.total.cluster.count = successes;
+        assert!(describe_run_totals(&view).contains("half of them within"));
+    }
+
+    #[test]
+    fn recovery_message_states_what_was_saved() {
+        let mut card =
+            LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 9);
+        assert_eq!(
+            recovered_run_message(&card),
+            "“run a” was cut off: 20 s that were measured are in Runs."
+        );
+        card.measured_s = 0.0;
+        assert!(recovered_run_message(&card).ends_with("nothing was measured until then."));
+        card.kind = LibraryCardKind::Experiment;
+        assert!(recovered_run_message(&card).contains("finished pairs"));
+    }
+
+    #[test]
+    fn mentions_memory_only_for_long_plans() {
+        let mut plan = fwit_plan::plan::preset_plan("quick").unwrap();
+        assert_eq!(describe_resource_estimate(&plan), None);
+        plan.load.duration = Micros::from_secs(86_400.0);
+        let text = describe_resource_estimate(&plan).unwrap();
+        assert!(text.starts_with("It may need up to ") && text.contains("as a file"), "{text}");
+    }
+
+    #[test]
+    fn describes_plans_in_one_sentence() {
+        let mut p = preset_plan("fwit-t").unwrap();
+        assert_eq!(
+            describe_plan(&p),
+            "50 clients (10–20 ms think time) on 3 nodes for 10 min after 10 s warm-up; all 9 \
+             operations evenly; leader-sticky, 2 subscribers."
+        );
+        p.load.model =
+            LoadModel::Open { rate_per_s: 200.0, arrivals: ArrivalDistribution::Constant };
+        p.load.warmup = Micros::ZERO;
+        p.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get" || op == "set"));
+        p.disable_leader_stickiness = true;
+        p.subscribers = 0;
+        p.cluster.nodes.truncate(1);
+        assert_eq!(
+            describe_plan(&p),
+            "200 requests/s (constant arrivals) on 1 node for 10 min; set, get evenly; not \
+             leader-sticky."
+        );
+        p.mix[0].1 = 4;
+        assert!(describe_plan(&p).contains("set 4 : get 1"));
+    }
+
+    #[test]
+    fn simulated_health_makes_no_claims_about_real_runs() {
+        for health in
+            [HealthVerdict::Healthy, HealthVerdict::Doubtful, HealthVerdict::ClientLimited]
+        {
+            let (label, meaning) = health_label_and_meaning(health, true);
+            assert_eq!(label, "Simulated.");
+            assert!(!meaning.contains("browser") && !meaning.contains("cluster"), "{meaning}");
+            assert_ne!(
+                health_label_and_meaning(health, false),
+                health_label_and_meaning(health, true)
+            );
+        }
+    }
+
+    #[test]
+    fn progress_changes_in_steps_of_ten() {
+        let at = |elapsed_us| {
+            accessible_progress_message(&LiveSnapshot {
+                elapsed_us,
+                total_us: 100,
+                phase: LiveRunPhase::Measuring,
+                ..LiveSnapshot::default()
+            })
+        };
+        assert_eq!(at(31), "Measuring, 30 percent done, no errors.");
+        assert_eq!(at(31), at(39));
+        assert_eq!(
+            accessible_progress_message(&LiveSnapshot::default()),
+            "Starting, 0 percent done, no errors."
+        );
+    }
+}

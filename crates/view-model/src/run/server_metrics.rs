@@ -1,0 +1,161 @@
+//! Server metrics reported by the nodes: time series charts, and descriptions of steady memory
+//! growth.
+
+use fwit_analysis::run::view::{NodeMetricSeries, RunView, ServerMetrics};
+use fwit_chart::axis::ChartAxis;
+use fwit_chart::figure::ChartError;
+use fwit_chart::line::LineChart;
+use fwit_chart::number::AxisQuantity;
+
+use crate::charts::time_series::TimelineMarks;
+use crate::charts::{OptionalChart, some_chart};
+use crate::number_format::{format_bytes, format_percent};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ServerMetric {
+    /// CPU cores in use.
+    Cpu,
+    /// Resident memory.
+    Memory,
+    /// Threads or goroutines.
+    Tasks,
+    OpenFiles,
+}
+
+impl ServerMetric {
+    /// All metrics, in the order of the view.
+    pub const ALL: [ServerMetric; 4] =
+        [ServerMetric::Cpu, ServerMetric::Memory, ServerMetric::Tasks, ServerMetric::OpenFiles];
+
+    fn node_values(self, node: &NodeMetricSeries) -> &[Option<f64>] {
+        match self {
+            ServerMetric::Cpu => &node.cpu,
+            ServerMetric::Memory => &node.memory_bytes,
+            ServerMetric::Tasks => &node.tasks,
+            ServerMetric::OpenFiles => &node.open_files,
+        }
+    }
+
+    fn chart_title(self) -> &'static str {
+        match self {
+            ServerMetric::Cpu => "CPU by node",
+            ServerMetric::Memory => "Memory by node",
+            ServerMetric::Tasks => "Threads or goroutines by node",
+            ServerMetric::OpenFiles => "Open files and sockets by node",
+        }
+    }
+
+    fn y_axis(self) -> ChartAxis {
+        match self {
+            ServerMetric::Cpu => ChartAxis::linear("cores", AxisQuantity::Plain),
+            ServerMetric::Memory => ChartAxis::linear("MB", AxisQuantity::Plain),
+            ServerMetric::Tasks | ServerMetric::OpenFiles => {
+                ChartAxis::linear("number", AxisQuantity::Plain)
+            }
+        }
+    }
+}
+
+/// A metric over the time of a run. `None` if no node reports it.
+pub fn server_metric_chart(
+    vitals: Option<&ServerMetrics>,
+    marks: TimelineMarks,
+    metric: ServerMetric,
+) -> Result<OptionalChart, ChartError> {
+    let Some(vitals) = vitals else { return Ok(None) };
+    if vitals.nodes.iter().all(|node| metric.node_values(node).iter().all(Option::is_none)) {
+        return Ok(None);
+    }
+    let x = vitals.t_s.iter().copied().collect();
+    let time = ChartAxis::linear("time", AxisQuantity::Elapsed);
+    let mut chart = LineChart::new(metric.chart_title(), time, metric.y_axis(), x)?
+        .with_y_from_zero(true)
+        .with_annotations(marks.to_chart_marks());
+    let scale = if metric == ServerMetric::Memory { 1e-6 } else { 1.0 };
+    for node in &vitals.nodes {
+        let values = metric.node_values(node).iter().map(|v| v.map(|v| v * scale));
+        chart = chart.with_values(&node.node, values)?;
+    }
+    Ok(some_chart(chart))
+}
+
+/// The metrics that at least one node reports.
+pub fn reported_server_metrics(vitals: &ServerMetrics) -> Vec<ServerMetric> {
+    let reported = |metric: &ServerMetric| {
+        vitals.nodes.iter().any(|node| metric.node_values(node).iter().any(Option::is_some))
+    };
+    ServerMetric::ALL.into_iter().filter(reported).collect()
+}
+
+/// One sentence for each node whose memory grew or shrank steadily.
+pub fn describe_memory_trends(run: &RunView) -> Vec<String> {
+    let growing = run.vitals.as_ref().map(ServerMetrics::memory_trends).unwrap_or_default();
+    growing
+        .iter()
+        .map(|g| {
+            let verb = if g.per_minute > 0.0 { "grew" } else { "shrank" };
+            format!(
+                "{}’s memory {verb} {} a minute, from {} to {}.",
+                g.node,
+                format_percent(g.per_minute.abs()),
+                format_bytes(g.from as u64),
+                format_bytes(g.to as u64)
+            )
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+
+    #[test]
+    fn charts_only_reported_metrics() {
+        let mut run = sample_run_view("a", 1.0);
+        assert!(
+            server_metric_chart(
+                run.vitals.as_ref(),
+                TimelineMarks::from_run(&run),
+                ServerMetric::Cpu
+            )
+            .unwrap()
+            .is_none()
+        );
+        let t_s: Vec<f64> = (0..40).map(f64::from).map(|i| 2.0 * i).collect();
+        let n = t_s.len();
+        let memory_bytes = t_s.iter().map(|t| Some(1e8 + 1e5 * t)).collect();
+        let node = NodeMetricSeries {
+            node: "n2".into(),
+            cpu: vec![None; n],
+            memory_bytes,
+            tasks: vec![None; n],
+            open_files: vec![Some(7.0); n],
+        };
+        let vitals = ServerMetrics { t_s, nodes: vec![node] };
+        assert_eq!(
+            reported_server_metrics(&vitals),
+            [ServerMetric::Memory, ServerMetric::OpenFiles]
+        );
+        run.vitals = Some(vitals);
+        assert!(
+            server_metric_chart(
+                run.vitals.as_ref(),
+                TimelineMarks::from_run(&run),
+                ServerMetric::Cpu
+            )
+            .unwrap()
+            .is_none()
+        );
+        let drawn = server_metric_chart(
+            run.vitals.as_ref(),
+            TimelineMarks::from_run(&run),
+            ServerMetric::Memory,
+        )
+        .unwrap()
+        .unwrap();
+        assert_eq!(drawn.legend()[0].label, "n2");
+        let messages = describe_memory_trends(&run);
+        assert!(messages[0].starts_with("n2’s memory grew 5.77"), "{messages:?}");
+    }
+}

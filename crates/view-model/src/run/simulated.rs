@@ -1,0 +1,202 @@
+//! Estimates the wall-clock duration of simulated runs and experiments, and lists the facts that
+//! apply to them.
+//!
+//! A simulation runs as fast as the browser can compute it, so its wall-clock duration does not
+//! follow from the simulated time. Before the start, it is estimated from the size of the load;
+//! later, from the progress.
+
+use fwit_analysis::experiment::Experiment;
+use fwit_analysis::run::view::RunView;
+use fwit_plan::plan::{LoadModel, Plan};
+use fwit_quantities::units::{Micros, format_three_digits};
+
+use super::messages::format_planned_duration;
+use crate::number_format::format_percent;
+
+/// Simulation speed of a browser: client-seconds (closed load) or requests (open load) per
+/// wall-clock second. Ten minutes of 50 clients take one second on a fast machine.
+const SIMULATED_CLIENT_SECONDS_PER_S: f64 = 30_000.0;
+const SIMULATED_REQUESTS_PER_S: f64 = 300_000.0;
+
+/// From this fraction on, the progress gives a better estimate than the size of the load.
+const MIN_PROGRESS_FOR_ESTIMATE: f64 = 0.02;
+
+/// Estimated real duration of a simulation, s. The load is assumed to be at its highest level all
+/// the time.
+fn estimate_wall_time_s(plan: &Plan, simulated: Micros) -> f64 {
+    let load = &plan.load;
+    let cost_per_second = match load.model {
+        LoadModel::Closed { .. } => f64::from(load.clients) / SIMULATED_CLIENT_SECONDS_PER_S,
+        LoadModel::Open { rate_per_s, .. } => rate_per_s / SIMULATED_REQUESTS_PER_S,
+    };
+    simulated.as_secs() * cost_per_second
+}
+
+/// `about 1 s`: in whole seconds, or in minutes.
+fn format_rough_duration(seconds: f64) -> String {
+    let seconds = seconds.ceil().max(1.0);
+    let coarse = if seconds < 120.0 { seconds } else { (seconds / 60.0).round() * 60.0 };
+    format!("about {}", format_planned_duration(Micros::from_secs(coarse)))
+}
+
+/// A duration, rounded down to whole seconds.
+fn format_whole_seconds(t: Micros) -> String {
+    format_planned_duration(Micros(t.0 / 1_000_000 * 1_000_000))
+}
+
+/// The wall-clock duration of a simulated plan. `None` for other plans, which take their planned
+/// duration.
+pub fn describe_simulation_duration(plan: &Plan) -> Option<String> {
+    plan.cluster.sim.as_ref()?;
+    let simulated = plan.load.total_duration();
+    Some(format!(
+        "{} ({} simulated)",
+        format_rough_duration(estimate_wall_time_s(plan, simulated)),
+        format_whole_seconds(simulated)
+    ))
+}
+
+/// How long an experiment takes if no pair is repeated.
+pub fn describe_experiment_duration(experiment: &Experiment) -> String {
+    let all = experiment.estimated_duration();
+    if !is_simulated(experiment) {
+        return format!("about {}", format_whole_seconds(all));
+    }
+    format!(
+        "{} ({} simulated)",
+        format_rough_duration(estimate_experiment_wall_time_s(experiment)),
+        format_whole_seconds(all)
+    )
+}
+
+fn is_simulated(experiment: &Experiment) -> bool {
+    experiment.variants.iter().any(|variant| variant.plan.cluster.sim.is_some())
+}
+
+fn estimate_experiment_wall_time_s(experiment: &Experiment) -> f64 {
+    let pairs = experiment.pair_count() as f64;
+    experiment
+        .variants
+        .iter()
+        .map(|variant| pairs * estimate_wall_time_s(&variant.plan, experiment.period_duration()))
+        .sum()
+}
+
+/// The facts about a run's measurement. For a simulation, facts about the browser are left out,
+/// because they did not affect it.
+pub fn measurement_facts(run: &RunView) -> Vec<(String, String)> {
+    let is_browser_fact = |label: &str| label.contains("browser") || label.contains("heartbeat");
+    let all = run.health.facts.iter();
+    let relevant =
+        all.filter(|(label, _)| !(run.is_simulated() && is_browser_fact(label))).cloned();
+    concurrency_fact(run).into_iter().chain(relevant).collect()
+}
+
+/// The mean number of requests in flight.
+fn concurrency_fact(run: &RunView) -> Option<(String, String)> {
+    let c = &run.concurrency;
+    let littles_law =
+        c.littles_law_ratio.map(|ratio| format!("; Little's law: {}", format_percent(ratio)));
+    let waiting = run.source.is_none().then(|| {
+        format!(
+            " of {} clients; {} waited for a connection",
+            c.clients,
+            format_three_digits(c.waiting)
+        )
+    });
+    let text = format_three_digits(c.effective)
+        + &waiting.unwrap_or_default()
+        + &littles_law.unwrap_or_default();
+    (c.effective > 0.0).then(|| ("requests in flight, mean".to_string(), text))
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct SimulationProgress {
+    /// Simulated so far, µs.
+    pub elapsed_us: u64,
+    /// Simulated time in total, µs.
+    pub total_us: u64,
+    /// Real time since the start, s.
+    pub wall_time_s: f64,
+}
+
+/// The remaining real time: `about 2 s left (4 min simulated)`. `None` if there is not enough
+/// progress for an estimate.
+pub fn describe_time_remaining(progress: SimulationProgress) -> Option<String> {
+    let share = progress.elapsed_us as f64 / progress.total_us.max(1) as f64;
+    (share >= MIN_PROGRESS_FOR_ESTIMATE && progress.wall_time_s > 0.0).then(|| {
+        let rest = progress.total_us.saturating_sub(progress.elapsed_us);
+        let real_s = progress.wall_time_s * (1.0 - share).max(0.0) / share;
+        match format_whole_seconds(Micros(rest)) {
+            _ if rest < 1_000_000 => format!("{} left", format_rough_duration(real_s)),
+            rest => format!("{} left ({rest} simulated)", format_rough_duration(real_s)),
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::experiment::stickiness_experiment;
+    use fwit_plan::plan::{ArrivalDistribution, preset_plan};
+
+    fn experiment_for_preset(plan: &str) -> Experiment {
+        Experiment::from_file(&stickiness_experiment(&preset_plan(plan).unwrap())).unwrap()
+    }
+
+    #[test]
+    fn describes_wall_time_and_simulated_time() {
+        let mut plan = preset_plan("three regions").unwrap();
+        assert_eq!(
+            describe_simulation_duration(&plan).unwrap(),
+            "about 2 s (10 min 10 s simulated)"
+        );
+        plan.load.clients = 10_000;
+        assert_eq!(
+            describe_simulation_duration(&plan).unwrap(),
+            "about 3 min (10 min 10 s simulated)"
+        );
+        plan.load.model =
+            LoadModel::Open { rate_per_s: 100.0, arrivals: ArrivalDistribution::Poisson };
+        assert_eq!(
+            describe_simulation_duration(&plan).unwrap(),
+            "about 1 s (10 min 10 s simulated)"
+        );
+        assert_eq!(describe_simulation_duration(&preset_plan("quick").unwrap()), None);
+        assert_eq!(
+            describe_experiment_duration(&experiment_for_preset("three regions")),
+            "about 1 s (3 min simulated)"
+        );
+        assert_eq!(describe_experiment_duration(&experiment_for_preset("quick")), "about 3 min");
+    }
+
+    #[test]
+    fn simulation_omits_browser_facts() {
+        let mut run = fwit_analysis::run::sample::sample_run_view("a", 1.0);
+        for label in ["stall in the browser", "lateness of the engine's heartbeat", "redirects"] {
+            run.health.facts.push((label.into(), "1".into()));
+        }
+        run.concurrency.effective = 0.0;
+        assert_eq!(measurement_facts(&run).len(), 3);
+        run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+        assert_eq!(measurement_facts(&run), [("redirects".to_string(), "1".to_string())]);
+    }
+
+    #[test]
+    fn estimates_remaining_time_from_progress() {
+        let at = |elapsed_s: u64, wall_time_s| {
+            let us = |s: u64| s * 1_000_000;
+            describe_time_remaining(SimulationProgress {
+                elapsed_us: us(elapsed_s),
+                total_us: us(600),
+                wall_time_s,
+            })
+        };
+        assert_eq!(at(150, 1.0).unwrap(), "about 3 s left (7 min 30 s simulated)");
+        assert_eq!(at(600, 4.0).unwrap(), "about 1 s left");
+        assert_eq!(
+            (at(0, 3.0), at(1, 1.0), describe_time_remaining(SimulationProgress::default())),
+            (None, None, None)
+        );
+    }
+}

@@ -1,0 +1,191 @@
+//! The table of the slowest requests.
+
+use std::cmp::Reverse;
+
+use fwit_analysis::run::view::{RunView, SlowRequest};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+
+use super::event_descriptions;
+use super::event_descriptions::format_elapsed;
+use crate::number_format::format_clock_time;
+
+/// Each column's heading, and whether it is numeric.
+pub const SLOWEST_REQUEST_COLUMNS: [(&str, bool); 7] = [
+    ("after", true),
+    ("took", true),
+    ("operation", false),
+    ("node", false),
+    ("client", true),
+    ("largest part, or outcome", false),
+    ("key and id", false),
+];
+
+/// The slowest requests of an operation, or of all, slowest first.
+pub fn slowest_requests<'a>(
+    run: &'a RunView,
+    op: Option<&str>,
+    limit: usize,
+) -> Vec<&'a SlowRequest> {
+    let mut list: Vec<&SlowRequest> =
+        run.slowest.iter().filter(|slow| op.is_none_or(|op| slow.op == op)).collect();
+    list.sort_by_key(|slow| (Reverse(slow.took_us), slow.at_us));
+    list.truncate(limit);
+    list
+}
+
+/// The cells of a request.
+pub fn slow_request_cells(slow: &SlowRequest) -> [String; 7] {
+    let node = match (slow.node.as_str(), slow.answered.as_str()) {
+        (requested, "") => requested.to_string(),
+        (requested, responder) => format!("{requested}, then {responder}"),
+    };
+    let texts = [slow.key.as_str(), slow.id.as_str()];
+    let texts: Vec<&str> = texts.into_iter().filter(|text| !text.is_empty()).collect();
+    [
+        format_elapsed(slow.at_us as f64 / 1e6),
+        Micros(slow.took_us).to_string(),
+        slow.op.clone(),
+        node,
+        slow.client.map(|client| client.to_string()).unwrap_or_default(),
+        largest_component_label(slow),
+        texts.join(" · "),
+    ]
+}
+
+/// The trace ID in a request's ID: the whole of it, or a part of a `traceparent`.
+pub fn extract_trace_id(id: &str) -> Option<&str> {
+    let trace = id.split('-').find(|part| part.len() == 32)?;
+    trace.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(trace)
+}
+
+/// The address of a trace. `None` unless the viewer's address is http or https and contains
+/// `{trace_id}`.
+pub fn trace_viewer_url(viewer: &str, id: &str) -> Option<String> {
+    let viewer = viewer.trim();
+    let is_web = ["http://", "https://"].iter().any(|scheme| viewer.starts_with(scheme));
+    // Hexadecimal digits need no encoding in an address.
+    (is_web && viewer.contains("{trace_id}"))
+        .then(|| extract_trace_id(id).map(|trace| viewer.replace("{trace_id}", trace)))?
+}
+
+/// The part that took most of the time, or how the request failed.
+fn largest_component_label(slow: &SlowRequest) -> String {
+    if slow.outcome != RequestOutcome::Ok {
+        return slow.outcome.label().to_string();
+    }
+    let names = ["waiting for a connection", "redirects", "browser", "node and network", "page"];
+    // A component that exceeds the total cannot be part of the time that the table shows.
+    let parts =
+        names.into_iter().zip(slow.parts_us).filter(|(_, us)| (1..=slow.took_us).contains(us));
+    let largest = parts.max_by_key(|(_, us)| *us);
+    largest.map_or_else(String::new, |(name, us)| format!("{name}, {}", Micros(us)))
+}
+
+/// The slowest request in a second, and what happened in that second, for a selected point of a
+/// chart.
+pub fn describe_slowest_in_second(run: &RunView, second: u32) -> Option<String> {
+    let (op, node, us) = run.seconds.iter().find(|s| s.t_s == second)?.slowest.as_ref()?;
+    let start_s = f64::from(second);
+    let overlaps = |from: f64, until: f64| from < start_s + 1.0 && until >= start_s;
+    let elections = run.leadership.iter().flat_map(|leadership| leadership.elections());
+    let changes = elections.filter(|e| overlaps(e.at_s, e.at_s + e.no_leader_s));
+    let changes = changes.map(|e| event_descriptions::describe_election_outcome(&e));
+    let events = run.timeline.iter().filter(|event| overlaps(event.at_s, event.until_s));
+    let events_text: Vec<String> =
+        changes.chain(events.map(|event| event.description.clone())).collect();
+    let then = match events_text.as_slice() {
+        [] => String::new(),
+        list => format!(" Then: {}.", list.join("; ")),
+    };
+    let destination = if node.is_empty() { String::new() } else { format!(" to {node}") };
+    Some(format!(
+        "Slowest request at {}: “{op}”{destination}, {}.{then}",
+        format_clock_time(1_000_000 * u64::from(second)),
+        Micros(u64::from(*us))
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::view::{SecondView, TimelineEvent, TimelineEventKind};
+
+    fn sample_slow_request(op: &str, took_us: u64) -> SlowRequest {
+        SlowRequest {
+            op: op.into(),
+            at_us: 61_000_000,
+            took_us,
+            client: Some(3),
+            node: "n2".into(),
+            answered: "n1".into(),
+            key: "k".into(),
+            outcome: RequestOutcome::Ok,
+            id: "req-7".into(),
+            parts_us: [0, 5_000, 0, took_us, 10],
+        }
+    }
+
+    #[test]
+    fn sorts_slowest_first_across_operations() {
+        let mut run = sample_run_view("a", 1.0);
+        run.slowest = vec![
+            sample_slow_request("get", 9_000),
+            sample_slow_request("get", 7_000),
+            sample_slow_request("set", 8_000),
+        ];
+        let ops: Vec<&str> =
+            slowest_requests(&run, None, 2).iter().map(|slow| slow.op.as_str()).collect();
+        assert_eq!(ops, ["get", "set"]);
+        assert_eq!(slowest_requests(&run, Some("set"), 20).len(), 1);
+        assert_eq!(
+            slow_request_cells(&run.slowest[0]),
+            [
+                "1:01",
+                "9.00 ms",
+                "get",
+                "n2, then n1",
+                "3",
+                "node and network, 9.00 ms",
+                "k · req-7"
+            ]
+        );
+    }
+
+    #[test]
+    fn links_only_valid_trace_ids() {
+        let id = "0af7651916cd43dd8448eb211c80319c";
+        let viewer = "https://traces.example/{trace_id}";
+        let link = Some(format!("https://traces.example/{id}"));
+        assert_eq!(trace_viewer_url(viewer, id), link);
+        assert_eq!(trace_viewer_url(viewer, &format!("00-{id}-b7ad6b7169203331-01")), link);
+        for (viewer, id) in [
+            (viewer, "req-7"),
+            (viewer, "../../../../../../../../../../../"),
+            ("https://traces.example/", id),
+            ("javascript:alert('{trace_id}')", id),
+        ] {
+            assert_eq!(trace_viewer_url(viewer, id), None, "{viewer} {id}");
+        }
+    }
+
+    #[test]
+    fn second_description_lists_its_events() {
+        let mut run = sample_run_view("a", 1.0);
+        let slowest = Some(("set".into(), "n1".into(), 900_000));
+        run.seconds = vec![SecondView { t_s: 12, slowest, ..SecondView::default() }];
+        let event = |at_s, words: &str| TimelineEvent {
+            at_s,
+            until_s: at_s + 1.0,
+            kind: TimelineEventKind::Fault,
+            description: words.into(),
+        };
+        run.timeline = vec![event(12.5, "pause n1"), event(20.0, "pause n2")];
+        assert_eq!(
+            describe_slowest_in_second(&run, 12).unwrap(),
+            "Slowest request at 0:12: “set” to n1, 900 ms. Then: pause n1."
+        );
+        assert_eq!(describe_slowest_in_second(&run, 13), None);
+    }
+}

@@ -1,0 +1,469 @@
+//! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
+
+use fwit_analysis::run::view::{
+    HealthVerdict, LatencySummary, NodeRecord, PercentileVisibility, RunView, shown,
+};
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::units::Micros;
+
+use super::capacity;
+use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
+use crate::number_format::{format_integer, format_percent};
+
+/// Smallest ratio of their medians at which reads and writes are reported separately.
+const MIN_READ_WRITE_RATIO: f64 = 1.1;
+/// Latency and RTT are both rounded, so a request to the leader can appear slightly faster than the
+/// RTT.
+const RTT_ROUNDING_FACTOR: f64 = 0.9;
+/// Medians with a smaller relative difference are reported as equal.
+const SAME_MEDIAN_TOLERANCE: f64 = 0.01;
+/// Runs whose error shares differ by more than this are not compared by latency alone.
+const NOTABLE_ERROR_SHARE: f64 = 0.01;
+/// The RTT to the leader is mentioned if it exceeds this fraction of the slower median.
+const MIN_LEADER_RTT_FRACTION: f64 = 0.4;
+/// Other latency components are mentioned if they exceed this fraction of the mean response time.
+const MIN_CAUSE_FRACTION: f64 = 0.3;
+/// Above this error share, the headline reports the failures instead of the latency.
+const MOSTLY_FAILED_ERROR_SHARE: f64 = 0.5;
+/// Smallest ratio at which the medians before and after an event are reported separately.
+const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
+
+/// Label of the button shown when [`RunVerdict::suggests_near_reads`] is set.
+pub const NEAR_READS_BUTTON_LABEL: &str = "Test whether reads are faster there";
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RunVerdict {
+    /// The effect of a fault, or else the failing nodes and the median latencies. Empty if no
+    /// request succeeded.
+    pub headline: String,
+    /// The largest latency component, if it is large enough to mention. After a fault, the medians.
+    pub cause: Option<String>,
+    /// Whether reads might be faster at nodes other than the leader, which an experiment can test.
+    pub suggests_near_reads: bool,
+}
+
+/// Summarizes a run in a headline and its likely cause.
+pub fn run_verdict(run: &RunView) -> RunVerdict {
+    if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.capacity.is_none() {
+        // The latency of the few successful requests is not representative.
+        let headline =
+            format!("{} of the requests failed.", format_percent(run.total.error_share()));
+        return RunVerdict {
+            headline,
+            cause: describe_failing_nodes(run),
+            suggests_near_reads: false,
+        };
+    }
+    if run.total.successes() == 0 {
+        return RunVerdict::default();
+    }
+    if let Some(found) = &run.capacity {
+        let (headline, cause) =
+            (capacity::capacity_headline(found), capacity::describe_bottleneck(found));
+        return RunVerdict { headline, cause, suggests_near_reads: false };
+    }
+    let shifted = describe_latency_shift(run);
+    // The final leader does not explain the latency before an event.
+    let leader = || describe_latency_cause(run).filter(|_| shifted.is_none());
+    let slow_node = run
+        .nodes
+        .iter()
+        .filter(|node| node.leads != Some(true))
+        .find_map(|node| describe_slow_node(run, node));
+    let (cause, near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
+    let speed = shifted
+        .or_else(|| describe_median_latencies(run))
+        .unwrap_or_else(|| crate::run::messages::describe_run_totals(run));
+    let headline =
+        describe_failing_nodes(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
+    // If a fault was not injected, its apparent effect is coincidence.
+    let is_injected = run.faults.iter().all(|fault| fault.failed == 0);
+    if let Some(fault) =
+        crate::run::event_descriptions::describe_worst_fault(run).filter(|_| is_injected)
+    {
+        // A new leader explains why the medians before and after differ.
+        let elections = run.leadership.iter().flat_map(|leadership| leadership.elections());
+        let last = elections.last().map(|last| {
+            format!(" {}.", crate::run::event_descriptions::describe_election_outcome(&last))
+        });
+        return RunVerdict {
+            headline: fault,
+            cause: Some(headline + &last.unwrap_or_default()),
+            suggests_near_reads: false,
+        };
+    }
+    RunVerdict { headline, cause, suggests_near_reads: near_reads.unwrap_or_default() }
+}
+
+/// Describes the medians before and after the first event that changed them substantially.
+fn describe_latency_shift(run: &RunView) -> Option<String> {
+    run.event_impacts.iter().find_map(|episode| {
+        let ([before, _], [after, _]) = (episode.before?.cluster_us?, episode.after?.cluster_us?);
+        (f64::from(before.max(after))
+            >= MIN_LATENCY_SHIFT_RATIO * f64::from(before.min(after).max(1)))
+        .then(|| {
+            let (before, after) = (Micros(before.into()), Micros(after.into()));
+            format!(
+                "Requests took {before} before “{}”, and {after} after it (medians).",
+                episode.words
+            )
+        })
+    })
+}
+
+/// Median latency of reads or writes in µs. `None` if it is unknown or includes failed requests.
+pub fn median_us_for_kind(run: &RunView, kind: OperationKind) -> Option<u64> {
+    let (_, summary) = run.by_kind.iter().find(|(known, _)| *known == kind)?;
+    reliable_median_us(summary).filter(|us| *us > 0 && !run.latencies_include_failures())
+}
+
+/// Names the runs with the lowest and highest median, and the one with the highest error share.
+fn describe_fastest_and_slowest(runs: &[&RunView], labels: &[String]) -> Option<String> {
+    let named = || runs.iter().zip(labels);
+    let medians = || {
+        named().filter_map(|(run, label)| Some((reliable_median_us(&run.total.cluster)?, label)))
+    };
+    let ((low, fastest), (high, slowest)) = (medians().min()?, medians().max()?);
+    let (low, high) = (Micros(low), Micros(high));
+    let mut text =
+        format!("Requests take from {low} with “{fastest}” to {high} with “{slowest}” (medians).");
+    let shares = named().map(|(run, label)| (run.total.error_share(), label));
+    let (share, label) = shares.max_by(|a, b| a.0.total_cmp(&b.0))?;
+    if share > NOTABLE_ERROR_SHARE {
+        text += &format!(" With “{label}”, {} of them fail.", format_percent(share));
+    }
+    Some(text)
+}
+
+/// Compares runs by their failed requests and their medians.
+pub fn comparison_headline(runs: &[&RunView], labels: &[String]) -> Option<String> {
+    let ([first, second], [_, label]) = (runs, labels) else {
+        return describe_fastest_and_slowest(runs, labels);
+    };
+    let sentence = |(run, label): (&&RunView, &String)| {
+        let part = |(kind, name): (OperationKind, &str)| {
+            let (a, b) = (median_us_for_kind(first, kind)?, median_us_for_kind(run, kind)?);
+            Some(if (b as f64 / a as f64 - 1.0).abs() < SAME_MEDIAN_TOLERANCE {
+                format!("{name} take {} in both", Micros(b))
+            } else {
+                format!("{name} take {} instead of {}", Micros(b), Micros(a))
+            })
+        };
+        let [a, b] = [first, run].map(|run| run.total.error_share());
+        let fail =
+            format!("{} of the requests fail instead of {}", format_percent(b), format_percent(a));
+        let fail = ((b - a).abs() > NOTABLE_ERROR_SHARE).then_some(fail);
+        let kinds = [(OperationKind::Read, "reads"), (OperationKind::Write, "writes")];
+        let medians: Vec<String> = kinds.into_iter().filter_map(part).collect();
+        let medians = (!medians.is_empty()).then(|| format!("{} (medians)", medians.join(", ")));
+        let parts: Vec<String> = fail.into_iter().chain(medians).collect();
+        (!parts.is_empty()).then(|| format!("With “{label}”, {}.", parts.join(", ")))
+    };
+    sentence((second, label)).or_else(|| describe_fastest_and_slowest(runs, labels))
+}
+
+/// Names the runs whose timing may be inaccurate or whose load generator was overloaded.
+pub fn inaccurate_timing_message(runs: &[&RunView], labels: &[String]) -> Option<String> {
+    let is_bad = |run: &RunView| {
+        !run.is_simulated()
+            && matches!(run.health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
+    };
+    let names = runs.iter().zip(labels).filter(|(run, _)| is_bad(run));
+    let names: Vec<String> = names.map(|(_, label)| format!("“{label}”")).collect();
+    (!names.is_empty()).then(|| {
+        format!(
+            "The browser or the machine disturbed {}: part of the difference may come from that.",
+            names.join(" and ")
+        )
+    })
+}
+
+fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
+    let known = shown(0.5, summary.sample_count()) != PercentileVisibility::Hidden
+        && summary.has_percentile(0);
+    (known && !summary.is_percentile_lower_bound(0)).then(|| summary.at_us[0])
+}
+
+/// Names the nodes that did not respond, or else the node with most of the errors.
+fn describe_failing_nodes(run: &RunView) -> Option<String> {
+    let silent: Vec<&NodeRecord> =
+        run.nodes.iter().filter(|node| is_unresponsive(run, node)).collect();
+    if !silent.is_empty() {
+        return Some(format!("{} did not answer.", format_node_names(&silent)));
+    }
+    let errors = run.total.errors();
+    let most = run.by_node.iter().max_by_key(|row| row.errors())?;
+    let name = most.node.as_ref()?;
+    let has_most_errors = 2 * most.errors() > errors && errors > 0 && run.by_node.len() > 1;
+    (has_most_errors && errors > 2 && most.error_share() > 0.05).then(|| {
+        format!(
+            "Most errors are at {name}: {} of its {} requests failed.",
+            format_integer(most.errors()),
+            format_integer(most.issued)
+        )
+    })
+}
+
+fn describe_median_latencies(run: &RunView) -> Option<String> {
+    if run.latencies_include_failures() {
+        return None;
+    }
+    let median_of = |kind| {
+        run.by_kind
+            .iter()
+            .find(|(known_kind, _)| *known_kind == kind)
+            .and_then(|(_, s)| reliable_median_us(s))
+    };
+    let time = |us| Micros(us).to_string();
+    Some(match (median_of(OperationKind::Write), median_of(OperationKind::Read)) {
+        (Some(write), Some(read)) => {
+            let ratio = write.max(read) as f64 / write.min(read).max(1) as f64;
+            if ratio < MIN_READ_WRITE_RATIO {
+                format!(
+                    "Reads and writes take {} (median).",
+                    time(reliable_median_us(&run.total.cluster)?)
+                )
+            } else {
+                format!("Reads take {}, writes {} (medians).", time(read), time(write))
+            }
+        }
+        (Some(write), None) => format!("Writes take {} (median).", time(write)),
+        (None, Some(read)) => format!("Reads take {} (median).", time(read)),
+        (None, None) => {
+            format!("Requests take {} (median).", time(reliable_median_us(&run.total.cluster)?))
+        }
+    })
+}
+
+/// Describes the largest latency component, if it is large enough to mention. The flag is
+/// [`RunVerdict::suggests_near_reads`].
+fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
+    let slowest = run.by_kind.iter().filter_map(|(_, s)| reliable_median_us(s)).max()?;
+    let leader = run.nodes.iter().find(|node| node.leads == Some(true));
+    if let Some((leader, leader_rtt_us)) = leader.and_then(|node| Some((node, node.rtt_us?)))
+        && leader_rtt_us as f64 > MIN_LEADER_RTT_FRACTION * slowest as f64
+    {
+        return Some(describe_distant_leader(run, leader, leader_rtt_us, slowest));
+    }
+    let parts = run.total.parts.as_ref()?;
+    let response = parts.response_us();
+    let (micros, all) =
+        (|us: f64| Micros(us as u64), Micros((parts.redirect_us + parts.service_us) as u64));
+    let node = parts.server_us.map_or(0.0, |us| us.min(parts.service_us));
+    let text = if parts.wait_us > MIN_CAUSE_FRACTION * response {
+        let wait = micros(parts.wait_us);
+        format!("Before that, requests waited {wait} for a connection (mean).")
+    } else if parts.redirect_us > MIN_CAUSE_FRACTION * response {
+        let redirect = micros(parts.redirect_us);
+        format!("Redirects to the leader take {redirect} of the mean latency of {all}.")
+    } else if node > MIN_CAUSE_FRACTION * response {
+        format!("The nodes themselves take {} of the mean latency of {all}.", micros(node))
+    } else {
+        return None;
+    };
+    Some((text, false))
+}
+
+/// Describes the high RTT to the leader and names the nodes that are closer.
+fn describe_distant_leader(
+    run: &RunView,
+    leader: &NodeRecord,
+    leader_rtt_us: u64,
+    slowest: u64,
+) -> (String, bool) {
+    let near: Vec<&NodeRecord> = run
+        .nodes
+        .iter()
+        .filter(|node| node.rtt_us.is_some_and(|us| 2 * us < leader_rtt_us))
+        .collect();
+    let rtts = || near.iter().filter_map(|node| node.rtt_us);
+    let others = rtts().max().map_or(String::new(), |us| {
+        let are = match rtts().min() {
+            _ if near.len() == 1 => "is",
+            Some(least) if 2 * us > 3 * least => "are up to",
+            _ => "are",
+        };
+        format!("; {} {are} {} away", format_node_names(&near), Micros(us))
+    });
+    let (name, leader_rtt) = (&leader.name, Micros(leader_rtt_us));
+    // Only operations that take longer than the round trip can include it.
+    let longer = |kind| {
+        let matching = run.by_kind.iter().find(|(known_kind, _)| *known_kind == kind);
+        matching
+            .and_then(|(_, summary)| reliable_median_us(summary))
+            .is_none_or(|us| us as f64 > RTT_ROUNDING_FACTOR * leader_rtt_us as f64)
+    };
+    let text = if leader_rtt_us < slowest {
+        let scope = match (longer(OperationKind::Read), longer(OperationKind::Write)) {
+            (true, false) => "Of a read, ",
+            (false, true) => "Of a write, ",
+            _ => "Of that, ",
+        };
+        format!("{scope}{leader_rtt} is the round trip to {name}, the leader{others}.")
+    } else {
+        format!("The leader, {name}, is {leader_rtt} away{others}.")
+    };
+    (text, run.is_sticky() && !near.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::view::StatsRow;
+    use fwit_quantities::sample::RequestOutcome;
+
+    fn node_with_rtt(name: &str, away_us: Option<u64>, leads: bool) -> NodeRecord {
+        NodeRecord {
+            name: name.into(),
+            rtt_us: away_us,
+            leads: Some(leads),
+            status_requests: 3,
+            ..NodeRecord::default()
+        }
+    }
+
+    /// Writes take 600 ms and reads 12 ms. The RTT to the leader is 400 ms.
+    fn run_with_distant_leader() -> RunView {
+        let mut run = sample_run_view("a", 1.0);
+        let summary = |us| LatencySummary { at_us: [us; 5], ..run.total.cluster };
+        run.by_kind =
+            vec![(OperationKind::Read, summary(12_000)), (OperationKind::Write, summary(600_000))];
+        run.nodes = vec![
+            node_with_rtt("n1", Some(400_000), true),
+            node_with_rtt("n2", Some(5_000), false),
+            node_with_rtt("n3", Some(4_000), false),
+        ];
+        run
+    }
+
+    #[test]
+    fn reports_distant_leader_as_cause() {
+        let RunVerdict { headline, cause, suggests_near_reads: near_reads } =
+            run_verdict(&run_with_distant_leader());
+        assert!(near_reads);
+        assert_eq!(
+            [headline, cause.unwrap()],
+            [
+                "Reads take 12.0 ms, writes 600 ms (medians).",
+                "Of a write, 400 ms is the round trip to n1, the leader; n2 and n3 are 5.00 ms away."
+            ]
+        );
+    }
+
+    #[test]
+    fn comparison_mentions_failed_requests() {
+        let (good, mut bad) = (run_with_distant_leader(), run_with_distant_leader());
+        bad.total.outcomes[RequestOutcome::Network.index()] = 2_000;
+        let labels = ["A".to_string(), "B".to_string()];
+        let both = "reads take 12.0 ms in both, writes take 600 ms in both (medians).";
+        assert_eq!(
+            comparison_headline(&[&good, &good], &labels),
+            Some(format!("With “B”, {both}"))
+        );
+        let sentence = &comparison_headline(&[&good, &bad], &labels).unwrap();
+        assert!(
+            sentence.contains("of the requests fail instead of 0") && sentence.ends_with(both),
+            "{sentence}"
+        );
+    }
+
+    #[test]
+    fn headline_starts_with_failing_node() {
+        let mut run = run_with_distant_leader();
+        run.nodes[2] = node_with_rtt("n3", None, false);
+        assert!(run_verdict(&run).headline.starts_with("n3 did not answer. Reads take"));
+        run.nodes[2] = node_with_rtt("n3", Some(4_000), false);
+        let mut outcomes = [0; RequestOutcome::COUNT];
+        outcomes[RequestOutcome::Unavailable.index()] = 90;
+        run.total.outcomes[RequestOutcome::Unavailable.index()] = 90;
+        let row = |name: &str, outcomes| StatsRow {
+            node: Some(name.into()),
+            issued: 100,
+            outcomes,
+            ..StatsRow::default()
+        };
+        run.by_node = vec![row("n1", [0; RequestOutcome::COUNT]), row("n3", outcomes)];
+        let headline = run_verdict(&run).headline;
+        assert!(
+            headline.starts_with("Most errors are at n3: 90 of its 100 requests failed."),
+            "{headline}"
+        );
+    }
+
+    #[test]
+    fn verdict_is_empty_without_successful_requests() {
+        let mut run = run_with_distant_leader();
+        run.total.outcomes = [0; RequestOutcome::COUNT];
+        assert_eq!(run_verdict(&run), RunVerdict::default());
+    }
+
+    #[test]
+    fn names_distant_follower_and_prefers_failures_to_latency() {
+        let mut run = run_with_distant_leader();
+        run.nodes =
+            vec![node_with_rtt("n1", Some(2_000), true), node_with_rtt("n3", Some(250_000), false)];
+        run.by_node = ["n1", "n3"]
+            .map(|name| StatsRow { node: Some(name.into()), ..run.total.clone() })
+            .into();
+        assert_eq!(
+            run_verdict(&run).cause.unwrap(),
+            "n3 is 125 times further away than the nearest node."
+        );
+        run.total.outcomes[RequestOutcome::Network.index()] = 9 * run.total.successes();
+        assert_eq!(run_verdict(&run).headline, "90.0\u{202f}% of the requests failed.");
+    }
+
+    #[test]
+    fn reports_medians_before_and_after_fault_separately() {
+        use fwit_analysis::run::view::{EventImpact, TimeRangeStats};
+        let stretch =
+            |p50| Some(TimeRangeStats { cluster_us: Some([p50; 2]), ..TimeRangeStats::default() });
+        let (before, after) = (stretch(406_000), stretch(24_000));
+        let mut run = run_with_distant_leader();
+        run.event_impacts =
+            vec![EventImpact { words: "pause n1".into(), before, after, ..EventImpact::default() }];
+        let headline =
+            "Requests took 406 ms before “pause n1”, and 24.0 ms after it (medians).".into();
+        assert_eq!(run_verdict(&run), RunVerdict { headline, ..RunVerdict::default() });
+    }
+
+    #[test]
+    fn headline_describes_worst_fault() {
+        use fwit_analysis::run::view::{
+            EventImpact, LeadershipHistory, ThroughputRecovery, TimelineEventKind, WriteGap,
+        };
+        let mut run = run_with_distant_leader();
+        let mut add = |label: &str, at_s, kind, recovery| {
+            let (label, until_s) = (label.to_string(), at_s);
+            let kind = Some(kind);
+            run.event_impacts.push(EventImpact {
+                words: label,
+                kind,
+                at_s,
+                until_s,
+                recovery,
+                ..EventImpact::default()
+            });
+            run_verdict(&run)
+        };
+        let plain =
+            add("deployed", 3.0, TimelineEventKind::Note, ThroughputRecovery::Unknown).headline;
+        assert!(plain.starts_with("Reads take"), "{plain}");
+        let harmless =
+            add("pause n3", 5.0, TimelineEventKind::Fault, ThroughputRecovery::Undisturbed);
+        assert_eq!(harmless.headline, "After “pause n3” at 0:05, throughput stayed above 90 %.");
+        assert_eq!(harmless.cause, Some(plain));
+        add("kill n1", 12.0, TimelineEventKind::Fault, ThroughputRecovery::After(3.0));
+        let gaps = vec![
+            WriteGap { from_s: 11.9, until_s: 13.1 },
+            WriteGap { from_s: 19.0, until_s: 21.0 },
+        ];
+        run.leadership = Some(LeadershipHistory { gaps, ..LeadershipHistory::default() });
+        assert_eq!(
+            run_verdict(&run).headline,
+            "After “kill n1” at 0:12, no write was acknowledged for 1.20 s, and throughput \
+             recovered in about 3 s. This was the worst of 2 faults."
+        );
+    }
+}

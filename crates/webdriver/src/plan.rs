@@ -1,0 +1,196 @@
+//! Runs a plan that is split between the browsers: they start together, and the result is one run.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use fwit_analysis::run::merge::{MergeError, RunMerger, RunPart};
+use fwit_plan::plan::split::PlanSplit;
+use fwit_plan::plan::{Plan, serialization};
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::RunFile;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use crate::browser_job::{self, BrowserJob, BrowserJobResult};
+use crate::error::BrowserRunError;
+use crate::fleet::{BrowserFleet, ReadyBrowser};
+use crate::outcome::{BrowserCompletion, BrowserRunOutcome, BrowserSessionResult};
+use crate::session::unix_time_ms;
+use crate::settings::BrowserSettings;
+use crate::states::BrowserStates;
+use crate::stop::BrowserStopHandle;
+use fwit_analysis::run::remote_progress::RemoteProgress;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+/// Time before the common start of several browsers, s, in which they look for the leader.
+const START_DELAY_S: f64 = 3.0;
+/// Additional time, s, for subscribers to connect, and for reads before writes are checked.
+const EXTRA_START_DELAY_S: f64 = 3.0;
+/// Time that a run may take in addition to its load: for the start, the last requests, the check of
+/// all writes, and the file.
+const RUN_TIME_ALLOWANCE: Duration = Duration::from_secs(300);
+
+/// Time from the call of [`run_split_plan`] to the common start of several browsers, in seconds.
+pub(crate) fn common_start_delay_s(plan: &Plan) -> f64 {
+    START_DELAY_S + if plan.subscribers > 0 || plan.verify { EXTRA_START_DELAY_S } else { 0.0 }
+}
+
+/// Runs the parts, and merges them into one run.
+pub(crate) async fn run_split_plan(
+    plan: &Plan,
+    split: &PlanSplit,
+    fleet: &BrowserFleet,
+    settings: &BrowserSettings,
+    stop: &BrowserStopHandle,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let states = BrowserStates::new(fleet.browsers.iter().map(|b| b.name.clone()), Vec::new());
+    let begin_ms = unix_time_ms() + common_start_delay_s(plan) * 1e3;
+    let job = |(part, browser): (&Plan, &ReadyBrowser)| {
+        // By the browser's own clock.
+        let begin =
+            (split.parts.len() > 1).then_some(begin_ms + browser.clock_offset.ahead_s * 1e3);
+        BrowserJob {
+            api_function: "start",
+            file_json: serialization::plan_to_json(part),
+            options: page_options(settings, begin),
+            timeout: Duration::from_micros(part.load.total_duration().0 + part.load.timeout.0)
+                + RUN_TIME_ALLOWANCE,
+        }
+    };
+    let jobs: Vec<BrowserJob> = split.parts.iter().zip(&fleet.browsers).map(job).collect();
+    let parts = jobs.iter().zip(fleet.browsers.iter().enumerate());
+    let parts =
+        parts.map(|(job, browser)| browser_job::run_job_in_browser(browser, job, stop, &states));
+    let results = await_with_progress(try_join_all(parts), &states, on_progress).await?;
+    let mut outcome = match &fleet.browsers[..] {
+        [browser] => single_browser_outcome(plan, browser, results)?,
+        browsers => merged_outcome(plan, browsers, results)?,
+    };
+    for note in &split.notes {
+        outcome.file.health.add_hint(fwit_run_file::warning::WarningKind::SplitPlan, note);
+    }
+    Ok(outcome)
+}
+
+/// The options that a page gets with the plan.
+pub(crate) fn page_options(settings: &BrowserSettings, begin_ms: Option<f64>) -> Value {
+    json!({
+        "apiKey": settings.api_key,
+        "trustedOrigins": settings.trusted_origins,
+        // The browser was just started, so no other load can be running in it.
+        "beside": true,
+        "beginAt": begin_ms,
+    })
+}
+
+/// Waits for the browsers, and reports their progress meanwhile.
+pub(crate) async fn await_with_progress<T>(
+    work: impl Future<Output = T>,
+    states: &BrowserStates,
+    on_progress: &mut dyn FnMut(&RemoteProgress),
+) -> T {
+    let mut work = pin!(work);
+    loop {
+        tokio::select! {
+            result = &mut work => {
+                on_progress(&states.combined_progress());
+                return result;
+            }
+            () = sleep(PROGRESS_INTERVAL) => on_progress(&states.combined_progress()),
+        }
+    }
+}
+
+/// How a browser ended, with its own run's file.
+pub(crate) fn browser_session_result(
+    browser: &ReadyBrowser,
+    end: BrowserCompletion,
+    run: Option<String>,
+) -> BrowserSessionResult {
+    let (name, program) = (browser.name.clone(), browser.session.description.clone());
+    BrowserSessionResult {
+        name,
+        description: program,
+        clock_offset: browser.clock_offset,
+        completion: end,
+        run,
+    }
+}
+
+/// A part's run, complete or as far as it was saved, its file's text, and how it ended.
+fn parse_or_recover_run(
+    result: BrowserJobResult,
+) -> Result<(RunFile, String, BrowserCompletion), String> {
+    let BrowserJobResult { saved, error: error_message } = result;
+    if let Some(text) = saved.file {
+        let run =
+            fwit_run_file::read_run_file(text.as_bytes()).map_err(|error| error.to_string())?;
+        return Ok((run, text, BrowserCompletion::Complete));
+    }
+    let reason = error_message.unwrap_or_else(|| "it gave no run.".into());
+    let run = saved.recover_run().ok_or_else(|| reason.clone())??;
+    let until = Micros::from_secs(run.window.warmup_s + run.window.measured_s);
+    let text = fwit_plan::json::to_compact_string(&run);
+    Ok((run, text, BrowserCompletion::Recovered { reason, until }))
+}
+
+/// The outcome of a run with a single browser.
+fn single_browser_outcome(
+    plan: &Plan,
+    browser: &ReadyBrowser,
+    result: Vec<BrowserJobResult>,
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let result =
+        result.into_iter().next().ok_or_else(|| BrowserRunError::AllBrowsersLost(String::new()))?;
+    let (mut file, _, end) =
+        parse_or_recover_run(result).map_err(BrowserRunError::AllBrowsersLost)?;
+    // JavaScript can't represent all seeds above 2^53, so the browser may have changed it.
+    file.plan.seed = plan.seed;
+    Ok(BrowserRunOutcome { file, browsers: vec![browser_session_result(browser, end, None)] })
+}
+
+/// The outcome of a run with several browsers: their merged runs.
+fn merged_outcome(
+    plan: &Plan,
+    browsers: &[ReadyBrowser],
+    result: Vec<BrowserJobResult>,
+) -> Result<BrowserRunOutcome, BrowserRunError> {
+    let failed = |error: MergeError| BrowserRunError::Merge(error.to_string());
+    let mut merge = RunMerger::new(plan, browsers.len() as u32).map_err(failed)?;
+    let (mut ends, mut id) = (Vec::new(), None);
+    for ((number, browser), result) in (0..).zip(browsers).zip(result) {
+        let added = parse_or_recover_run(result).and_then(|(run, text, end)| {
+            let run_id = run.id.clone();
+            let (name, clock) = (browser.name.clone(), browser.clock_offset);
+            let trouble = match &end {
+                BrowserCompletion::Recovered { reason, .. } => Some(reason.clone()),
+                BrowserCompletion::Complete | BrowserCompletion::Lost(_) => None,
+            };
+            let part = RunPart { number, name, clock, error: trouble, run };
+            merge.add_part(part).map_err(|error| error.to_string())?;
+            id.get_or_insert(run_id);
+            Ok((end, Some(text)))
+        });
+        let (end, text) = match added {
+            Ok(end) => end,
+            Err(reason) => {
+                merge.mark_part_lost(number, &browser.name, &reason).map_err(failed)?;
+                (BrowserCompletion::Lost(reason), None)
+            }
+        };
+        ends.push(browser_session_result(browser, end, text));
+    }
+    let Some(id) = id else {
+        let reason = |end: &BrowserSessionResult| match &end.completion {
+            BrowserCompletion::Lost(reason) => format!("{}: {reason}", end.name),
+            BrowserCompletion::Complete | BrowserCompletion::Recovered { .. } => String::new(),
+        };
+        return Err(BrowserRunError::AllBrowsersLost(
+            ends.iter().map(reason).collect::<Vec<_>>().join(" "),
+        ));
+    };
+    let file = merge.into_merged_run(&format!("{id}-all")).map_err(failed)?;
+    Ok(BrowserRunOutcome { file, browsers: ends })
+}

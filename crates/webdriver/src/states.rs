@@ -1,0 +1,179 @@
+//! The current state of all browsers, and their sum.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+use fwit_analysis::live_summary::{LiveSummary, p50_and_p99};
+use fwit_analysis::run::summary::summarize_histogram;
+use fwit_analysis::run::view::LiveRunPhase;
+use fwit_quantities::sample::Measure;
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::latencies::EncodedHistogram;
+
+use fwit_analysis::run::remote_progress::{
+    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
+};
+
+/// One browser's state.
+#[derive(Debug)]
+struct TrackedBrowser {
+    name: String,
+    state: RemoteBrowserState,
+    live: LiveSummary,
+    /// The run so far, without seconds.
+    head: Option<Arc<RunFile>>,
+}
+
+/// The state of all browsers. Each browser updates its own entry.
+#[derive(Debug)]
+pub(crate) struct BrowserStates {
+    browsers: RefCell<Vec<TrackedBrowser>>,
+    /// Names of an experiment's variants.
+    variants: Vec<String>,
+}
+
+impl BrowserStates {
+    pub(crate) fn new(names: impl Iterator<Item = String>, variants: Vec<String>) -> BrowserStates {
+        let entry = |name| TrackedBrowser {
+            name,
+            state: RemoteBrowserState::Starting,
+            live: LiveSummary::default(),
+            head: None,
+        };
+        BrowserStates { browsers: RefCell::new(names.map(entry).collect()), variants }
+    }
+
+    /// Records a browser's report on its run.
+    pub(crate) fn record_live_summary(&self, browser: usize, live: LiveSummary) {
+        self.update_browser(browser, |entry| {
+            if live.phase != LiveRunPhase::Starting {
+                entry.state = RemoteBrowserState::Running;
+            }
+            entry.live = live;
+        });
+    }
+
+    /// Records a browser's run so far.
+    pub(crate) fn record_partial_run(&self, browser: usize, head: RunFile) {
+        self.update_browser(browser, |entry| entry.head = Some(Arc::new(head)));
+    }
+
+    /// Records that a browser ended, successfully or not.
+    pub(crate) fn record_end(&self, browser: usize, state: RemoteBrowserState) {
+        self.update_browser(browser, |entry| {
+            entry.state = state;
+            (entry.live.in_flight, entry.live.waiting, entry.live.rate_per_s) = (0, 0, 0.0);
+        });
+    }
+
+    /// Whether the load of any browser has begun.
+    pub(crate) fn has_begun(&self) -> bool {
+        self.browsers.borrow().iter().any(|entry| entry.state != RemoteBrowserState::Starting)
+    }
+
+    fn update_browser(&self, browser: usize, update: impl FnOnce(&mut TrackedBrowser)) {
+        if let Some(entry) = self.browsers.borrow_mut().get_mut(browser) {
+            update(entry);
+        }
+    }
+
+    /// The progress to report.
+    pub(crate) fn combined_progress(&self) -> RemoteProgress {
+        let entries = self.browsers.borrow();
+        let statuses: Vec<BrowserProgress> =
+            entries.iter().map(TrackedBrowser::to_browser_progress).collect();
+        let sum = statuses.iter().fold(ProgressStats::default(), |sum, browser| ProgressStats {
+            rate_per_s: sum.rate_per_s + browser.numbers.rate_per_s,
+            answers: sum.answers + browser.numbers.answers,
+            errors: sum.errors + browser.numbers.errors,
+            in_flight: sum.in_flight + browser.numbers.in_flight,
+            waiting: sum.waiting + browser.numbers.waiting,
+            ..sum
+        });
+        let [p50, p99] = match &statuses[..] {
+            [browser] => [browser.numbers.p50, browser.numbers.p99],
+            _ => merged_p50_and_p99(entries.iter().filter_map(|entry| entry.head.as_deref())),
+        };
+        let is_active = |entry: &&TrackedBrowser| {
+            matches!(entry.state, RemoteBrowserState::Starting | RemoteBrowserState::Running)
+        };
+        let first = entries.iter().find(is_active).or(entries.first()).map(|entry| &entry.live);
+        let micros = |s: f64| Micros((s * 1e6) as u64);
+        let Some(first) = first else { return RemoteProgress::default() };
+        RemoteProgress {
+            runs: entries.iter().filter_map(|entry| entry.head.clone()).collect(),
+            phase: first.phase,
+            elapsed: micros(first.elapsed_s),
+            total: micros(first.total_s),
+            sum: ProgressStats { p50, p99, ..sum },
+            period: first.period.as_ref().map(|period| PeriodProgress {
+                variant: self.variants.get(period.variant as usize).cloned().unwrap_or_default(),
+                pair: period.pair + 1,
+                pairs: period.pairs,
+                left: Micros(period.left_us),
+            }),
+            browsers: statuses,
+        }
+    }
+}
+
+impl TrackedBrowser {
+    fn to_browser_progress(&self) -> BrowserProgress {
+        let live = &self.live;
+        let numbers = ProgressStats {
+            rate_per_s: live.rate_per_s,
+            answers: live.answers,
+            errors: live.errors,
+            p50: live.p50_us.map(Micros),
+            p99: live.p99_us.map(Micros),
+            in_flight: live.in_flight,
+            waiting: live.waiting,
+        };
+        BrowserProgress {
+            name: self.name.clone(),
+            state: self.state.clone(),
+            phase: live.phase,
+            has_checkpoint: self.head.is_some(),
+            numbers,
+        }
+    }
+}
+
+/// p50 and p99 over the samples of several runs.
+fn merged_p50_and_p99<'a>(runs: impl Iterator<Item = &'a RunFile>) -> [Option<Micros>; 2] {
+    let all = runs.flat_map(|run| &run.latency).filter(|entry| entry.measure == Measure::Cluster);
+    p50_and_p99(&summarize_histogram(&EncodedHistogram::sum_histograms(
+        all.map(|entry| &entry.hist),
+    )))
+    .map(|us| us.map(Micros))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_sums_the_running_browsers() {
+        let states = BrowserStates::new((1..=3).map(|n| format!("browser {n}")), vec!["a".into()]);
+        assert!(!states.has_begun());
+        let live = |answers| LiveSummary {
+            phase: LiveRunPhase::Measuring,
+            answers,
+            rate_per_s: answers as f64,
+            elapsed_s: 2.5,
+            in_flight: 4,
+            p50_us: Some(9),
+            ..LiveSummary::default()
+        };
+        (0..3).for_each(|browser| states.record_live_summary(browser, live(browser as u64 + 1)));
+        states.record_end(0, RemoteBrowserState::Gone("killed".into()));
+        let progress = states.combined_progress();
+        assert!(states.has_begun());
+        assert_eq!((progress.sum.answers, progress.sum.in_flight), (6, 8));
+        assert_eq!((progress.sum.rate_per_s, progress.elapsed), (5.0, Micros(2_500_000)));
+        assert_eq!(progress.sum.p50, None, "percentiles are no sums");
+        assert_eq!(progress.browsers[1].numbers.p50, Some(Micros(9)));
+        assert_eq!(progress.browsers[0].state, RemoteBrowserState::Gone("killed".into()));
+    }
+}
