@@ -55,8 +55,8 @@ const MAX_FILE_LINES: usize = 800;
 const MAX_COMMENT_COLUMNS: usize = 100;
 
 /// Folders with Rust sources of this project.
-const SOURCE_FOLDERS: [&str; 8] =
-    ["src", "crates", "tools", "cli", "cluster", "gateway", "xtask", "tests"];
+const SOURCE_FOLDERS: [&str; 9] =
+    ["src", "crates", "tools", "cli", "cluster", "gateway", "studies", "xtask", "tests"];
 
 fn workspace_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))

@@ -3,7 +3,7 @@
 
 use anyhow::Result;
 
-use crate::tools::cargo_command;
+use crate::tools::study_command;
 use crate::{e2e, process};
 
 /// Options of `bench`.
@@ -29,7 +29,6 @@ pub fn run_benchmarks(options: &BenchOptions) -> Result<()> {
     let settings = [(9, 0), (9, 1), (1, 0)].map(|(addresses, writes)| {
         [options.rounds, options.seconds, addresses, writes].map(|n| n.to_string()).to_vec()
     });
-    e2e::build_and_run_example("bench", &settings)?;
-    let recorder = ["run", "--quiet", "--locked", "--release", "--package", "fwit-engine"];
-    process::run_checked(cargo_command().args(recorder).args(["--example", "recorder"])).map(drop)
+    e2e::build_and_run_study("engine_throughput", &settings)?;
+    process::run_checked(&mut study_command("recorder_cost", "release")).map(drop)
 }

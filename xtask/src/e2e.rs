@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 use fwit_builder::PageBuildProfile;
 
 use crate::browser::{ChromeInstallation, FirefoxInstallation};
-use crate::tools::{cargo_command, workspace_cargo_command};
+use crate::tools::{cargo_command, study_command, workspace_cargo_command};
 use crate::{build, process, workspace};
 
 /// Sets the environment variables that name the built programs, the page and the browsers.
@@ -30,17 +30,17 @@ pub fn set_e2e_env<'a>(
         .env("CHROMEDRIVER", &browser.driver))
 }
 
-/// Builds the page (with the hosted profile) and the cluster. Then runs an example of the
-/// end-to-end package once per list of arguments.
+/// Builds the page (with the hosted profile) and the cluster. Then runs a binary of `studies/`
+/// once per list of arguments.
 ///
 /// # Errors
 /// When something does not build, there is no browser, or the program fails.
-pub fn build_and_run_example(name: &str, runs: &[Vec<String>]) -> Result<()> {
+pub fn build_and_run_study(name: &str, runs: &[Vec<String>]) -> Result<()> {
     build::build_page(PageBuildProfile::Page)?;
     process::run_checked(&mut build::cluster_build_command())?;
     let browser = ChromeInstallation::find_or_install()?;
     runs.iter().try_for_each(|arguments| {
-        process::run_checked(set_e2e_env(example_command(name).args(arguments), &browser)?)
+        process::run_checked(set_e2e_env(study_command(name, "dev").args(arguments), &browser)?)
             .map(drop)
     })
 }

@@ -132,6 +132,16 @@ pub fn install_crate(args: &[&str]) -> Result<()> {
 }
 
 #[cfg(unix)]
+
+/// Returns the command that runs a binary of `studies/`, built with this Cargo profile. Further
+/// arguments go to the study.
+pub fn study_command(name: &str, profile: &str) -> Command {
+    let mut command = cargo_command();
+    command.args(["run", "--quiet", "--locked", "--profile", profile]);
+    command.args(["--package", "fwit-studies", "--bin", name, "--"]);
+    command
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

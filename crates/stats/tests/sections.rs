@@ -1,5 +1,5 @@
 //! Tests how often the intervals of a single run include the true value. This is a fast subset of
-//! examples/single_run_coverage.rs, with the same seeds on every machine.
+//! studies/src/bin/single_run_coverage.rs, with the same seeds on every machine.
 
 #[path = "common/sections.rs"]
 mod common;

@@ -53,7 +53,7 @@ fn capacity_query(limit: &str, seconds: f64) -> CapacityOptions {
 
 /// Set `FWIT_SEARCHES` for more searches, on a faster queue.
 #[test]
-fn the_interval_holds_the_capacity() {
+fn confidence_interval_covers_true_capacity() {
     let requested = std::env::var("FWIT_SEARCHES").ok().and_then(|n| n.parse().ok());
     let all = requested.unwrap_or(4_u64);
     let queues = [(10.0, 200.0), (2.0, 50.0)];

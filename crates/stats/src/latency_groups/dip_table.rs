@@ -1,4 +1,4 @@
-//! Quantiles of the dip of uniform samples, in millionths: written by examples/dip_table.rs
+//! Quantiles of the dip of uniform samples, in millionths: written by studies/src/bin/dip_table.rs
 //! (100,000 samples per size up to 1,000, then 20,000), with this crate's own generator and dip.
 
 /// Sample sizes, one row each.

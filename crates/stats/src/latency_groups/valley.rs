@@ -4,7 +4,7 @@
 //! that a clock's ticks don't look like modes. A valley is an inner bin that has less than half the
 //! count of the lower mode after smoothing. Each side must have at least 5 % of all samples, and
 //! the difference must be at least 4 standard deviations of Poisson counts on the square-root
-//! scale. examples/latency_group_rates.rs measures the error rates.
+//! scale. studies/src/bin/latency_group_rates.rs measures the error rates.
 
 use super::super::buckets::{Bucket, BucketedSample};
 

@@ -1,6 +1,6 @@
 //! Simulated runs with a known rate and known percentiles. Counts how often the intervals of
 //! `fwit_stats::sections` include them. Used by tests/sections.rs and
-//! examples/single_run_coverage.rs.
+//! studies/src/bin/single_run_coverage.rs.
 
 use fwit_stats::distributions::normal_quantile;
 use fwit_stats::random::RandomStream;

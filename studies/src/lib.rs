@@ -1,4 +1,5 @@
-//! Formats a proportion with its confidence interval, for the tables of docs/dev/evidence.md.
+//! Code shared by the studies in `src/bin/`, which produce the figures of docs/dev/evidence.md and
+//! docs/performance.md.
 
 use fwit_stats::distributions::clopper_pearson_interval;
 

@@ -1,13 +1,10 @@
 //! Measures how often the verdicts of paired experiments are right, with simulated periods whose
 //! true difference is known.
 //!
-//! `cargo run --release -p fwit-stats --example verdicts -- [experiments a cell]` prints the tables
+//! `cargo run --release -p fwit-studies --bin verdicts -- [experiments a cell]` prints the tables
 //! of docs/dev/evidence.md. The simulation has five correlated metrics (0.6), autocorrelated
 //! periods (AR(1), 0.5), a drift of 0, 1 or 2 % per period, and balanced or random orders.
 #![allow(clippy::unwrap_used, reason = "a measurement that fails may panic")]
-
-#[path = "common/share.rs"]
-mod share;
 
 use fwit_stats::design::{PairOrder, balanced_pair_orders, draw_random_order};
 use fwit_stats::power::pairs_needed;
@@ -17,7 +14,7 @@ use fwit_stats::verdict::{
     ComparedMetric, ComparisonVerdict, InferenceDesign, MetricVerdict, SIGNIFICANCE_LEVEL,
     VariantNames, evaluate_metric_family, log_e_threshold,
 };
-use share::format_proportion_with_interval;
+use fwit_studies::format_proportion_with_interval;
 
 const VARIANTS: VariantNames<'static> = VariantNames { a: "A", b: "B" };
 /// Standard deviation of a pair's log ratio: for throughput and medians, and for p99.

@@ -1,5 +1,5 @@
-//! Measures how fast a file is read, and the peak memory: `cargo run --release -p fwit-import
-//! --example speed -- FILE`. `-- make k6 MB` and `-- make jtl MB` print a test file of MB
+//! Measures how fast a file is read, and the peak memory: `cargo run --release -p fwit-studies
+//! --bin import_speed -- FILE`. `-- make k6 MB` and `-- make jtl MB` print a test file of MB
 //! megabytes, in the format of k6 or JMeter.
 #![allow(clippy::expect_used, clippy::disallowed_methods, reason = "a program for the terminal")]
 

@@ -2,7 +2,7 @@
 //! through the gateway, in turn, at one fixed rate. The rate is the second argument, or half of the
 //! highest rate that the gateway reaches.
 //!
-//! `cargo run --release -p fwit-gateway --example cost -- target/release/fwit-gateway 2000`
+//! `cargo run --release -p fwit-studies --bin gateway_cost -- target/release/fwit-gateway 2000`
 //!
 //! Latencies count from the time at which a request was due. The table is in docs/performance.md.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a measurement ends by panicking")]

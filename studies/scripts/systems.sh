@@ -4,7 +4,7 @@
 # not pass without the kill. Prints a row per system:
 #   writes   those that fwit counted / those that the system counted, and fwit's exit code; for both runs
 #   killed   the longest time without an acknowledged write, if it was noticeable; failed requests; fwit's exit code
-# Usage: systems.sh FWIT [SYSTEM...]. The systems are the files in tests/systems. What is not on PATH is installed with
+# Usage: systems.sh FWIT [SYSTEM...]. The systems are the files in studies/scripts/systems. What is not on PATH is installed with
 # micromamba, if there is one. Needs curl and python3. KEEP=FOLDER keeps the runs and logs. `cargo xtask prove systems` runs it.
 set -euo pipefail
 shopt -s inherit_errexit

@@ -1,7 +1,7 @@
 //! Prints a Markdown table: how often each detector of latency groups finds two groups in a single
 //! mode (a false alarm), and how often it finds two groups that exist.
 //!
-//! `cargo run --release -p fwit-stats --example latency_group_rates [rounds of 50] [rounds of
+//! `cargo run --release -p fwit-studies --bin latency_group_rates [rounds of 50] [rounds of
 //! 2000]` (default 300 and 100). Values are drawn with fixed seeds, rounded to 0.1 like a clock's,
 //! and spread over the tick as fwit does. Dip test and 2-means get their logarithms. `pipeline` is
 //! the decision itself: for 2,000 values `find_request_modes` (valley, confirmed by the dip test if

@@ -1,7 +1,7 @@
 //! Prints crates/stats/src/latency_groups/dip_table.rs: quantiles of the dip of uniform samples, by
 //! simulation. This takes a few minutes.
 //!
-//! `cargo run --release -p fwit-stats --example dip_table >
+//! `cargo run --release -p fwit-studies --bin dip_table >
 //! crates/stats/src/latency_groups/dip_table.rs`
 
 use fwit_stats::latency_groups::dip::dip_statistic_of_sorted;
@@ -16,7 +16,7 @@ const LEVELS: [f64; 23] = [
 fn main() {
     println!(
         "//! Quantiles of the dip of uniform samples, in millionths: written by \
-         examples/dip_table.rs (100,000"
+         studies/src/bin/dip_table.rs (100,000"
     );
     println!(
         "//! samples per size up to 1,000, then 20,000), with this crate's own generator and dip.\n"

@@ -2,7 +2,7 @@
 //! operations. Each browser is simulated completely, and its file is written, read and merged like
 //! a real one.
 //!
-//! `cargo run --release -p fwit-runner --example merge_scale -- [most browsers] [longest, s]`
+//! `cargo run --release -p fwit-studies --bin merge_scale -- [most browsers] [longest, s]`
 //! prints the table of docs/dev/evidence.md.
 #![allow(clippy::unwrap_used, reason = "a measurement that fails may panic")]
 

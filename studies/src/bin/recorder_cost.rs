@@ -1,7 +1,7 @@
 //! Prints the cost of recording one sample (docs/performance.md). Needs Linux.
 #![allow(clippy::disallowed_methods, reason = "a program for the terminal")]
 
-#[path = "../tests/common/samples.rs"]
+#[path = "../../../crates/engine/tests/common/samples.rs"]
 mod samples;
 
 use std::time::Instant;

@@ -1,18 +1,16 @@
 //! Prints a Markdown table for docs/dev/evidence.md: how often the intervals of a single run
 //! contain the true value, and how many runs get no interval.
 //!
-//! `cargo run --release -p fwit-stats --example single_run_coverage [runs a cell]` (default 2,000).
+//! `cargo run --release -p fwit-studies --bin single_run_coverage [runs a cell]` (default 2,000).
 //! Runs are drawn with fixed seeds, see tests/common/sections.rs.
 
 use std::io::Write;
 
-#[path = "../tests/common/sections.rs"]
+#[path = "../../../crates/stats/tests/common/sections.rs"]
 mod common;
-#[path = "common/share.rs"]
-mod share;
 
 use common::{CoverageCounts, simulate_coverage};
-use share::format_proportion_with_interval;
+use fwit_studies::format_proportion_with_interval;
 
 fn main() -> std::io::Result<()> {
     let runs = std::env::args().nth(1).and_then(|a| a.parse().ok()).unwrap_or(2_000);

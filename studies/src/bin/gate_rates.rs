@@ -1,7 +1,7 @@
 //! Measures how often rules against a baseline (`--fail-on`) are wrong, with pairs of simulated
 //! one-minute runs whose true difference is known.
 //!
-//! `cargo run --release -p fwit-runner --example gate_rates -- [unchanged pairs] [slower pairs]`
+//! `cargo run --release -p fwit-studies --bin gate_rates -- [unchanged pairs] [slower pairs]`
 //! prints the table of docs/ci.md.
 #![allow(
     clippy::unwrap_used,
@@ -10,17 +10,14 @@
     reason = "a measurement that fails may panic"
 )]
 
-#[path = "../../stats/examples/common/share.rs"]
-mod share;
-
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RuleVerdict, RunWithView};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::serialization;
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
+use fwit_studies::format_proportion_with_interval;
 use fwit_test_support::simulated;
-use share::format_proportion_with_interval;
 
 const RULES: [&str; 4] =
     ["get.cluster.p95 +5 %", "get.cluster.p95 +10 %", "get.cluster.p95 +20 %", "rate -5 %"];

@@ -1,7 +1,7 @@
 //! Measures how often experiments give wrong verdicts, with simulated experiments whose true
 //! difference is known. They run through the same code as a user's experiments.
 //!
-//! `cargo run --release -p fwit-runner --example experiment_power -- [without a difference] [with
+//! `cargo run --release -p fwit-studies --bin experiment_power -- [without a difference] [with
 //! one] [pairs]` prints the tables of docs/dev/evidence.md. If a number of pairs is given, all
 //! experiments have that number in balanced order, as in `fwit ab`, and run on an idle machine.
 #![allow(
@@ -11,15 +11,13 @@
     reason = "a measurement that fails may panic"
 )]
 
-#[path = "../tests/common/power.rs"]
+#[path = "../../../crates/runner/tests/common/power.rs"]
 mod power;
-#[path = "../../stats/examples/common/share.rs"]
-mod share;
 
+use fwit_studies::format_proportion_with_interval;
 use power::{
     CpuContention, DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, MetricVerdict, run_case,
 };
-use share::format_proportion_with_interval;
 
 /// All experiments of a case, on two threads. Each row of the tables has its own seeds.
 fn run_experiments(
