@@ -33,6 +33,7 @@ mod run_metadata;
 mod serve;
 mod show;
 mod simulate;
+mod start_error;
 mod status_line;
 mod terminal;
 

@@ -38,6 +38,7 @@ use crate::flags::{BrowserFlags, NativeFlags};
 use crate::interrupt::InterruptFlag;
 use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
+use crate::start_error::start_error_with_trust_hint;
 use crate::status_line::StatusLine;
 use crate::{browsers, files, run_metadata};
 
@@ -219,16 +220,6 @@ pub fn run_plan_natively(
         };
         Ok(RunReport::new(&run).to_run_file(ended, &about))
     })?
-}
-
-/// Converts the error, and suggests `--trust` if the leader's origin is not trusted.
-pub fn start_error_with_trust_hint(error: RunStartError) -> anyhow::Error {
-    let flags: Vec<String> =
-        error.untrusted_origins().into_iter().map(|origin| format!("--trust {origin}")).collect();
-    match flags.as_slice() {
-        [] => error.into(),
-        _ => anyhow!("{error} To allow it, add {}", flags.join(" ")),
-    }
 }
 
 /// The network error of the first node, as a sentence to append.

@@ -16,7 +16,8 @@ use fwit_view_model::experiment::experiment_progress_message as period_words;
 
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
-use crate::{native, run_metadata};
+use crate::run_metadata;
+use crate::start_error;
 
 /// What is needed to run the periods of an experiment.
 pub struct PeriodRunnerSetup<'a, T, C> {
@@ -96,7 +97,7 @@ pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
         }
     };
     let outcome = run(experiment, runner_environment, &on_event).await;
-    let mut outcome = outcome.map_err(native::start_error_with_trust_hint)?;
+    let mut outcome = outcome.map_err(start_error::start_error_with_trust_hint)?;
     if let Some(error) = hook_error.take() {
         if outcome.periods.is_empty() {
             return Err(error);

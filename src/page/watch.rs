@@ -9,12 +9,13 @@ use crate::browser::fetch::fetch_text;
 use fwit_analysis::run::remote_progress::WatchedRun;
 use fwit_view_model::charts::{self, TimelineMarks};
 use fwit_view_model::document::{
-    Block, ChartSync, ColorTone, DocumentTable, MetricTile, TableCell, charts_block, number_column,
+    Block, ChartSync, DocumentTable, MetricTile, TableCell, charts_block, number_column,
     text_column,
 };
 use fwit_view_model::page::watch::{
     WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows,
 };
+use fwit_view_model::tone::ColorTone;
 
 /// The URL of the run's state, and the interval between requests for it.
 const STATE_URL: &str = "watch.json";

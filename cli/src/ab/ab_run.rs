@@ -15,7 +15,7 @@ use fwit_plan::plan::{ClusterConfig, Plan};
 use serde_json::json;
 
 use super::benchmark::{self, DecimalCommaResolver};
-use super::bisect::BuildStartError;
+
 use super::command;
 use super::output::BenchmarkOutputParser;
 use super::process_faults::{self, ProcessFaults};
@@ -26,6 +26,7 @@ use crate::interrupt::InterruptFlag;
 use crate::native::{self, NativeClientConfig};
 use crate::progress::ProgressReporter;
 use crate::{files, run};
+use std::fmt;
 
 /// The fraction at the start of a period that is not measured.
 const SETTLE_FRACTION: f64 = 0.2;
@@ -271,5 +272,15 @@ impl<'a> AbRun<'a> {
                 build.delete_logs();
             }
         }
+    }
+}
+
+/// A build failed to start. Contains the build's name.
+#[derive(Debug)]
+pub struct BuildStartError(pub String);
+
+impl fmt::Display for BuildStartError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} did not start", self.0)
     }
 }

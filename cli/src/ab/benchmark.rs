@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use fwit_analysis::experiment::benchmark::{
-    BenchmarkPeriod, BenchmarkResults, MAX_BENCHMARK_METRICS, MAX_FAILED_PERIODS,
-};
+use fwit_analysis::experiment::benchmark::{MAX_BENCHMARK_METRICS, MAX_FAILED_PERIODS};
 use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::format::{BenchmarkPeriod, BenchmarkResults};
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{Experiment, analyze_experiment};
-use fwit_run_file::format::RunEndReason;
+use fwit_run_file::timeline::RunEndReason;
 
 use super::output::{CommaUse, PeriodOutput};
 use crate::interrupt::InterruptFlag;

@@ -5,6 +5,7 @@ use fwit_view_model::document::{self, Block, CheckStatus, Document, TextStyle};
 use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
 };
+use fwit_view_model::tone;
 
 const MAX_HEADER_CHARS: usize = 16;
 
@@ -27,13 +28,13 @@ pub fn write_document(
     sheet.add_blank_line();
 }
 
-fn to_terminal_tone(tone: document::ColorTone) -> TerminalTone {
+fn to_terminal_tone(tone: tone::ColorTone) -> TerminalTone {
     match tone {
-        document::ColorTone::Plain => TerminalTone::Plain,
-        document::ColorTone::Faint => TerminalTone::Faint,
-        document::ColorTone::Good => TerminalTone::Good,
-        document::ColorTone::Warn => TerminalTone::Warn,
-        document::ColorTone::Bad => TerminalTone::Bad,
+        tone::ColorTone::Plain => TerminalTone::Plain,
+        tone::ColorTone::Faint => TerminalTone::Faint,
+        tone::ColorTone::Good => TerminalTone::Good,
+        tone::ColorTone::Warn => TerminalTone::Warn,
+        tone::ColorTone::Bad => TerminalTone::Bad,
     }
 }
 

@@ -25,9 +25,9 @@ use crate::load::controls::RunControl;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::RunEndReason;
 use fwit_run_file::health::BrowserCalibration;
 pub use fwit_run_file::timeline::LiveRunPhase;
+use fwit_run_file::timeline::RunEndReason;
 
 type BoxedTask<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 

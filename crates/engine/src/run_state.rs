@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::environment::{Clock, Transport};
-use crate::cluster::failover::UnreachableNodes;
-use crate::cluster::faults::{ActiveFault, initial_fault_results};
+use crate::cluster::fault_state::{ActiveFault, initial_fault_results};
 use crate::cluster::leader_cache::LeaderCache;
 use crate::cluster::leadership::LeadershipTracker;
 use crate::cluster::topology::ClusterTopology;
 use crate::cluster::trust::OriginTrust;
+use crate::cluster::unreachable_nodes::UnreachableNodes;
 use crate::consistency::history::OperationHistory;
 use crate::events::ledger::EventLedger;
 use crate::load::parking::ClientParking;

@@ -8,6 +8,7 @@ use fwit_view_model::library::run_file_name;
 use crate::error::ExportError;
 use crate::format::{ExportFormat, ExportOutput, ExportSelection};
 use crate::{hgrm, hlog, html, markdown, openmetrics, seconds_csv, summary_csv};
+use fwit_view_model::document;
 
 /// Exports a run in the given format.
 ///
@@ -23,7 +24,7 @@ pub fn export_run(
     if let Some(reason) = format.unavailable_reason(view) {
         return Err(ExportError::MissingData(reason));
     }
-    let document = || run::run_document(view, run::RunFilters::default());
+    let document = || run::run_document(view, document::RunFilters::default());
     let text = match format {
         ExportFormat::HtmlReport => {
             html::embed_run_in_report(&html::render_html_report(&document()), file)

@@ -2,8 +2,9 @@
 //! GitLab.
 
 use fwit_view_model::document::{
-    Block, CheckStatus, ColorTone, Document, DocumentTable, TableCell, TextStyle,
+    Block, CheckStatus, Document, DocumentTable, TableCell, TextStyle,
 };
+use fwit_view_model::tone::ColorTone;
 
 /// Longer texts are truncated.
 const MAX_TEXT_CHARS: usize = 2_000;

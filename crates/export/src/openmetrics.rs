@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use fwit_analysis::experiment::benchmark::BenchmarkResults;
+use fwit_analysis::experiment::format::BenchmarkResults;
 use fwit_analysis::experiment::view::MetricUnit;
 use fwit_analysis::run::view::HealthVerdict;
 use fwit_quantities::sample::{Measure, RequestOutcome};

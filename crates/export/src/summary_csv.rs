@@ -1,7 +1,7 @@
 //! Exports a run's tables as CSV: one row per operation, node and measure, with counts, errors by
 //! kind and percentiles.
 
-use fwit_analysis::run::compare::percentile_name;
+use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{
     LatencySummary, PERCENTILES, PercentileVisibility, RunView, StatsRow, shown,
 };

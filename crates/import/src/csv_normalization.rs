@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 use std::io::{BufRead, Read};
 
+use crate::csv_cells::{THOUSANDS_SEPARATORS, is_same_column_name, strip_thousands_separators};
 use crate::csv_rows::{RecordBudget, RecordLimitedReader};
 use crate::input::{ChunkReader, ChunkSource, HEAD_BYTES};
 use crate::overrides::{ImportOverrides, Interpretation};
@@ -55,24 +56,6 @@ pub(crate) struct CsvStyle {
     has_title: bool,
     delimiter: u8,
     number_format: NumberFormat,
-}
-
-/// Switzerland uses an apostrophe.
-const THOUSANDS_SEPARATORS: [char; 7] = ['.', ',', ' ', '\u{a0}', '\u{202f}', '\'', '’'];
-
-/// Removes the thousands separators from an integer (`1.200`, `12'345`). Returns `None` for any
-/// other text.
-pub(crate) fn strip_thousands_separators(text: &str) -> Option<String> {
-    let separator =
-        text.chars().find(|c| !c.is_ascii_digit()).filter(|c| THOUSANDS_SEPARATORS.contains(c))?;
-    let mut groups = text.split(separator);
-    let first = groups.next()?;
-    let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
-    let valid = (1..=3).contains(&first.len())
-        && !first.starts_with('0')
-        && digits(first)
-        && groups.all(|group| group.len() == 3 && digits(group));
-    valid.then(|| text.replace(separator, ""))
 }
 
 /// How numbers are written.
@@ -176,14 +159,6 @@ impl CsvStyle {
 fn csv_reader<R: Read>(from: R, delimiter: u8) -> csv::Reader<R> {
     let mut builder = csv::ReaderBuilder::new();
     builder.flexible(true).has_headers(false).delimiter(delimiter).from_reader(from)
-}
-
-/// Compares column names, ignoring case, spaces and punctuation.
-pub(crate) fn is_same_column_name(a: &str, b: &str) -> bool {
-    fn lowercase_alphanumerics(name: &str) -> impl Iterator<Item = char> {
-        name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase)
-    }
-    lowercase_alphanumerics(a).eq(lowercase_alphanumerics(b))
 }
 
 /// Which columns have one of these names.

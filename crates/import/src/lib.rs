@@ -10,6 +10,7 @@
 //!
 //! The integration tests in `tests/` use fixtures that the real tools produced.
 
+mod csv_cells;
 mod csv_normalization;
 pub mod csv_rows;
 pub mod draft;
@@ -24,7 +25,6 @@ mod overrides;
 mod request_classification;
 mod run_file;
 mod script_results;
-mod slowest;
 mod time_series;
 pub mod tools;
 pub mod units;

@@ -1,4 +1,4 @@
-//! One connection to a node, with one request at a time.
+//! A node's address and the connections to it. Each connection carries one request at a time.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -24,8 +24,13 @@ use tokio::task::spawn_local;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-use crate::origin::OriginEndpoint;
 use crate::resource_exhaustion::ExhaustedResource;
+use fwit_plan::plan::BaseUrl;
+use fwit_quantities::units::Micros;
+use hyper::header::{HeaderMap, HeaderValue};
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// Time after which the next address of a name is tried, too.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);
@@ -224,6 +229,76 @@ pub(crate) fn format_error_chain(error: &dyn std::error::Error) -> String {
         cause = next.source();
     }
     text
+}
+
+/// An open connection without a request.
+#[derive(Debug)]
+pub(crate) struct IdleConnection {
+    pub(crate) connection: HttpConnection,
+    pub(crate) since: Micros,
+    /// When the node will close it, if it has said so.
+    pub(crate) expires_at: Micros,
+}
+
+/// A parsed base URL, with its idle connections.
+#[derive(Debug)]
+pub(crate) struct OriginEndpoint {
+    pub(crate) base: BaseUrl,
+    /// Without the brackets of IPv6.
+    pub(crate) host: String,
+    /// For the header `Host`.
+    pub(crate) authority: HeaderValue,
+    /// `http://host:port`.
+    pub(crate) root: String,
+    /// Prefix of all paths.
+    pub(crate) path: String,
+    /// Cache of the headers of a protocol's sets, with and without the API key.
+    pub(crate) headers: RefCell<HashMap<(u16, bool), HeaderMap>>,
+    /// Idle connections. The one that was used last is taken first.
+    pub(crate) idle: RefCell<Vec<IdleConnection>>,
+    /// Whether a connection was opened before.
+    pub(crate) was_reached: Cell<bool>,
+}
+
+impl OriginEndpoint {
+    pub(crate) fn new(base: &str) -> Result<OriginEndpoint, TransportError> {
+        let base = BaseUrl::parse(base).map_err(TransportError)?;
+        let root = base.origin();
+        let authority = root.split_once("://").map_or(root.as_str(), |(_, rest)| rest);
+        let authority = HeaderValue::from_str(authority)
+            .map_err(|_| TransportError(format!("{root} can't be sent as a header")))?;
+        let path = base.path().trim_end_matches('/').to_owned();
+        let host = base.host().trim_matches(['[', ']']).to_owned();
+        Ok(OriginEndpoint {
+            host,
+            authority,
+            root,
+            path,
+            headers: RefCell::default(),
+            idle: RefCell::default(),
+            was_reached: Cell::default(),
+            base,
+        })
+    }
+
+    /// The IP addresses of its host, resolved as in a browser: names under `localhost` mean this
+    /// machine.
+    pub(crate) async fn resolve_socket_addresses(&self) -> Result<Vec<SocketAddr>, TransportError> {
+        let (host, port) = (self.host.as_str(), self.base.port());
+        if host == "localhost" || host.ends_with(".localhost") {
+            let ips = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
+            return Ok(ips.map(|ip| SocketAddr::new(ip, port)).into());
+        }
+        if let Ok(ip) = host.parse::<IpAddr>() {
+            return Ok(vec![SocketAddr::new(ip, port)]);
+        }
+        let found = tokio::net::lookup_host((host, port)).await;
+        let found = found.map_err(|error| match ExhaustedResource::from_error(&error, false) {
+            Some(resource) => resource.to_transport_error(),
+            None => TransportError(format!("the name {host} is unknown: {error}")),
+        })?;
+        Ok(found.collect())
+    }
 }
 
 #[cfg(test)]

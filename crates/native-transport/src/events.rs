@@ -18,7 +18,7 @@ use tokio_tungstenite::tungstenite::Message;
 use crate::body::BodyTextReader;
 use crate::connection::{self, HttpConnection, format_error_chain};
 use crate::headers;
-use crate::transport::ThreadHttpClient;
+use crate::http_client::ThreadHttpClient;
 
 /// Maximum number of items that wait to be counted. At this limit, reading from the node pauses.
 const MAX_QUEUED_ITEMS: usize = 10_000;

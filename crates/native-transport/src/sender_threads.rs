@@ -16,7 +16,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio::task::{LocalSet, spawn_local};
 
-use crate::transport::{CompletedResponse, HttpClientSettings, ThreadHttpClient};
+use crate::http_client::{CompletedResponse, HttpClientSettings, ThreadHttpClient};
 
 /// The threads. Each has its own connections.
 #[derive(Debug)]

@@ -6,8 +6,8 @@ use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeve
 use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
 use fwit_quantities::units::Micros;
-use fwit_view_model::document::ColorTone;
 use fwit_view_model::run::node_status::{NodeStatusRow, notable_slowdown_factor};
+use fwit_view_model::tone::ColorTone;
 
 use fwit_view_model::page::plan_form::next_unused_node_name;
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::format::RunEndReason;
+use crate::timeline::RunEndReason;
 use serde::{Deserialize, Serialize};
 
 use crate::health::GeneratorHealth;

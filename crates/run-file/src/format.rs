@@ -18,6 +18,7 @@ use crate::leadership::LeadershipHistory;
 use crate::server_metrics::ServerMetrics;
 use crate::slowest::{SlowRequest, SlowestOfSecond};
 use crate::subscribers::SubscriberResults;
+use crate::timeline::RunEndReason;
 use crate::timeline::TimelineEvent;
 use crate::verification::VerificationResult;
 use fwit_plan::plan::serialization::PlanFile;
@@ -33,18 +34,6 @@ pub const RUN_FORMAT_VERSION: u32 = 2;
 /// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
 /// MB of a run file. A day with 400 requests per second needs fewer.
 pub const MAX_SERIES_BUCKETS: usize = 16_000_000;
-
-/// How a run ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum RunEndReason {
-    /// It ran for its full duration.
-    Completed,
-    /// Stop was pressed. The results until then are kept.
-    Stopped,
-    /// The page was closed or crashed, and the run was recovered.
-    Recovered,
-}
 
 /// A run, in the format of its file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -38,3 +38,15 @@ pub enum LiveRunPhase {
     /// No new requests are sent. The run waits for requests in flight and for the last events.
     Draining,
 }
+
+/// How a run ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RunEndReason {
+    /// It ran for its full duration.
+    Completed,
+    /// Stop was pressed. The results until then are kept.
+    Stopped,
+    /// The page was closed or crashed, and the run was recovered.
+    Recovered,
+}

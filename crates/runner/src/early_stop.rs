@@ -15,7 +15,7 @@ use fwit_stats::sequential::{self, ConfidenceBounds, RatioBatches};
 use hdrhistogram::Histogram;
 
 use crate::report::RunReport;
-use fwit_analysis::run::compare::percentile_name;
+use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_run_file::health::ThresholdResult;
 

@@ -11,8 +11,8 @@ use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::RunEndReason;
 use fwit_run_file::health::BrowserCalibration;
+use fwit_run_file::timeline::RunEndReason;
 
 /// What a period needs besides its plan: transport, clock, and data of the experiment.
 #[allow(missing_debug_implementations, reason = "holds a closure")]

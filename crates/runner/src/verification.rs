@@ -6,8 +6,8 @@ use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::KeyPool;
-use fwit_run_file::format::RunEndReason;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::verification::{
     AcknowledgedWrite, CounterVerification, HistoryOperation, LinearizabilityResult,
     NonLinearizableHistory, ReadVerification, UncheckedCount, UncheckedReason, VerificationFinding,

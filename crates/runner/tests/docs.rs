@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::experiment::benchmark::BenchmarkResults;
+use fwit_analysis::experiment::format::BenchmarkResults;
 use fwit_analysis::experiment::format::PeriodFile;
 use fwit_analysis::experiment::view::VariantComparison;
 use fwit_analysis::run::view::BrowserResult;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::charts::OptionalChart;
-use crate::document::ColorTone;
+use crate::tone::ColorTone;
 use fwit_analysis::experiment::view::{
     ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, ReportedVerdict,
     VariantComparison,

@@ -16,3 +16,4 @@ pub mod number_format;
 pub mod page;
 pub mod run;
 pub mod statistical_methods;
+pub mod tone;

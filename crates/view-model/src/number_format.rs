@@ -1,6 +1,6 @@
 //! Formats numbers for tables and tiles: latencies, counts, percentages, durations and sizes.
 
-use fwit_analysis::run::compare::percentile_name;
+use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{LatencySummary, PERCENTILES, PercentileVisibility, shown};
 use fwit_quantities::units::{format_thousands, format_three_digits};
 

@@ -7,8 +7,8 @@ use super::PageActions;
 use crate::browser::run_store::RunStoreError;
 use crate::browser::{files, locks};
 use crate::page::state::{LibraryItem, ProgressCheckpoint, navigate_to, run_lock_name};
+use fwit_view_model::library::labels;
 use fwit_view_model::library::run_file_name;
-use fwit_view_model::run::messages;
 
 /// Time after which an interrupted run can be told apart from one in progress.
 const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;
@@ -61,10 +61,8 @@ impl PageActions {
                 self.library.delete_checkpoint(id).await;
                 let route = item.route();
                 let show = Callback::new(move |()| navigate_to(&route));
-                self.notices.show_info(
-                    messages::recovered_run_message(&item.card()),
-                    ("Show".into(), show),
-                );
+                self.notices
+                    .show_info(labels::recovered_run_message(&item.card()), ("Show".into(), show));
             }
             // A run that is in the library was recovered before, or ended normally.
             Err(RunStoreError::DuplicateId) => self.library.delete_checkpoint(id).await,
@@ -146,7 +144,7 @@ impl PageActions {
             }
         };
         self.notices
-            .show_error(format!("{reason} {}", messages::recovered_run_message(&item.card())));
+            .show_error(format!("{reason} {}", labels::recovered_run_message(&item.card())));
         Some(item)
     }
 }

@@ -3,6 +3,7 @@
 use leptos::prelude::*;
 
 use super::capacity::CapacityPanel;
+use super::plan_or_show_problems;
 use crate::browser::files;
 use crate::browser::{document, environment};
 use crate::page::actions::PageActions;
@@ -14,23 +15,13 @@ use crate::page::state::{
 use fwit_analysis::experiment::ExperimentTemplate;
 use fwit_engine::diagnostics::preflights::forecast_preflights;
 use fwit_page_forms::preflights;
-use fwit_plan::plan::{Plan, PlanDraft, serialization};
+use fwit_plan::plan::{PlanDraft, serialization};
 use fwit_quantities::units::Micros;
 use fwit_view_model::run::{browser_overhead, messages, simulated};
 use fwit_worker_protocol::K6Script;
 
 /// A request timeout shorter than this is pointed out before the start.
 const SHORT_TIMEOUT_THRESHOLD: Micros = Micros(5_000_000);
-
-/// Returns the plan. If the draft is invalid, shows the problems and focuses them instead.
-pub fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
-    let plan = form.draft.with_untracked(PlanDraft::to_plan).ok();
-    if plan.is_none() {
-        form.validation.submit_attempted.set(true);
-        request_animation_frame(|| document::reveal_and_focus("f"));
-    }
-    plan
-}
 
 /// Checks the connections to all nodes, and moves the focus to the report.
 pub fn check_connections(form: PlanFormState, engine: EngineClient) {

@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 
-use super::action_bar::plan_or_show_problems;
+use super::plan_or_show_problems;
 use crate::browser::document;
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, ManualLink};

@@ -27,7 +27,8 @@ pub use field::{SelectField, TextAreaField, TextField, ToggleField};
 
 use leptos::prelude::*;
 
-use self::action_bar::{PlanActionBar, check_connections, plan_or_show_problems};
+use self::action_bar::{PlanActionBar, check_connections};
+
 use self::connection_check::ConnectionCheckReport;
 use self::load_fields::{EssentialLoadFields, MoreSettings};
 use self::nodes::ClusterSection;
@@ -38,6 +39,7 @@ use super::published::SampleResultLinks;
 use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
 use fwit_page_forms::node_list::{NodeProbeState, format_node_list};
+use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_view_model::page::plan_form::field_label;
 use fwit_view_model::page::route::PlanPrefill;
 
@@ -167,4 +169,14 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             </PlanActionBar>
         </form>
     }
+}
+
+/// Returns the plan. If the draft is invalid, shows the problems and focuses them instead.
+pub fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
+    let plan = form.draft.with_untracked(PlanDraft::to_plan).ok();
+    if plan.is_none() {
+        form.validation.submit_attempted.set(true);
+        request_animation_frame(|| document::reveal_and_focus("f"));
+    }
+    plan
 }

@@ -24,7 +24,8 @@ use super::sections::DocumentView;
 use super::state::{ResultFilters, RunLibrary};
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::summary;
-use fwit_view_model::document::run::{RunFilters, run_document};
+use fwit_view_model::document::RunFilters;
+use fwit_view_model::document::run::run_document;
 use fwit_view_model::run::client_selection::toggle_clients;
 use fwit_worker_protocol::OpenedRun;
 

@@ -23,6 +23,7 @@ use fwit_stats::version_search::{
 use serde::{Deserialize, Serialize};
 
 use self::result::{BisectResult, CommitEffect, GitCommit, Slowdown};
+use super::ab_run::BuildStartError;
 use super::ab_run::{self, AbRun, PeriodDesign};
 use super::process_faults::ProcessFaults;
 use super::variant_build::VariantBuild;
@@ -55,16 +56,6 @@ enum CommitVerdict {
     Slow,
     /// The commit does not build or start, or it can't be measured.
     Skipped,
-}
-
-/// A build failed to start. Contains the build's name.
-#[derive(Debug)]
-pub struct BuildStartError(pub String);
-
-impl fmt::Display for BuildStartError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} did not start", self.0)
-    }
 }
 
 /// Ends the search: periods without the plan's fault can't be compared.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_analysis::experiment::benchmark::BenchmarkMetricKind;
+use fwit_analysis::experiment::format::BenchmarkMetricKind;
 use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 

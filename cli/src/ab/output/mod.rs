@@ -16,7 +16,7 @@ mod units;
 use std::io::Cursor;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use fwit_analysis::experiment::benchmark::{BenchmarkMetric, BenchmarkMetricKind};
+use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
 use fwit_analysis::experiment::view::MetricUnit;
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, RunView};

@@ -14,8 +14,9 @@ use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passe
 pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_run_file::count_format::format_count;
 use fwit_run_file::faults::FaultResult;
-use fwit_run_file::format::{RunEndReason, RunFile};
+use fwit_run_file::format::RunFile;
 use fwit_run_file::health::ThresholdResult;
+use fwit_run_file::timeline::RunEndReason;
 
 pub use self::planned::{default_check, planned_checks};
 

@@ -9,7 +9,8 @@ use fwit_stats::sparse::SparseHistogram;
 
 use super::format::{ExperimentFile, PeriodFile};
 use super::view::ExperimentView;
-use super::{Experiment, ExperimentOutcome, analyze_experiment};
+use super::{Experiment, analyze_experiment};
+use fwit_run_file::timeline::RunEndReason;
 
 /// Identifies a period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,4 +82,15 @@ pub fn finish_experiment(
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
     Ok((file, view))
+}
+
+/// The result of running an experiment.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ExperimentOutcome {
+    /// Every period that ran to its end.
+    pub periods: Vec<PeriodFile>,
+    /// Completed, or stopped early.
+    pub ended: RunEndReason,
+    /// The error that ended it early, if it was not stopped on request.
+    pub error: Option<String>,
 }

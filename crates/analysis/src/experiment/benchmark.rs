@@ -1,11 +1,10 @@
 //! Experiments whose load comes from the user's own command (`fwit ab --load`). Each period has a
 //! few metrics instead of a run. They are evaluated with the same statistical tests.
 
-use serde::{Deserialize, Serialize};
-
 use super::checks::comparison_check;
 use super::compare::{build_metric_comparison, stats_error_to_run_error, verdict_basis};
 use super::format::ExperimentFile;
+use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
 use super::headline::{self, PairCounts};
 use super::outlier_detection::find_outliers;
 use super::view::{
@@ -24,71 +23,6 @@ use fwit_stats::verdict::{BetterDirection, ComparedMetric, VariantNames, evaluat
 pub const MAX_BENCHMARK_METRICS: usize = 256;
 /// Number of failed periods that ends an experiment. If all belong to variant B, B is worse.
 pub const MAX_FAILED_PERIODS: u32 = 3;
-
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct BenchmarkResults {
-    pub numbers: Vec<BenchmarkMetric>,
-    /// In time order.
-    pub periods: Vec<BenchmarkPeriod>,
-}
-
-/// A metric that the command reports.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct BenchmarkMetric {
-    pub name: String,
-    pub unit: MetricUnit,
-    pub higher_is_better: bool,
-    /// The smallest change that matters: 0.05 is 5 %.
-    pub margin: f64,
-    #[serde(default)]
-    pub kind: BenchmarkMetricKind,
-}
-
-/// How to interpret a metric that is zero or absent.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum BenchmarkMetricKind {
-    /// A time or a throughput of zero means that nothing was done.
-    #[default]
-    Standard,
-    /// Errors, failures or timeouts. Absent means zero.
-    Failures,
-    /// A time that the tool rounds so coarsely that a fast build may have zero.
-    Rounded,
-}
-
-/// One call of the command.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct BenchmarkPeriod {
-    pub pair: u32,
-    #[serde(rename = "arm")]
-    pub variant: u32,
-    /// Since the experiment's start.
-    pub started_s: f64,
-    /// One per metric; `None` if the output lacks it.
-    pub values: Vec<Option<f64>>,
-    /// Why it has no values.
-    pub failure: Option<String>,
-}
-
-impl BenchmarkResults {
-    /// The periods of A and B for each pair in which neither failed.
-    fn complete_pairs(&self, planned: u32) -> Vec<[&BenchmarkPeriod; 2]> {
-        let find = |pair_and_variant| {
-            self.periods
-                .iter()
-                .find(|p| (p.pair, p.variant) == pair_and_variant && p.failure.is_none())
-        };
-        (0..planned).filter_map(|pair| Some([find((pair, 0))?, find((pair, 1))?])).collect()
-    }
-}
-
-impl BenchmarkPeriod {
-    fn metric_value(&self, index: usize, number: &BenchmarkMetric) -> Option<f64> {
-        let value = self.values.get(index).copied().flatten();
-        value.or((number.kind == BenchmarkMetricKind::Failures).then_some(0.0))
-    }
-}
 
 /// Fills in the view of an experiment that has no runs. Returns the checks of its periods and
 /// metrics.

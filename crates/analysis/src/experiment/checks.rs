@@ -2,7 +2,7 @@
 
 use fwit_plan::plan::threshold::parse_threshold;
 use fwit_run_file::browsers::BrowserResult;
-use fwit_run_file::format::RunEndReason;
+use fwit_run_file::timeline::RunEndReason;
 
 use super::format::{ExperimentFile, PeriodFile, VariantFile};
 use super::merge::merge_periods;

@@ -5,8 +5,8 @@
 //! through more redirects. So the tests are repeated with each period's delay subtracted, and only
 //! what both tests show is reported.
 
+use super::metrics::median;
 use super::metrics::{MetricSelector, PeriodMetrics};
-use super::outlier_detection::median;
 use super::view::{MetricComparison, ReportedVerdict};
 use fwit_quantities::units::Micros;
 

@@ -12,9 +12,9 @@ use fwit_plan::json;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::ratio::ChangeWording;
 use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_run_file::format::RunEndReason;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
+use fwit_run_file::timeline::RunEndReason;
 
 /// The newest version of the file format.
 pub const EXPERIMENT_FORMAT_VERSION: u32 = 4;
@@ -81,7 +81,7 @@ pub struct ExperimentFile {
     pub periods: Vec<PeriodFile>,
     /// In place of `periods`, if a command sent the load. `base` has no meaning then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub benchmark: Option<super::benchmark::BenchmarkResults>,
+    pub benchmark: Option<crate::experiment::format::BenchmarkResults>,
 }
 
 impl ExperimentFile {
@@ -429,4 +429,69 @@ fn default_version() -> u32 {
 }
 fn default_seed() -> u64 {
     1
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct BenchmarkResults {
+    pub numbers: Vec<BenchmarkMetric>,
+    /// In time order.
+    pub periods: Vec<BenchmarkPeriod>,
+}
+
+/// A metric that the command reports.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct BenchmarkMetric {
+    pub name: String,
+    pub unit: MetricUnit,
+    pub higher_is_better: bool,
+    /// The smallest change that matters: 0.05 is 5 %.
+    pub margin: f64,
+    #[serde(default)]
+    pub kind: BenchmarkMetricKind,
+}
+
+/// How to interpret a metric that is zero or absent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BenchmarkMetricKind {
+    /// A time or a throughput of zero means that nothing was done.
+    #[default]
+    Standard,
+    /// Errors, failures or timeouts. Absent means zero.
+    Failures,
+    /// A time that the tool rounds so coarsely that a fast build may have zero.
+    Rounded,
+}
+
+/// One call of the command.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct BenchmarkPeriod {
+    pub pair: u32,
+    #[serde(rename = "arm")]
+    pub variant: u32,
+    /// Since the experiment's start.
+    pub started_s: f64,
+    /// One per metric; `None` if the output lacks it.
+    pub values: Vec<Option<f64>>,
+    /// Why it has no values.
+    pub failure: Option<String>,
+}
+
+impl BenchmarkResults {
+    /// The periods of A and B for each pair in which neither failed.
+    pub(super) fn complete_pairs(&self, planned: u32) -> Vec<[&BenchmarkPeriod; 2]> {
+        let find = |pair_and_variant| {
+            self.periods
+                .iter()
+                .find(|p| (p.pair, p.variant) == pair_and_variant && p.failure.is_none())
+        };
+        (0..planned).filter_map(|pair| Some([find((pair, 0))?, find((pair, 1))?])).collect()
+    }
+}
+
+impl BenchmarkPeriod {
+    pub(super) fn metric_value(&self, index: usize, number: &BenchmarkMetric) -> Option<f64> {
+        let value = self.values.get(index).copied().flatten();
+        value.or((number.kind == BenchmarkMetricKind::Failures).then_some(0.0))
+    }
 }

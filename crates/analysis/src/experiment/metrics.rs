@@ -7,7 +7,7 @@ use hdrhistogram::Histogram;
 use super::format::MarginsFile;
 use super::model::PRIMARY_METRIC_COUNT;
 use super::view::MetricUnit;
-use crate::run::compare::percentile_name;
+use crate::run::columns::percentile_name;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::RunFile;
@@ -275,4 +275,10 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         })),
         error_share: if ended == 0 { 0.0 } else { errors as f64 / ended as f64 },
     }
+}
+
+/// The median (the upper middle value for an even count), or 0 if there are no values.
+pub(super) fn median(mut values: Vec<f64>) -> f64 {
+    values.sort_unstable_by(f64::total_cmp);
+    values.get(values.len() / 2).copied().unwrap_or_default()
 }

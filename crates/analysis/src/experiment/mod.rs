@@ -36,6 +36,7 @@ mod variant_fields;
 mod variant_table;
 pub mod view;
 
+pub use self::assemble::ExperimentOutcome;
 pub use analyze::analyze_experiment;
 pub use assemble::{ExperimentMetadata, PeriodId, finish_experiment, period_from_run};
 pub use compare::{VariantComparisons, compare_variants};
@@ -50,4 +51,4 @@ pub use model::{
 };
 pub use pair_estimate::{PriorExperiment, RequiredPairs};
 pub use read::{ExperimentError, open_experiment, read_experiment};
-pub use sequence::{ExperimentEvent, ExperimentOutcome, ExperimentStart, run_periods_in_order};
+pub use sequence::{ExperimentEvent, ExperimentStart, run_periods_in_order};

@@ -4,6 +4,7 @@
 
 use super::compare::VariantComparisons;
 use super::format::ExperimentFile;
+use super::metrics::median;
 use super::metrics::{MetricSelector, primary_metrics};
 use fwit_quantities::units::Micros;
 use fwit_stats::error::mean_and_variance;
@@ -35,12 +36,6 @@ fn signed_log_values(
         ))
     };
     indexes.filter_map(value).collect()
-}
-
-/// The median (the upper middle value for an even count), or 0 if there are no values.
-pub(super) fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_unstable_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
 /// Returns the median of values from [`signed_log_values`], and the values that are much worse.

@@ -3,6 +3,7 @@
 
 use std::fmt::Display;
 
+use super::assemble::ExperimentOutcome;
 use super::assemble::PeriodId;
 use super::compare;
 use super::format::{ExperimentFile, PeriodFile};
@@ -10,7 +11,7 @@ use super::model::Experiment;
 use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
 use crate::run::view::LiveSnapshot;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::RunEndReason;
+use fwit_run_file::timeline::RunEndReason;
 
 /// An event during an experiment.
 #[allow(missing_debug_implementations, reason = "holds a closure")]
@@ -22,17 +23,6 @@ pub enum ExperimentEvent<'a> {
     /// Sent about once a second. The state of the period's run is computed when the function is
     /// called.
     Snapshot(&'a dyn Fn() -> LiveSnapshot),
-}
-
-/// The result of running an experiment.
-#[derive(Clone, Debug, PartialEq)]
-pub struct ExperimentOutcome {
-    /// Every period that ran to its end.
-    pub periods: Vec<PeriodFile>,
-    /// Completed, or stopped early.
-    pub ended: RunEndReason,
-    /// The error that ended it early, if it was not stopped on request.
-    pub error: Option<String>,
 }
 
 /// The state from which an experiment begins or continues.

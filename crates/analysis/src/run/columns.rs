@@ -1,8 +1,9 @@
 //! Defines each number of a row once: its names, its unit, which direction is better, and its
 //! value. Tables, comparisons, reports and the terminal use these definitions.
 
-use super::compare::{BetterDirection, ValueUnit, percentile_name};
 use super::view::{Measure, PERCENTILES, PercentileVisibility, StatsRow, shown};
+use fwit_quantities::ratio::ChangeWording;
+use serde::Serialize;
 
 /// A number that every row has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,4 +150,40 @@ impl StatColumn {
     pub fn is_lower_bound(self, row: &StatsRow, measure: Measure) -> bool {
         matches!(self, StatColumn::Percentile(i) if row.latency(measure).is_percentile_lower_bound(i))
     }
+}
+
+/// The unit of a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ValueUnit {
+    /// Events per second.
+    PerSecond,
+    /// Microseconds.
+    Micros,
+    Share,
+    /// A number without a unit.
+    Count,
+}
+
+impl ValueUnit {
+    /// The words for a change of such a value.
+    pub fn ratio_wording(self) -> ChangeWording {
+        if self == ValueUnit::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
+    }
+}
+
+/// Which direction is better.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BetterDirection {
+    /// More is better.
+    Higher,
+    /// Less is better.
+    Lower,
+    Neither,
+}
+
+/// A percentile's name: `p50`, `p99.9`.
+pub fn percentile_name(p: f64) -> String {
+    format!("p{}", (p * 1_000_000.0).round() / 10_000.0)
 }

@@ -9,46 +9,16 @@ use serde::Serialize;
 use super::columns::StatColumn;
 use super::intervals::have_same_settings;
 use super::view::{LatencyGroupsView, Measure, RunView, StatsRow, SubscriberResults};
-use fwit_quantities::ratio::{ChangeWording, describe_ratio, format_percentage_points};
+use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 
 mod notes;
 pub(in crate::run) mod plans;
 
+use super::columns::{BetterDirection, ValueUnit};
 pub use notes::{ComparedRunHeader, SimulationMix};
 use notes::{build_comparison_notes, classify_simulation_mix, have_different_clocks};
 use plans::diff_run_plans;
 pub use plans::{PlanDifference, diff_plan_json};
-
-/// The unit of a value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ValueUnit {
-    /// Events per second.
-    PerSecond,
-    /// Microseconds.
-    Micros,
-    Share,
-    /// A number without a unit.
-    Count,
-}
-
-impl ValueUnit {
-    /// The words for a change of such a value.
-    pub fn ratio_wording(self) -> ChangeWording {
-        if self == ValueUnit::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
-    }
-}
-
-/// Which direction is better.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum BetterDirection {
-    /// More is better.
-    Higher,
-    /// Less is better.
-    Lower,
-    Neither,
-}
 
 /// Whether a value improved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -162,11 +132,6 @@ impl RunComparison {
     pub fn simulation_mix(&self) -> SimulationMix {
         classify_simulation_mix(&self.runs)
     }
-}
-
-/// A percentile's name: `p50`, `p99.9`.
-pub fn percentile_name(p: f64) -> String {
-    format!("p{}", (p * 1_000_000.0).round() / 10_000.0)
 }
 
 /// The label of run number `i`: A to Z, then A2 …

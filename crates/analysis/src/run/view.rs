@@ -19,7 +19,7 @@ use fwit_quantities::sample::RequestOutcome;
 pub use fwit_quantities::sample::{BodyBytes, Measure, TimeSourceCounts};
 pub use fwit_run_file::browsers::BrowserResult;
 pub use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
-pub use fwit_run_file::format::{ErrorGroup, NodeRecord, RunEndReason, RunFile};
+pub use fwit_run_file::format::{ErrorGroup, NodeRecord, RunFile};
 pub use fwit_run_file::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     ThresholdResult,
@@ -35,6 +35,7 @@ pub use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
 pub use fwit_run_file::slowest::{SlowRequest, SlowestOfSecond};
 pub use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
 pub use fwit_run_file::timeline::LiveRunPhase;
+pub use fwit_run_file::timeline::RunEndReason;
 pub use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
 pub use fwit_run_file::verification::{
     CounterVerification, ReadVerification, UncheckedCount, VerificationFinding, VerificationResult,

@@ -4,7 +4,7 @@
 //!
 //! They never retry a write whose outcome is unknown.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
@@ -83,22 +83,6 @@ impl PauseTracker {
 /// Nodes that a client has failed over from, and when.
 pub type AbandonedNodes = BTreeMap<u16, Micros>;
 
-/// Nodes that clients have abandoned, each with the time since which it responds again.
-#[derive(Debug, Default)]
-pub struct UnreachableNodes(RefCell<BTreeMap<u16, Option<Micros>>>);
-
-impl UnreachableNodes {
-    /// Records that a client has abandoned a node.
-    pub fn mark_unreachable(&self, node: u16) {
-        self.0.borrow_mut().insert(node, None);
-    }
-
-    /// Whether a node has responded since this time.
-    pub fn has_recovered_since(&self, node: u16, since: Micros) -> bool {
-        self.0.borrow().get(&node).is_some_and(|back| back.is_some_and(|back| back > since))
-    }
-}
-
 /// The node that a client uses if the protocol has no leader: its home node, or else the first
 /// other one that it has not abandoned. `number` spreads the clients of a node over the others.
 pub fn failover_node(home: u16, number: u32, nodes: u16, abandoned: &AbandonedNodes) -> u16 {
@@ -137,13 +121,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) async fn probe_unreachable_nodes(&self) {
         loop {
             self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
-            let absent: Vec<u16> = {
-                let all = self.unreachable_nodes.0.borrow();
-                all.iter().filter(|(_, back)| back.is_none()).map(|(node, _)| *node).collect()
-            };
+            let absent = self.unreachable_nodes.unresponsive_nodes();
             join_all(absent.into_iter().map(|node| async move {
                 if self.is_node_reachable(node).await {
-                    self.unreachable_nodes.0.borrow_mut().insert(node, Some(self.clock.now()));
+                    self.unreachable_nodes.mark_recovered(node, self.clock.now());
                 }
             }))
             .await;

@@ -3,12 +3,11 @@
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 
+use super::fault_state::ActiveFault;
 use crate::environment::{
     Clock, EXTERNAL_FAULT_TIMEOUT, Transport, TransportRequest, with_timeout,
 };
-use crate::load::permits::ConnectionPermit;
 use crate::run_state::SharedRunState;
-use fwit_plan::plan::Plan;
 use fwit_plan::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
 use fwit_plan::protocol::{ProtocolFault, ProtocolRequest};
 use fwit_quantities::units::Micros;
@@ -36,38 +35,6 @@ const MAX_REJECTION_CHARS: usize = 80;
 
 /// Maximum number of faults with a separate result.
 const MAX_FAULT_RESULTS: usize = 200;
-
-/// The results of the plan's faults before any of them is due.
-pub(crate) fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
-    let mut results: Vec<FaultResult> = Vec::new();
-    for line in plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. })) {
-        if results.iter().all(|result| result.text != line.text) {
-            let is_random =
-                matches!(line.schedule, ChaosSchedule::Every(_, probability) if probability < 1.0);
-            results.push(FaultResult { text: line.text.clone(), is_random, ..Default::default() });
-        }
-    }
-    results
-}
-
-/// A fault that is in effect, and must be undone before the end of the run.
-#[derive(Debug)]
-pub struct ActiveFault {
-    pub id: u64,
-    pub timeline_index: usize,
-    pub fault: FaultId,
-    pub node: u16,
-    /// The line that it comes from, and when it began.
-    pub line: String,
-    pub began: Micros,
-    /// The node has confirmed the fault, or probably has it.
-    pub is_injected: bool,
-    /// A connection that is reserved for undoing the fault, because a paused node blocks all
-    /// others.
-    pub reserved_permit: Option<ConnectionPermit>,
-    /// The error of the last attempt to undo the fault.
-    pub undo_error: Option<String>,
-}
 
 /// Why injecting or undoing a fault failed.
 #[derive(Debug, thiserror::Error)]

@@ -3,9 +3,11 @@
 
 pub mod addresses;
 pub mod failover;
+pub mod fault_state;
 pub mod faults;
 pub mod leader_cache;
 pub(crate) mod leader_search;
 pub mod leadership;
 pub mod topology;
 pub mod trust;
+pub mod unreachable_nodes;

@@ -4,8 +4,6 @@
 //! Values are stored as 64-bit hashes. All stored data is limited.
 
 use std::collections::BTreeMap;
-use std::collections::hash_map::DefaultHasher;
-use std::hash::{Hash, Hasher};
 
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
@@ -13,6 +11,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
+use super::register::hash_value;
 use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement};
 use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
 use super::value_locator::ValueLocator;
@@ -28,13 +27,6 @@ const MAX_UNSTORED_KEYS: usize = 1_000;
 
 /// Inherited writes have the start time zero, and all others a later one.
 const MIN_OWN_WRITE_START: Micros = Micros(1);
-
-pub fn hash_value(value: &str) -> u64 {
-    // This hasher has fixed keys, so the hashes are the same in each run.
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
-}
 
 /// The result of a read, or `None` without a valid response.
 pub fn read_result_from_outcome(

@@ -8,6 +8,8 @@
 use std::collections::VecDeque;
 
 use fwit_quantities::units::Micros;
+use std::collections::hash_map::DefaultHasher;
+use std::hash::{Hash as _, Hasher as _};
 
 /// Maximum number of tracked writes per key. Beyond it, the oldest replaced writes are forgotten.
 const MAX_WRITES_PER_KEY: usize = 1_024;
@@ -209,6 +211,13 @@ impl KeyWriteHistory {
         self.has_forgotten_writes |= removed > 0;
         removed
     }
+}
+
+pub fn hash_value(value: &str) -> u64 {
+    // This hasher has fixed keys, so the hashes are the same in each run.
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 
-use crate::consistency::history::hash_value;
+use crate::consistency::register::hash_value;
 use fwit_plan::plan::{KeyConfig, LoadModel, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
 use fwit_quantities::units::{Micros, append_integer};

@@ -15,18 +15,17 @@
 //! - Not in the file: the method, unless the label begins with it; redirects that JMeter followed.
 
 use std::collections::HashMap;
-use std::io::BufRead;
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::jmeter_profile::JtlFileProfile;
+use super::jmeter_sample::{JtlSample, default_columns, parse_header_row};
 use super::jmeter_sub_samples::SubSampleStatus;
 use super::jmeter_transactions::transaction_sample_count;
 use super::timestamps::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
 use super::{Importer, MAX_RUNS_PER_FILE, RecordLayout, kind_from_op_name};
-use crate::csv_normalization::is_same_column_name;
-use crate::csv_rows::{CsvRowReader, SkippedLineCounter, truncate_name};
+use crate::csv_rows::{CsvRowReader, SkippedLineCounter};
 use crate::draft::{MAX_CLIENTS, RequestSample, RunDraft, SourceInfo, classify_failure};
 use crate::error::ImportError;
 use crate::input::ImportInput;
@@ -40,65 +39,6 @@ pub const CSV_IMPORTER: Importer = Importer {
     recognizes: |head| detect_jtl_header(head).is_some(),
     read: parse_jtl_csv,
 };
-/// The default columns of JMeter up to 2.13, which writes no header.
-const LEGACY_COLUMNS: [&str; 12] = [
-    "timeStamp",
-    "elapsed",
-    "label",
-    "responseCode",
-    "responseMessage",
-    "threadName",
-    "dataType",
-    "success",
-    "bytes",
-    "grpThreads",
-    "allThreads",
-    "Latency",
-];
-/// The default columns of JMeter since 5.0.
-const CURRENT_COLUMNS: [&str; 17] = [
-    "timeStamp",
-    "elapsed",
-    "label",
-    "responseCode",
-    "responseMessage",
-    "threadName",
-    "dataType",
-    "success",
-    "failureMessage",
-    "bytes",
-    "sentBytes",
-    "grpThreads",
-    "allThreads",
-    "URL",
-    "Latency",
-    "IdleTime",
-    "Connect",
-];
-
-/// The canonical column names of a header row, which may also be spelled `response_code` or
-/// `Response Code`. Returns `None` if the row is not a header.
-pub(super) fn parse_header_row<R: BufRead>(rows: &CsvRowReader<R>) -> Option<Vec<String>> {
-    let all = rows.all_cells();
-    if !all.iter().any(|name| is_same_column_name(name, "elapsed")) {
-        return None;
-    }
-    let all: Vec<String> = all.iter().map(|name| canonical_column_name(name)).collect();
-    let has = |names: &[&str]| names.iter().all(|name| all.iter().any(|known| known == name));
-    let is_header = has(&["elapsed", "timeStamp"])
-        || has(&["elapsed", "label", "success"])
-        || has(&["elapsed", "label", "responseCode"]);
-    is_header.then_some(all)
-}
-
-/// A column's name as JMeter writes it.
-fn canonical_column_name(name: &str) -> String {
-    let known = [&LEGACY_COLUMNS[..], &CURRENT_COLUMNS[..]]
-        .concat()
-        .into_iter()
-        .find(|known| is_same_column_name(known, name));
-    known.unwrap_or(name).to_string()
-}
 
 /// Whether a JTL file starts with a header row. Returns `None` if it is not a JTL file.
 fn detect_jtl_header(head: &[u8]) -> Option<bool> {
@@ -121,27 +61,6 @@ fn detect_jtl_header(head: &[u8]) -> Option<bool> {
     let success = rows.cell_text(Some(7));
     let plain = is_time && number(1) && (success == "true" || success == "false");
     plain.then_some(false)
-}
-
-/// One CSV row or XML sample element, with its fields as text.
-#[derive(Clone, Debug, Default)]
-pub(super) struct JtlSample {
-    pub(super) started: String,
-    pub(super) elapsed: String,
-    pub(super) label: String,
-    pub(super) code: String,
-    pub(super) message: String,
-    pub(super) thread: String,
-    /// `text`, `bin`, or empty for a transaction.
-    pub(super) data_type: String,
-    /// `None` if the file does not record success.
-    pub(super) success: Option<String>,
-    pub(super) failure: String,
-    pub(super) url: String,
-    pub(super) active_threads: String,
-    pub(super) redirected: bool,
-    /// Pauses within a transaction, which its time does not include.
-    pub(super) idle: String,
 }
 
 pub(super) struct JmeterRun {
@@ -367,17 +286,6 @@ impl JmeterRun {
     }
 }
 
-/// The column names of a file without a header, inferred from the number of columns.
-pub(super) fn default_columns(column_count: usize) -> Vec<String> {
-    let plain = if column_count == CURRENT_COLUMNS.len() {
-        &CURRENT_COLUMNS[..]
-    } else {
-        &LEGACY_COLUMNS[..]
-    };
-    let known = if column_count == plain.len() { plain.len() } else { 8 };
-    plain.iter().take(known).map(ToString::to_string).collect()
-}
-
 /// The drafts of all runs that have samples.
 pub(super) fn runs_into_drafts(
     format: &str,
@@ -489,35 +397,6 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         profile.unusable_timestamps_warning.iter().for_each(|text| draft.warn(text));
     }
     Ok(drafts)
-}
-
-impl JtlSample {
-    pub(super) fn fill_from_csv_row<R: BufRead>(
-        &mut self,
-        columns: &[String],
-        rows: &CsvRowReader<R>,
-    ) {
-        let cell = |name: &str| {
-            let at = columns.iter().position(|column| column == name);
-            at.map(|at| truncate_name(&rows.cell_text(Some(at))).to_string())
-        };
-        let text = |name: &str| cell(name).unwrap_or_default();
-        *self = JtlSample {
-            started: text("timeStamp"),
-            elapsed: text("elapsed"),
-            label: text("label"),
-            code: text("responseCode"),
-            message: text("responseMessage"),
-            thread: text("threadName"),
-            data_type: text("dataType"),
-            success: cell("success"),
-            failure: text("failureMessage"),
-            url: text("URL"),
-            active_threads: text("allThreads"),
-            redirected: false,
-            idle: text("IdleTime"),
-        };
-    }
 }
 
 #[cfg(test)]

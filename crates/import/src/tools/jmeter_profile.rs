@@ -1,11 +1,11 @@
 //! Properties of a JMeter file that must be known before its first row is imported. They are
 //! inferred from the start of the file.
 
-use super::jmeter::{JtlSample, default_columns, parse_header_row};
+use super::jmeter_sample::{JtlSample, default_columns, parse_header_row};
 use super::jmeter_sub_samples::{HeadSample, SubSampleDetector};
 use super::jmeter_transactions::{TransactionDetector, transaction_sample_count};
 use super::timestamps::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
-use crate::csv_normalization::strip_thousands_separators;
+use crate::csv_cells::strip_thousands_separators;
 use crate::csv_rows::CsvRowReader;
 use crate::units::{MILLISECONDS, TimeUnit, to_micros};
 

@@ -8,7 +8,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::jmeter::JtlSample;
+use super::jmeter_sample::JtlSample;
 use super::jmeter_sub_samples::HeadSample;
 
 const TRANSACTION_MESSAGE_PREFIX: &str = "Number of samples in transaction";

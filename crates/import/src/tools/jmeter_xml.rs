@@ -14,8 +14,9 @@
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use super::jmeter::{JmeterRun, JtlSample, runs_into_drafts, start_next_run};
+use super::jmeter::{JmeterRun, runs_into_drafts, start_next_run};
 use super::jmeter_profile::JtlFileProfile;
+use super::jmeter_sample::JtlSample;
 use super::jmeter_transactions::has_transaction_marker;
 use super::{Importer, RecordLayout};
 use crate::csv_rows::{

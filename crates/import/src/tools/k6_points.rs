@@ -25,7 +25,7 @@ use super::{
     Importer, MAX_RUNS_TO_PARSE, RecordLayout, find_column, header_has_columns, k6_script,
     timestamps,
 };
-use crate::csv_normalization::is_same_column_name;
+use crate::csv_cells::is_same_column_name;
 use crate::csv_rows::{CsvRowReader, SkippedLineCounter, truncate_name};
 use crate::draft::{
     RequestSample, RunDraft, SourceInfo, classify_failure, kind_from_method, outcome_from_status,

@@ -24,10 +24,11 @@ use super::locust::{
 use super::locust_history::{
     AGGREGATE_NAME, HistorySeries, LocustRowStats, TEN_SECOND_WINDOW_WARNING,
 };
+use super::locust_totals::MAX_NAMES;
 use super::locust_totals::{StatsRow, StatsTable};
 use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout, csv_error, header_has_columns, timestamps};
-use crate::csv_normalization::is_same_column_name;
+use crate::csv_cells::is_same_column_name;
 use crate::csv_rows::CsvRowReader;
 use crate::draft::{MAX_OPERATIONS, RunDraft, SourceInfo, kind_from_method};
 use crate::error::ImportError;
@@ -73,11 +74,6 @@ pub(super) const ROUTINE_WARNINGS: [&str; 7] = [
 /// The warning for a table of totals.
 pub(super) const NO_START_TIME_WARNING: &str =
     "It does not say when the run was; how long it took follows from its rate.";
-
-/// The name of the row that sums up all names, in old versions.
-pub(super) const LEGACY_AGGREGATE_NAME: &str = "Total";
-/// Maximum number of distinct request names while parsing.
-pub(super) const MAX_NAMES: usize = 5_000;
 
 fn has_either_column(head: &[u8], name: &str, old: &str) -> bool {
     [name, old].iter().any(|name| header_has_columns(head, &[name]))

@@ -6,9 +6,9 @@
 use fwit_plan::protocol::OperationKind;
 
 use super::locust::op_name;
-use super::locust_csv::{LEGACY_AGGREGATE_NAME, MAX_NAMES};
+
 use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
-use crate::csv_normalization::is_same_column_name;
+use crate::csv_cells::is_same_column_name;
 use crate::draft::{RunDraft, kind_from_method};
 
 pub(super) struct StatsRow {
@@ -91,3 +91,9 @@ impl StatsTable {
         }
     }
 }
+
+/// The name of the row that sums up all names, in old versions.
+pub(super) const LEGACY_AGGREGATE_NAME: &str = "Total";
+
+/// Maximum number of distinct request names while parsing.
+pub(super) const MAX_NAMES: usize = 5_000;

@@ -19,6 +19,7 @@ mod hlog;
 mod hyperfoil;
 mod jmeter;
 mod jmeter_profile;
+mod jmeter_sample;
 mod jmeter_sub_samples;
 mod jmeter_transactions;
 mod jmeter_xml;
@@ -34,6 +35,7 @@ pub(crate) mod locust_files;
 mod locust_history;
 mod locust_totals;
 mod oha;
+mod percentile_table;
 mod response_csv;
 mod skipped_rows;
 mod timestamps;
@@ -46,7 +48,7 @@ pub use unsupported_formats::unsupported_format_error;
 
 use fwit_plan::protocol::OperationKind;
 
-use crate::csv_normalization::is_same_column_name;
+use crate::csv_cells::is_same_column_name;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;

@@ -16,7 +16,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
-use super::hgrm::{PercentileTable, is_percentile_header};
+use super::percentile_table::{PercentileTable, is_percentile_header};
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
 use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;

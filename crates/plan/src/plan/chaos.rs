@@ -118,7 +118,7 @@ fn parse_schedule(text: &str) -> Result<ChaosSchedule, String> {
 }
 
 fn parse_duration(text: &str) -> Result<Micros, String> {
-    let time = super::stages::parse_seconds(text.trim()).filter(|s| *s <= MAX_TIME_S);
+    let time = crate::plan::duration::parse_seconds(text.trim()).filter(|s| *s <= MAX_TIME_S);
     let invalid = || format!("“{}” is not a time such as 30s, 2m or 1h", text.trim());
     time.map(Micros::from_secs).ok_or_else(invalid)
 }

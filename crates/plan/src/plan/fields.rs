@@ -6,7 +6,6 @@ use std::borrow::Cow;
 use serde_json::{Value, json};
 
 use super::address_list::{AddressListEntry, parse_address_list};
-use super::stages;
 use fwit_quantities::units::parse_decimal;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -46,6 +45,7 @@ pub enum PlanFieldKind {
     Choice(&'static [(&'static str, &'static str)]),
 }
 
+use super::duration;
 use PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
 
 /// The sections of the form.
@@ -347,7 +347,7 @@ impl PlanField {
             Text => Ok(text.into()),
             Integer => parse_integer(&self.path, text).map(Value::from),
             Number => parse_number(text).map(Value::from),
-            Seconds => match stages::parse_seconds(&text.trim().replace(',', ".")) {
+            Seconds => match duration::parse_seconds(&text.trim().replace(',', ".")) {
                 Some(seconds) => Ok(seconds.into()),
                 None => parse_number(text).map(Value::from),
             },

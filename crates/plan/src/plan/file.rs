@@ -58,13 +58,6 @@ impl PlanFile {
         };
         if self.thresholds.iter().any(is_about_events) { 2 } else { 1 }
     }
-
-    /// The same plan with every omitted field set to its default, so that equal plans compare
-    /// equal. A plan that this release can't run is returned as it is.
-    pub fn with_defaults(&self) -> PlanFile {
-        super::validate_plan(self)
-            .map_or_else(|_| self.clone(), |plan| super::serialization::to_plan_file(&plan))
-    }
 }
 
 impl Default for PlanFile {

@@ -8,6 +8,7 @@ pub mod address_list;
 mod base_url;
 pub mod chaos;
 mod draft;
+pub mod duration;
 mod fields;
 mod file;
 mod line_rules;

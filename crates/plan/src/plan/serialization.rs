@@ -129,6 +129,14 @@ pub fn plan_to_json(plan: &Plan) -> String {
     crate::json::to_pretty_string(&to_plan_file(plan))
 }
 
+impl PlanFile {
+    /// The same plan with every omitted field set to its default, so that equal plans compare
+    /// equal. A plan that this release can't run is returned as it is.
+    pub fn with_defaults(&self) -> PlanFile {
+        validate_plan(self).map_or_else(|_| self.clone(), |plan| to_plan_file(&plan))
+    }
+}
+
 impl StageEntry {
     pub fn from_stage(stage: &LoadStage, open: bool) -> StageEntry {
         StageEntry {

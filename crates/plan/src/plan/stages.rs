@@ -7,6 +7,7 @@
 
 use std::fmt;
 
+use super::duration::parse_seconds;
 use super::file::LoadSection;
 use super::problem::ProblemCollector;
 use fwit_quantities::units::{Micros, parse_decimal};
@@ -122,13 +123,6 @@ pub fn parse_stages(text: &str) -> Result<Vec<LoadStage>, String> {
         stages.push(LoadStage { duration: Micros::from_secs(duration), target, ramp });
     }
     Ok(stages)
-}
-
-pub(super) fn parse_seconds(text: &str) -> Option<f64> {
-    let units = [("ms", 1e-3), ("min", 60.0), ("s", 1.0), ("m", 60.0), ("h", 3_600.0), ("", 1.0)];
-    let (number, factor) =
-        units.iter().find_map(|(unit, factor)| Some((text.strip_suffix(unit)?, factor)))?;
-    parse_decimal(number).filter(|n| (0.0..=1e9).contains(n)).map(|n| n * factor)
 }
 
 /// Formats stages in the notation that [`parse_stages`] reads.

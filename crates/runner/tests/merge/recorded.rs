@@ -12,9 +12,9 @@ use fwit_quantities::sample::{
     BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
 };
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::RunEndReason;
 use fwit_run_file::format::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
+use fwit_run_file::timeline::RunEndReason;
 use fwit_runner::report::{RunMetadata, RunReport};
 use fwit_stats::error_groups::{ErrorKey, ErrorSample};
 use fwit_stats::random::RandomStream;

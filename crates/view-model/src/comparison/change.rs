@@ -1,13 +1,14 @@
 //! Describes how a run's value differs from the baseline's, identically on the page and in exports.
 //! The text states the direction, so color is never the only cue.
 
-use fwit_analysis::run::compare::{ChangeAssessment, ComparedMetric, MetricChange, ValueUnit};
+use fwit_analysis::run::columns::ValueUnit;
+use fwit_analysis::run::compare::{ChangeAssessment, ComparedMetric, MetricChange};
 use fwit_quantities::ratio::format_ratio_short;
 use fwit_quantities::units::format_three_digits;
 
-use crate::document::ColorTone;
 use crate::number_format;
 use crate::statistical_methods::{CONTROL, SECTIONS};
+use crate::tone::ColorTone;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeDescription {

@@ -9,9 +9,9 @@ use fwit_quantities::units::Micros;
 
 use super::table::table_row;
 use super::{
-    Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TableCell, TextStyle,
-    chart_block, charts_block, hint_block, latency_groups, new_section, note_block, number_column,
-    text_block, text_column,
+    Block, ChartSync, Document, DocumentTable, PageControl, TableCell, TextStyle, chart_block,
+    charts_block, hint_block, latency_groups, new_section, note_block, number_column, text_block,
+    text_column,
 };
 use crate::charts::shift;
 use crate::charts::{self, TimeSeriesMetric};
@@ -22,6 +22,7 @@ use crate::page::view_state::ResultTab;
 use crate::run::table_cells::{StatColumn, format_compared_metric, partition_plan_differences};
 use crate::run::{checks, import_source, latency_breakdown, messages, verdict};
 use crate::statistical_methods;
+use crate::tone::ColorTone;
 
 /// Maximum number of plan differences listed below the verdict.
 const MAX_NAMED_DIFFERENCES: usize = 3;

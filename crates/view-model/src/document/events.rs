@@ -9,12 +9,13 @@ use fwit_quantities::units::{Micros, format_three_digits};
 
 use super::table::table_row;
 use super::{
-    Block, ColorTone, DocumentTable, PageControl, TableCell, TextStyle, chart_block, hint_block,
-    note_block, number_column, text_block, text_column,
+    Block, DocumentTable, PageControl, TableCell, TextStyle, chart_block, hint_block, note_block,
+    number_column, text_block, text_column,
 };
 use crate::number_format::format_integer;
 use crate::run::verification::{self, VerificationSeverity};
 use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
+use crate::tone::ColorTone;
 
 pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
     let sentences = run.leadership.iter().flat_map(event_descriptions::describe_leadership);

@@ -6,9 +6,9 @@ use fwit_analysis::run::view::RunEndReason;
 
 use super::table::table_row;
 use super::{
-    Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TableCell, TextStyle,
-    chart_block, charts_block, combined_note_block, hint_block, latency_groups, lead, new_section,
-    note_block, number_column, plan_json_block, text_block, text_column,
+    Block, ChartSync, Document, DocumentTable, PageControl, TableCell, TextStyle, chart_block,
+    charts_block, combined_note_block, hint_block, latency_groups, lead, new_section, note_block,
+    number_column, plan_json_block, text_block, text_column,
 };
 use crate::experiment::{
     self as shown, format_metric_value, format_p_value, format_ratio_change, format_ratio_interval,
@@ -17,6 +17,7 @@ use crate::number_format::{format_count, format_percent};
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::{checks, messages};
+use crate::tone::ColorTone;
 use crate::{charts, statistical_methods};
 
 pub fn experiment_document(view: &ExperimentView) -> Document {

@@ -4,13 +4,12 @@ use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::view::{CapacityResult, HealthVerdict, Measure, RunView};
 use fwit_quantities::units::format_three_digits;
 
-use super::{
-    Block, ColorTone, MetricTile, PageControl, StatusNote, hint_block, note_block, text_block,
-};
+use super::{Block, MetricTile, PageControl, StatusNote, hint_block, note_block, text_block};
 use crate::number_format::{self, format_integer, format_percent};
 use crate::run::table_cells::format_non_error_outcomes;
 use crate::run::table_cells::{StatColumn, format_error_summary, latency_table_cell};
 use crate::run::{capacity, checks, messages, node_status, subscribers};
+use crate::tone::ColorTone;
 
 /// Limits the list because GitHub rejects comments of more than 65,536 characters.
 const MAX_LISTED_CHECKS: usize = 70;

@@ -3,13 +3,14 @@
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, SecondView};
 
 use super::{
-    Block, ChartSync, ColorTone, Document, PageControl, TextStyle, charts_block, hint_block, lead,
+    Block, ChartSync, Document, PageControl, TextStyle, charts_block, hint_block, lead,
     new_section, note_block, requests, run, text_block,
 };
 use crate::charts::{self, TimelineMarks};
 use crate::number_format::format_count;
 use crate::page::view_state::ResultTab;
 use crate::run::{capacity, event_descriptions, request_errors};
+use crate::tone::ColorTone;
 
 /// The most recent events are listed first.
 const MAX_LISTED_EVENTS: usize = 20;

@@ -26,6 +26,9 @@ use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::node_status::NodeStatusRow;
 use crate::statistical_methods::StatisticalMethod;
+use crate::tone::ColorTone;
+use fwit_analysis::run::select::SelectionView;
+use fwit_analysis::run::view::Measure;
 
 #[derive(Debug)]
 pub struct Document {
@@ -178,29 +181,6 @@ pub enum TextStyle {
     Code,
 }
 
-/// The meaning of a colour. The adjacent text always conveys the same meaning.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ColorTone {
-    #[default]
-    Plain,
-    Faint,
-    Good,
-    Warn,
-    Bad,
-}
-
-impl ColorTone {
-    pub fn css_name(self) -> &'static str {
-        match self {
-            ColorTone::Plain => "plain",
-            ColorTone::Faint => "faint",
-            ColorTone::Good => "good",
-            ColorTone::Warn => "warn",
-            ColorTone::Bad => "bad",
-        }
-    }
-}
-
 /// A one-line verdict or warning with expandable reasons. With [`ColorTone::Bad`], the reasons
 /// start expanded.
 #[derive(Clone, Debug, Default)]
@@ -317,4 +297,15 @@ fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {
 fn plan_json_block(plan: &fwit_plan::plan::serialization::PlanFile) -> Block {
     let json = fwit_plan::json::to_pretty_string(plan);
     Block::Text(TextStyle::Code, fwit_plan::secret::redact_secrets_in_json(&json).into_owned())
+}
+
+/// What the reader has selected in the page.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RunFilters<'a> {
+    /// `None` outside the page: the document then has tables of all latencies.
+    pub measure: Option<Measure>,
+    pub selection: Option<&'a SelectionView>,
+    pub clients: &'a [u32],
+    /// The address of a trace viewer, with `{trace_id}`.
+    pub trace_viewer: &'a str,
 }

@@ -7,16 +7,17 @@ use fwit_analysis::run::view::{
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, capitalize};
 
-use super::run::RunFilters;
+use super::RunFilters;
 use super::table::table_row;
 use super::{
-    Block, ChartSync, ColorTone, ColumnHeader, DocumentTable, PageControl, TableCell, charts_block,
+    Block, ChartSync, ColumnHeader, DocumentTable, PageControl, TableCell, charts_block,
     hint_block, number_column, text_block, text_column,
 };
 use crate::number_format::{self, format_bytes, format_integer};
 use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::run::table_cells::{StatColumn, latency_table_cell, partition_requested_nodes};
 use crate::run::{messages, request_errors, slowest_requests};
+use crate::tone::ColorTone;
 
 const MAX_SLOWEST_ROWS: usize = 20;
 

@@ -5,11 +5,12 @@ use fwit_analysis::run::view::{Measure, NodeRecord, RunView};
 use fwit_plan::plan::validate_plan;
 use fwit_quantities::units::format_three_digits;
 
+use super::RunFilters;
 use super::table::table_row;
 use super::{
-    Block, ChartSync, ColorTone, Document, DocumentTable, PageControl, TextStyle, chart_block,
-    charts_block, combined_note_block, events, hint_block, latency_groups, lead, new_section,
-    number_column, plan_json_block, requests, text_block, text_column,
+    Block, ChartSync, Document, DocumentTable, PageControl, TextStyle, chart_block, charts_block,
+    combined_note_block, events, hint_block, latency_groups, lead, new_section, number_column,
+    plan_json_block, requests, text_block, text_column,
 };
 use crate::charts::small_multiples;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
@@ -21,20 +22,10 @@ use crate::run::{
     simulated,
 };
 use crate::statistical_methods;
+use crate::tone::ColorTone;
 
 /// A connection limit of at least this value is shown as unlimited.
 const UNLIMITED_CONNECTIONS: u32 = 1_000_000;
-
-/// What the reader has selected in the page.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct RunFilters<'a> {
-    /// `None` outside the page: the document then has tables of all latencies.
-    pub measure: Option<Measure>,
-    pub selection: Option<&'a SelectionView>,
-    pub clients: &'a [u32],
-    /// The address of a trace viewer, with `{trace_id}`.
-    pub trace_viewer: &'a str,
-}
 
 pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let measure = filters.measure.unwrap_or(Measure::Cluster);

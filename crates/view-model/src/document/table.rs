@@ -4,8 +4,9 @@ use fwit_analysis::run::view::PercentileVisibility;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::LegendSymbol;
 
-use super::{Block, ColorTone};
+use super::Block;
 use crate::number_format;
+use crate::tone::ColorTone;
 
 /// The first cell of each row is the row's heading.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -3,6 +3,7 @@
 use crate::library::{LibraryCard, LibraryCardKind};
 use crate::number_format;
 use crate::run::messages;
+use crate::run::messages::format_planned_duration;
 use fwit_quantities::units::Micros;
 
 /// A summary of the plan: clients, nodes, duration; for an experiment, its variants.
@@ -123,6 +124,21 @@ pub fn persistence_request_message(granted: Option<bool>) -> &'static str {
     }
 }
 
+/// A message about an interrupted run, and what was saved of it.
+pub fn recovered_run_message(card: &LibraryCard) -> String {
+    let saved = match (card.kind, card.measured_s) {
+        (LibraryCardKind::Experiment, _) => "its finished pairs are in Runs".to_string(),
+        (LibraryCardKind::Run, s) if s <= 0.0 => "nothing was measured until then".to_string(),
+        (LibraryCardKind::Run, s) => {
+            format!(
+                "{} that were measured are in Runs",
+                format_planned_duration(Micros::from_secs(s.round()))
+            )
+        }
+    };
+    format!("“{}” was cut off: {saved}.", card.name)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -183,5 +199,19 @@ mod tests {
             describe_storage_persistence(BrowserStorageInfo::default(), false).contains("https")
         );
         assert_ne!(persistence_request_message(Some(false)), persistence_request_message(None));
+    }
+
+    #[test]
+    fn recovery_message_states_what_was_saved() {
+        let mut card =
+            LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 9);
+        assert_eq!(
+            recovered_run_message(&card),
+            "“run a” was cut off: 20 s that were measured are in Runs."
+        );
+        card.measured_s = 0.0;
+        assert!(recovered_run_message(&card).ends_with("nothing was measured until then."));
+        card.kind = LibraryCardKind::Experiment;
+        assert!(recovered_run_message(&card).contains("finished pairs"));
     }
 }

@@ -1,6 +1,5 @@
 //! Messages and labels that describe plans and runs.
 
-use crate::library::{LibraryCard, LibraryCardKind};
 use crate::number_format;
 use fwit_analysis::run::resource_estimate;
 use fwit_analysis::run::view::{
@@ -141,21 +140,6 @@ pub fn end_reason_label(ended: RunEndReason) -> &'static str {
         RunEndReason::Stopped => "stopped early",
         RunEndReason::Recovered => "recovered",
     }
-}
-
-/// A message about an interrupted run, and what was saved of it.
-pub fn recovered_run_message(card: &LibraryCard) -> String {
-    let saved = match (card.kind, card.measured_s) {
-        (LibraryCardKind::Experiment, _) => "its finished pairs are in Runs".to_string(),
-        (LibraryCardKind::Run, s) if s <= 0.0 => "nothing was measured until then".to_string(),
-        (LibraryCardKind::Run, s) => {
-            format!(
-                "{} that were measured are in Runs",
-                format_planned_duration(Micros::from_secs(s.round()))
-            )
-        }
-    };
-    format!("“{}” was cut off: {saved}.", card.name)
 }
 
 /// The space that a plan will need for its file and in memory. `None` if it is small.
@@ -398,20 +382,6 @@ mod tests {
         assert!(!text.contains("half") && text.contains("30 errors"), "{text}");
         view.total.cluster.count = successes;
         assert!(describe_run_totals(&view).contains("half of them within"));
-    }
-
-    #[test]
-    fn recovery_message_states_what_was_saved() {
-        let mut card =
-            LibraryCard::from_run(&fwit_analysis::run::sample::sample_run_view("a", 1.0), 9);
-        assert_eq!(
-            recovered_run_message(&card),
-            "“run a” was cut off: 20 s that were measured are in Runs."
-        );
-        card.measured_s = 0.0;
-        assert!(recovered_run_message(&card).ends_with("nothing was measured until then."));
-        card.kind = LibraryCardKind::Experiment;
-        assert!(recovered_run_message(&card).contains("finished pairs"));
     }
 
     #[test]

@@ -4,8 +4,8 @@
 use fwit_analysis::run::view::{NodeRecord, RunView, StatsRow};
 use fwit_quantities::units::Micros;
 
-use crate::document::ColorTone;
 use crate::number_format::{format_count, format_percent};
+use crate::tone::ColorTone;
 
 const MAX_NODES_SHOWN: usize = 8;
 

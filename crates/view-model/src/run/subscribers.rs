@@ -2,8 +2,8 @@
 
 use fwit_analysis::run::view::{OperationKind, RunView, SubscriberResults};
 
-use crate::document::ColorTone;
 use crate::number_format::{format_integer, percentile_cell};
+use crate::tone::ColorTone;
 
 /// The delivered and the lost events in one line. `None` without subscribers, or if the run
 /// publishes nothing.

@@ -2,9 +2,8 @@
 
 use crate::number_format::{self, FormattedValue};
 pub use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::compare::{
-    ComparedMetric, PlanDifference, RunComparison, SimulationMix, ValueUnit,
-};
+use fwit_analysis::run::columns::ValueUnit;
+use fwit_analysis::run::compare::{ComparedMetric, PlanDifference, RunComparison, SimulationMix};
 use fwit_analysis::run::view::{Measure, NodeRecord, PercentileVisibility, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::format_three_digits;

@@ -5,8 +5,9 @@
 //! difference, and one that includes “no change” never proves that there is none.
 
 use super::view::{IntervalEstimate, OperationIntervals, RunIntervals, interval_quantile_index};
+use crate::run::columns::ValueUnit;
 use crate::run::compare::{
-    ChangeAssessment, ComparedMetric, ControlRun, RunComparison, ShiftPoint, ValueUnit, run_letter,
+    ChangeAssessment, ComparedMetric, ControlRun, RunComparison, ShiftPoint, run_letter,
 };
 use crate::run::view::PERCENTILES;
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
@@ -26,7 +27,7 @@ fn metric_ratio_interval(
         ValueUnit::Micros if same_measure => {
             let p = PERCENTILES
                 .into_iter()
-                .find(|p| crate::run::compare::percentile_name(*p) == metric.name)?;
+                .find(|p| crate::run::columns::percentile_name(*p) == metric.name)?;
             *ratios.at.get(interval_quantile_index(p)?)?
         }
         _ => None,

@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::fixed_point::{micros_since, to_thousandths};
 use crate::run::view::{ErrorGroup, ErrorSample};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::format::RunEndReason;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::slowest::SlowRequest;
+use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::verification::{
     AcknowledgedWrite, CounterVerification, HistoryOperation, NonLinearizableHistory,
     ReadVerification, UncheckedCount, VerificationFinding, VerificationResult,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
+use super::shell::is_curl_program;
 use super::shell::{self, ShellCommand};
 use super::urls::{
     expand_url_globs, is_container_name, is_key_name, looks_like_url, mark_postman_variables,
@@ -60,17 +61,6 @@ fn collect_requests(text: &str) -> Result<Option<RequestsAndNotes>, String> {
     }
     Ok(has_command
         .then(|| (service_filter::keep_main_service_requests(requests, &mut notes), notes)))
-}
-
-/// Whether a token names curl, possibly with a directory, or as a container image with a version.
-pub(super) fn is_curl_program(word: &str) -> bool {
-    // Makefiles have `@` before commands.
-    let name = word.trim_start_matches('@').rsplit(['/', '\\']).next().unwrap_or_default();
-    let name = match name.split_once([':', '@']) {
-        Some((name, version)) if word.contains('/') && !version.is_empty() => name,
-        _ => name,
-    };
-    name.eq_ignore_ascii_case("curl") || name.eq_ignore_ascii_case("curl.exe")
 }
 
 /// The arguments of a curl command. A prompt, `sudo`, `time`, variables or `docker exec web` may

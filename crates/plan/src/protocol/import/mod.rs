@@ -147,9 +147,9 @@ fn is_openapi_yaml(text: &str) -> bool {
     let first = lines.find(|line| {
         let key = line.split(':').next().map(|key| key.trim_matches(['"', '\'']));
         let is_key = line.contains(':') && matches!(key, Some("openapi" | "swagger"));
-        is_key || line.split_whitespace().any(curl::is_curl_program)
+        is_key || line.split_whitespace().any(shell::is_curl_program)
     });
-    first.is_some_and(|line| !line.split_whitespace().any(curl::is_curl_program))
+    first.is_some_and(|line| !line.split_whitespace().any(shell::is_curl_program))
 }
 
 fn import_openapi(document: &Value) -> Result<ImportedProtocol, String> {

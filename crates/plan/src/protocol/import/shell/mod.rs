@@ -8,7 +8,6 @@ mod posix;
 mod windows;
 
 use super::VARIABLE_MARKERS;
-use super::curl::is_curl_program;
 
 /// Maximum depth of nested commands.
 const MAX_NESTING_DEPTH: u32 = 6;
@@ -169,6 +168,17 @@ fn push_variable_marker(word: &mut Option<String>, name: &str) {
     word.push(VARIABLE_MARKERS[0]);
     word.push_str(name);
     word.push(VARIABLE_MARKERS[1]);
+}
+
+/// Whether a token names curl, possibly with a directory, or as a container image with a version.
+pub(super) fn is_curl_program(word: &str) -> bool {
+    // Makefiles have `@` before commands.
+    let name = word.trim_start_matches('@').rsplit(['/', '\\']).next().unwrap_or_default();
+    let name = match name.split_once([':', '@']) {
+        Some((name, version)) if word.contains('/') && !version.is_empty() => name,
+        _ => name,
+    };
+    name.eq_ignore_ascii_case("curl") || name.eq_ignore_ascii_case("curl.exe")
 }
 
 #[cfg(test)]

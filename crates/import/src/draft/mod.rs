@@ -7,6 +7,8 @@
 //! Invariant: memory is bounded. The numbers of operations, nodes, seconds, clients and error
 //! messages are limited. Whatever exceeds a limit is still counted, and reported in a warning.
 
+mod slowest;
+
 use std::collections::{BTreeMap, HashMap};
 
 use fwit_analysis::run::view::{ErrorGroup, ErrorSample, SubscriberResults, ThresholdResult};
@@ -18,12 +20,12 @@ use fwit_run_file::measurements::{
     Measurements, OperationNodeStats as Measured, RequestCounts, RunPhase,
 };
 
+use self::slowest::SlowestByOperation;
 use crate::overrides::Interpretation;
 pub use crate::request_classification::{
     classify_failure, kind_from_method, outcome_from_status, url_origin,
 };
 use crate::script_results::ExportedScriptResults;
-use crate::slowest::SlowestByOperation;
 
 /// Maximum number of distinct operations. The rest are counted as `(others)`.
 pub const MAX_OPERATIONS: usize = 60;

@@ -1,0 +1,39 @@
+//! The state of a run's faults: those in effect, and the result of each planned one.
+
+use crate::load::permits::ConnectionPermit;
+use fwit_plan::plan::Plan;
+use fwit_plan::plan::chaos::{ChaosAction, ChaosSchedule, FaultId};
+use fwit_quantities::units::Micros;
+use fwit_run_file::faults::FaultResult;
+
+/// The results of the plan's faults before any of them is due.
+pub(crate) fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
+    let mut results: Vec<FaultResult> = Vec::new();
+    for line in plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. })) {
+        if results.iter().all(|result| result.text != line.text) {
+            let is_random =
+                matches!(line.schedule, ChaosSchedule::Every(_, probability) if probability < 1.0);
+            results.push(FaultResult { text: line.text.clone(), is_random, ..Default::default() });
+        }
+    }
+    results
+}
+
+/// A fault that is in effect, and must be undone before the end of the run.
+#[derive(Debug)]
+pub struct ActiveFault {
+    pub id: u64,
+    pub timeline_index: usize,
+    pub fault: FaultId,
+    pub node: u16,
+    /// The line that it comes from, and when it began.
+    pub line: String,
+    pub began: Micros,
+    /// The node has confirmed the fault, or probably has it.
+    pub is_injected: bool,
+    /// A connection that is reserved for undoing the fault, because a paused node blocks all
+    /// others.
+    pub reserved_permit: Option<ConnectionPermit>,
+    /// The error of the last attempt to undo the fault.
+    pub undo_error: Option<String>,
+}
