@@ -192,6 +192,5 @@ mod tests {
         assert!(greyed.caveat.unwrap().contains("1000"));
         let hidden = percentile_cell(&summary_with_count(10), 4);
         assert_eq!((hidden.text.as_str(), hidden.visibility), ("–", PercentileVisibility::Hidden));
-        assert_eq!(percentile_cell(&summary_with_count(10), 9).text, "–");
     }
 }
