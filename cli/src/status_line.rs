@@ -1,5 +1,6 @@
 //! The status of a run in progress, as one line.
 
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot};
 use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_view_model::number_format;
@@ -56,14 +57,14 @@ impl StatusLine {
 
 impl From<&LiveSnapshot> for StatusLine {
     fn from(live: &LiveSnapshot) -> StatusLine {
-        let percentile = |i| number_format::percentile_cell(&live.total.cluster, i).text;
+        let percentile = |p| number_format::percentile_cell(&live.total.cluster, p).text;
         StatusLine {
             phase: live.phase,
             verify: live.plan.verify,
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
             rate_per_s: live.total.rate_per_s,
-            p50_p99_ms: [percentile(0), percentile(3)],
+            p50_p99_ms: [percentile(Percentile::P50), percentile(Percentile::P99)],
             errors: live.total.errors(),
             search: live
                 .capacity

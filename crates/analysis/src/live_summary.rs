@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::experiment::view::ExperimentProgress;
+use crate::run::view::Percentile;
 use crate::run::view::{LatencySummary, LiveRunPhase, LiveSnapshot};
 
 /// A run in progress: the numbers of the live view's tiles.
@@ -64,8 +65,8 @@ impl LiveSummary {
 
 /// p50 and p99, µs; `None` without samples.
 pub fn p50_and_p99(summary: &LatencySummary) -> [Option<u64>; 2] {
-    // Indexes in `fwit_run_file::percentiles::PERCENTILES`.
-    [0, 3].map(|i| summary.at_us.get(i).copied().filter(|_| summary.sample_count() > 0))
+    [Percentile::P50, Percentile::P99]
+        .map(|p| (summary.sample_count() > 0).then_some(summary.at_us[p]))
 }
 
 #[cfg(test)]

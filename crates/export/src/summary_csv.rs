@@ -3,13 +3,14 @@
 
 use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{
-    LatencySummary, PERCENTILES, PercentileVisibility, RunView, StatsRow, shown,
+    PERCENTILES, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_view_model::run::import_source::has_start_time;
 
 use crate::csv_writer;
 use crate::error::ExportError;
+use fwit_analysis::run::view::Percentile;
 
 /// Outcomes from this index on were added later. Their columns come last, so that the others keep
 /// their positions.
@@ -74,20 +75,24 @@ fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) 
     out.extend([summary.count, summary.censored.map_or(0, |c| c.count)].map(|n| n.to_string()));
     let mean = summary.count > 0 && summary.has_mean();
     out.push(if mean { format_csv_number(summary.mean_us) } else { String::new() });
-    out.extend((0..PERCENTILES.len()).map(|i| percentile_cell(summary, i)));
+    let percentiles_us = Percentile::ALL.map(|p| summary.visible_percentile_us(p));
+    out.extend(percentiles_us.map(|us| us.map_or_else(String::new, |us| us.to_string())));
     let max = summary.sample_count() > 0 && summary.has_max();
     out.push(if max { summary.max_us.to_string() } else { String::new() });
-    let names = |is_wanted: &dyn Fn(usize, f64) -> bool| {
-        let all = PERCENTILES.into_iter().enumerate();
-        let some =
-            all.filter(|(i, p)| is_percentile_available(summary, *i, *p) && is_wanted(*i, *p));
-        some.map(|(_, p)| percentile_column_name(p)).collect::<Vec<_>>()
+    let names = |is_wanted: &dyn Fn(Percentile) -> bool| {
+        let matching =
+            Percentile::ALL.into_iter().filter(|p| percentiles_us[*p].is_some() && is_wanted(*p));
+        matching.map(|p| percentile_column_name(p.quantile())).collect::<Vec<_>>()
     };
-    let mut bounds = names(&|i, _| summary.is_percentile_lower_bound(i));
+    let mut bounds = names(&|p| summary.is_percentile_lower_bound(p));
     bounds.extend((max && summary.is_max_lower_bound()).then(|| "max".to_string()));
     out.push(bounds.join(" "));
     out.push(
-        names(&|_, p| shown(p, summary.sample_count()) == PercentileVisibility::Greyed).join(" "),
+        names(&|p| {
+            percentile_visibility(p.quantile(), summary.sample_count())
+                == PercentileVisibility::Greyed
+        })
+        .join(" "),
     );
     out.extend(later.iter().map(|o| row.outcome_count(*o).to_string()));
     let events = &run.subscribers;
@@ -95,17 +100,6 @@ fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) 
     let cell = |count: u64| if has_events { count.to_string() } else { String::new() };
     out.extend([events.total_delivered(), events.total_lost()].map(cell));
     out
-}
-
-/// Whether a percentile is known, and has enough samples.
-fn is_percentile_available(summary: &LatencySummary, i: usize, p: f64) -> bool {
-    summary.has_percentile(i) && shown(p, summary.sample_count()) != PercentileVisibility::Hidden
-}
-
-fn percentile_cell(summary: &LatencySummary, i: usize) -> String {
-    let known = PERCENTILES.get(i).is_some_and(|p| is_percentile_available(summary, i, *p));
-    let value = summary.at_us.get(i).filter(|_| known);
-    value.map_or_else(String::new, u64::to_string)
 }
 
 /// A machine-readable number, rounded to six decimals. Empty if the value is not finite.

@@ -5,6 +5,7 @@
 use crate::simulated;
 
 use fwit_analysis::run::summary;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::Measure;
@@ -63,7 +64,8 @@ fn report_figures_match_page() {
     }
     let found = table_rows(find_section(&html, "nodes-asked"));
     assert!(view.by_node.iter().all(|row| {
-        let p99 = latency_table_cell(StatColumn::Percentile(3), row, Measure::Cluster).text;
+        let p99 =
+            latency_table_cell(StatColumn::Percentile(Percentile::P99), row, Measure::Cluster).text;
         found.iter().any(|r| Some(&r[0]) == row.node.as_ref() && r[7].ends_with(&p99))
     }));
     for expected_text in [

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use fwit_analysis::run::summary;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::RunView;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_import::{ImportedItem, import_file};
@@ -55,9 +56,21 @@ fn hgrm_export_round_trips() {
             assert_near(actual.mean_us, expected.mean_us, 0.000_1);
             assert_near(actual.max_us as f64, expected.max_us as f64, 0.001);
             // Percentiles that have a row in the text are exact, to its three decimals of a ms.
-            assert_near(actual.at_us[0] as f64, expected.at_us[0] as f64, 0.001);
-            assert_near(actual.at_us[1] as f64, expected.at_us[1] as f64, 0.001);
-            assert_near(actual.at_us[3] as f64, expected.at_us[3] as f64, 0.01);
+            assert_near(
+                actual.at_us[Percentile::P50] as f64,
+                expected.at_us[Percentile::P50] as f64,
+                0.001,
+            );
+            assert_near(
+                actual.at_us[Percentile::P90] as f64,
+                expected.at_us[Percentile::P90] as f64,
+                0.001,
+            );
+            assert_near(
+                actual.at_us[Percentile::P99] as f64,
+                expected.at_us[Percentile::P99] as f64,
+                0.01,
+            );
         }
     }
 }
@@ -157,7 +170,7 @@ fn summary_csv_matches_run_tables() {
             r["scope"] == "operation" && r["operation"] == op && r["measure"] == "cluster"
         };
         let exported = rows.iter().find(is_wanted).unwrap();
-        assert_eq!(exported["p50_us"], row.cluster.at_us[0].to_string());
+        assert_eq!(exported["p50_us"], row.cluster.at_us[Percentile::P50].to_string());
         assert_eq!(exported["p99_9_us"], "", "{op}: too few answers for it");
         assert_eq!(exported["uncertain"], "p99");
         assert_eq!(exported["errors"], row.errors().to_string());

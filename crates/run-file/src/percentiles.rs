@@ -1,11 +1,52 @@
 //! Percentiles of one latency, and whether each of them may be shown.
 
+use std::ops::{Index, IndexMut};
+
 use serde::{Deserialize, Serialize};
 
-pub use fwit_stats::buckets::{PercentileVisibility, percentile_visibility as shown};
+pub use fwit_stats::buckets::{PercentileVisibility, percentile_visibility};
 
 /// The percentiles of every table, in order.
 pub const PERCENTILES: [f64; 5] = [0.5, 0.9, 0.95, 0.99, 0.999];
+
+/// One of [`PERCENTILES`]. It indexes the arrays that have one value per percentile.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Percentile {
+    P50,
+    P90,
+    P95,
+    P99,
+    /// p99.9.
+    P999,
+}
+
+impl Percentile {
+    pub const ALL: [Percentile; 5] = [Self::P50, Self::P90, Self::P95, Self::P99, Self::P999];
+
+    /// Returns `None` for a quantile that is not in [`PERCENTILES`].
+    pub fn from_quantile(quantile: f64) -> Option<Percentile> {
+        Self::ALL.into_iter().find(|percentile| percentile.quantile() == quantile)
+    }
+
+    /// Between 0 and 1: 0.99 for p99.
+    pub fn quantile(self) -> f64 {
+        PERCENTILES[self]
+    }
+}
+
+impl<T> Index<Percentile> for [T; 5] {
+    type Output = T;
+
+    fn index(&self, percentile: Percentile) -> &T {
+        &self[percentile as usize]
+    }
+}
+
+impl<T> IndexMut<Percentile> for [T; 5] {
+    fn index_mut(&mut self, percentile: Percentile) -> &mut T {
+        &mut self[percentile as usize]
+    }
+}
 
 /// Count, mean and percentiles of one latency.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -17,7 +58,7 @@ pub struct LatencySummary {
     /// Largest, µs.
     pub max_us: u64,
     /// Values at [`PERCENTILES`], µs, from the Kaplan–Meier estimator if some times are
-    /// censored. [`shown`] decides from [`samples`](Summary::samples) alone whether each may be
+    /// censored. [`percentile_visibility`] decides from the number of samples whether each may be
     /// shown.
     pub at_us: [u64; 5],
     /// Censored requests, if there were any.
@@ -58,9 +99,16 @@ impl LatencySummary {
         self.count.saturating_add(self.censored.map_or(0, |c| c.count))
     }
 
-    /// Whether percentile number `i` is known.
-    pub fn has_percentile(&self, i: usize) -> bool {
-        self.given.is_none_or(|given| given.at.get(i).copied().unwrap_or_default())
+    /// Whether the percentile is known.
+    pub fn has_percentile(&self, percentile: Percentile) -> bool {
+        self.given.is_none_or(|given| given.at[percentile])
+    }
+
+    /// The percentile's value, µs. `None` if it is unknown, or has too few samples to be shown.
+    pub fn visible_percentile_us(&self, percentile: Percentile) -> Option<u64> {
+        let visibility = percentile_visibility(percentile.quantile(), self.sample_count());
+        (visibility != PercentileVisibility::Hidden && self.has_percentile(percentile))
+            .then_some(self.at_us[percentile])
     }
 
     /// Whether the mean is known.
@@ -73,9 +121,9 @@ impl LatencySummary {
         self.given.is_none_or(|given| given.max)
     }
 
-    /// Whether the true percentile number `i` is higher than its value.
-    pub fn is_percentile_lower_bound(&self, i: usize) -> bool {
-        self.censored.is_some_and(|c| c.beyond.get(i).copied().unwrap_or_default())
+    /// Whether the true percentile is higher than its value.
+    pub fn is_percentile_lower_bound(&self, percentile: Percentile) -> bool {
+        self.censored.is_some_and(|c| c.beyond[percentile])
     }
 
     /// Whether the true maximum is higher than its value.
@@ -97,10 +145,10 @@ mod tests {
             (0.99, 1_000, 300),
             (0.999, 10_000, 3_000),
         ] {
-            assert_eq!(shown(p, full), PercentileVisibility::Full);
-            assert_eq!(shown(p, full - 1), PercentileVisibility::Greyed);
-            assert_eq!(shown(p, greyed), PercentileVisibility::Greyed);
-            assert_eq!(shown(p, greyed - 1), PercentileVisibility::Hidden);
+            assert_eq!(percentile_visibility(p, full), PercentileVisibility::Full);
+            assert_eq!(percentile_visibility(p, full - 1), PercentileVisibility::Greyed);
+            assert_eq!(percentile_visibility(p, greyed), PercentileVisibility::Greyed);
+            assert_eq!(percentile_visibility(p, greyed - 1), PercentileVisibility::Hidden);
         }
     }
 }

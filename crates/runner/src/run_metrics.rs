@@ -6,6 +6,7 @@ use crate::littles_law;
 use crate::report::RunReport;
 use fwit_analysis::run::headline_warnings::{self, SecondActivity};
 use fwit_analysis::run::threshold::{self, ThresholdInput};
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
     ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, SubscriberResults, ThresholdResult,
 };
@@ -32,8 +33,16 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             now,
             due: self.run.due_measured.get(),
             dropped: self.run.dropped_measured.get(),
-            service_p50_us: if total.service.count > 0 { total.service.at_us[0] } else { 0 },
-            service_p99_us: if total.service.count > 0 { total.service.at_us[3] } else { 0 },
+            service_p50_us: if total.service.count > 0 {
+                total.service.at_us[Percentile::P50]
+            } else {
+                0
+            },
+            service_p99_us: if total.service.count > 0 {
+                total.service.at_us[Percentile::P99]
+            } else {
+                0
+            },
             calibration: self.run.calibration.borrow().as_ref(),
             trust: &self.run.shared.trust.borrow(),
             is_finished: self.is_finished(),

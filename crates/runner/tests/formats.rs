@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use fwit_analysis::experiment;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::{self, link::decode_run_link};
 use fwit_plan::plan::serialization;
 use fwit_plan::protocol;
@@ -50,7 +51,7 @@ fn old_experiment_versions_open_and_are_upgraded() {
     assert_eq!((second.pairs_used, third.pairs_used), (4, 4));
     let medians = |view: &experiment::view::ExperimentView| {
         let run = view.variants.iter().filter_map(|variant| variant.run.as_ref());
-        run.map(|run| run.total.cluster.at_us[0]).collect::<Vec<_>>()
+        run.map(|run| run.total.cluster.at_us[Percentile::P50]).collect::<Vec<_>>()
     };
     assert_eq!(medians(&second), medians(&third));
 }

@@ -1,7 +1,8 @@
 //! Formats numbers for tables and tiles: latencies, counts, percentages, durations and sizes.
 
 use fwit_analysis::run::columns::percentile_name;
-use fwit_analysis::run::view::{LatencySummary, PERCENTILES, PercentileVisibility, shown};
+use fwit_analysis::run::view::Percentile;
+use fwit_analysis::run::view::{LatencySummary, PercentileVisibility, percentile_visibility};
 use fwit_quantities::units::{format_thousands, format_three_digits};
 
 /// A latency in milliseconds, with three significant digits. The unit is not included, because
@@ -64,13 +65,11 @@ impl FormattedValue {
     }
 }
 
-/// The cell for the percentile `PERCENTILES[i]`, in milliseconds.
-pub fn percentile_cell(summary: &LatencySummary, i: usize) -> FormattedValue {
-    let (Some(&p), Some(&value)) = (PERCENTILES.get(i), summary.at_us.get(i)) else {
-        return FormattedValue::without_caveat("–".into());
-    };
+/// The cell for a percentile, in milliseconds.
+pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> FormattedValue {
+    let (p, value) = (percentile.quantile(), summary.at_us[percentile]);
     let name = percentile_name(p);
-    if !summary.has_percentile(i) {
+    if !summary.has_percentile(percentile) {
         let caveat = Some(format!("The file does not hold {name}."));
         return FormattedValue {
             text: "–".into(),
@@ -78,7 +77,7 @@ pub fn percentile_cell(summary: &LatencySummary, i: usize) -> FormattedValue {
             caveat,
         };
     }
-    let visibility = shown(p, summary.sample_count());
+    let visibility = percentile_visibility(p, summary.sample_count());
     let needed = (10.0 / (1.0 - p)).round() as u64;
     let samples_text = if summary.sample_count() == 1 {
         "1 answer".to_string()
@@ -98,14 +97,14 @@ pub fn percentile_cell(summary: &LatencySummary, i: usize) -> FormattedValue {
         )),
     };
     let timed_out = summary.censored.filter(|_| {
-        visibility != PercentileVisibility::Hidden && summary.is_percentile_lower_bound(i)
+        visibility != PercentileVisibility::Hidden && summary.is_percentile_lower_bound(percentile)
     });
     let caveat = match timed_out {
         Some(censored) => Some(format!(
             "{name} falls among the {} requests that were given up without an answer: it is longer \
              than this. Of answers alone it is {} ms.",
             format_integer(censored.count),
-            censored.answers_at_us.get(i).map_or_else(|| "–".into(), |us| format_ms(*us as f64)),
+            format_ms(censored.answers_at_us[percentile] as f64),
         )),
         None => caveat,
     };
@@ -140,13 +139,12 @@ fn format_ms_or_lower_bound(is_lower_bound: bool, us: u64) -> String {
 /// of successful requests only. `None` if no request was censored.
 pub fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
     let censored = summary.censored?;
-    let describe_percentile = |i: usize, p: f64| {
-        let us = censored.answers_at_us.get(i)?;
-        let known = shown(p, summary.count) != PercentileVisibility::Hidden;
-        known.then(|| format!("{} {} ms", percentile_name(p), format_ms(*us as f64)))
+    let describe_percentile = |percentile: Percentile| {
+        let (p, us) = (percentile.quantile(), censored.answers_at_us[percentile]);
+        let known = percentile_visibility(p, summary.count) != PercentileVisibility::Hidden;
+        known.then(|| format!("{} {} ms", percentile_name(p), format_ms(us as f64)))
     };
-    let list: Vec<_> =
-        PERCENTILES.iter().enumerate().filter_map(|(i, p)| describe_percentile(i, *p)).collect();
+    let list: Vec<_> = Percentile::ALL.into_iter().filter_map(describe_percentile).collect();
     let censored_count = format_integer(censored.count);
     let are = if censored.count == 1 { "request was" } else { "requests were" };
     let successful_only = if list.is_empty() {
@@ -175,7 +173,10 @@ mod tests {
         assert_eq!(format_clock_time(599_000_001), "10:00");
         assert_eq!(format_clock_time(3_723_000_000), "1:02:03");
         assert_eq!(format_bytes(1_234), "1.23 kB");
-        assert_eq!(PERCENTILES.map(percentile_name), ["p50", "p90", "p95", "p99", "p99.9"]);
+        assert_eq!(
+            Percentile::ALL.map(|p| percentile_name(p.quantile())),
+            ["p50", "p90", "p95", "p99", "p99.9"]
+        );
     }
 
     #[test]
@@ -185,12 +186,12 @@ mod tests {
             at_us: [1_000, 2_000, 3_000, 4_000, 5_000],
             ..LatencySummary::default()
         };
-        let full = percentile_cell(&summary_with_count(1_000), 3);
+        let full = percentile_cell(&summary_with_count(1_000), Percentile::P99);
         assert_eq!((full.text.as_str(), full.caveat), ("4.00", None));
-        let greyed = percentile_cell(&summary_with_count(500), 3);
+        let greyed = percentile_cell(&summary_with_count(500), Percentile::P99);
         assert_eq!(greyed.text, "4.00");
         assert!(greyed.caveat.unwrap().contains("1000"));
-        let hidden = percentile_cell(&summary_with_count(10), 4);
+        let hidden = percentile_cell(&summary_with_count(10), Percentile::P999);
         assert_eq!((hidden.text.as_str(), hidden.visibility), ("–", PercentileVisibility::Hidden));
     }
 }

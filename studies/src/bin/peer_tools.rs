@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_analysis::run::summary;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LatencyBreakdown, RunView};
 use fwit_e2e::bench::median;
 use fwit_e2e::reference_loop::{self, LoopConfig};
@@ -123,8 +124,12 @@ fn benchmark_plan(base: &str, seconds: u64) -> Value {
 
 fn result_from_view(view: &RunView) -> Result<ToolResult> {
     ensure!(view.total.errors() == 0, "requests failed: {:?}", view.errors);
-    let ms = |index: usize| view.total.service.at_us[index] as f64 / 1e3;
-    Ok(ToolResult { p50: ms(0), p99: ms(3), rate: view.total.rate_per_s })
+    let ms = |percentile: Percentile| view.total.service.at_us[percentile] as f64 / 1e3;
+    Ok(ToolResult {
+        p50: ms(Percentile::P50),
+        p99: ms(Percentile::P99),
+        rate: view.total.rate_per_s,
+    })
 }
 
 fn measure_reference_loop(browser: &Browser, base: &str, seconds: u64) -> Result<ToolResult> {

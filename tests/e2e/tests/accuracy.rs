@@ -26,6 +26,7 @@ use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
+use fwit_analysis::run::view::Percentile;
 
 /// Warm-up and measured window of a single run, seconds.
 const WARMUP_S: f64 = 1.0;
@@ -338,19 +339,19 @@ impl RecordedRun {
         times
     }
 
-    /// A percentile of the service time, ms. Index 0 is p50, 3 is p99.
-    fn service_percentile_ms(&self, index: usize) -> f64 {
-        self.view.total.latency(Measure::Service).at_us[index] as f64 / 1e3
+    /// A percentile of the service time, ms.
+    fn service_percentile_ms(&self, percentile: Percentile) -> f64 {
+        self.view.total.latency(Measure::Service).at_us[percentile] as f64 / 1e3
     }
 
     fn print_summary(&self) {
         let (ours, theirs) =
-            (self.service_percentile_ms(0), self.window_records.percentile_ms(0.5));
+            (self.service_percentile_ms(Percentile::P50), self.window_records.percentile_ms(0.5));
         println!(
             "service p50 {ours:.2} ms, server {theirs:.2} ms ({:+.1} %); p99 {:.2} ms, server \
              {:.2} ms; {:.0}/s, in flight {:.2}",
             100.0 * (ours / theirs - 1.0),
-            self.service_percentile_ms(3),
+            self.service_percentile_ms(Percentile::P99),
             self.window_records.percentile_ms(0.99),
             self.view.total.rate_per_s,
             self.file.concurrency.effective,

@@ -24,6 +24,7 @@ use tempfile::TempDir;
 
 use crate::load::assert_counts_match_cluster;
 use crate::runs::RUN_TIMEOUT;
+use fwit_analysis::run::view::Percentile;
 
 fn cluster_plan(cluster: &TestCluster, clients: u32, seconds: u64) -> Plan {
     let text = json!({
@@ -126,8 +127,8 @@ fn assert_merged_run_consistent(
         "  together {} answers, {:.0}/s, p50 {} µs, p99 {} µs",
         view.total.successes(),
         view.total.rate_per_s,
-        view.total.cluster.at_us[0],
-        view.total.cluster.at_us[3]
+        view.total.cluster.at_us[Percentile::P50],
+        view.total.cluster.at_us[Percentile::P99]
     );
     view
 }

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
+use fwit_analysis::run::view::Percentile;
 use fwit_test_support::hashed_run;
 
 #[test]
@@ -62,7 +63,7 @@ fn assert_same_url_requests_are_timed_individually(browser: &Browser) {
     assert_eq!(sources.wire + sources.page_clock, view.total.successes());
     assert!(sources.page_clock <= 12 && sources.wire > sources.page_clock, "{sources:?}");
     // No request has the time of another one: none is shorter than the server's response time.
-    let least = view.total.latency(Measure::Service).at_us[0];
+    let least = view.total.latency(Measure::Service).at_us[Percentile::P50];
     assert!(u128::from(least) >= usual.as_micros(), "{least} µs");
 }
 

@@ -28,6 +28,7 @@ use self::lines::MetricLineParser;
 pub use self::units::CommaUse;
 use crate::files::{self, OpenedItem};
 use crate::terminal;
+use fwit_analysis::run::view::Percentile;
 
 /// If a larger fraction of requests fails, a period's metrics say nothing about the build's speed.
 const MAX_FAILED_SHARE: f64 = 0.05;
@@ -252,10 +253,10 @@ fn metrics_from_run(run: &RunView) -> PeriodOutput {
     let values = [
         value(StatColumn::Rate)
             .map(|rate| MetricValue::rate(StatColumn::Rate.comparison_name(), rate)),
-        latency(StatColumn::Percentile(0), MEDIAN_QUANTILE)
+        latency(StatColumn::Percentile(Percentile::P50), MEDIAN_QUANTILE)
             .or_else(|| latency(StatColumn::Mean, MEDIAN_QUANTILE)),
-        latency(StatColumn::Percentile(3), 0.99)
-            .or_else(|| latency(StatColumn::Percentile(2), 0.95)),
+        latency(StatColumn::Percentile(Percentile::P99), 0.99)
+            .or_else(|| latency(StatColumn::Percentile(Percentile::P95), 0.95)),
     ];
     PeriodOutput {
         values: values.into_iter().flatten().collect(),

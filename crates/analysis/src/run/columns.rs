@@ -1,7 +1,7 @@
 //! Defines each number of a row once: its names, its unit, which direction is better, and its
 //! value. Tables, comparisons, reports and the terminal use these definitions.
 
-use super::view::{Measure, PERCENTILES, PercentileVisibility, StatsRow, shown};
+use super::view::{Measure, Percentile, PercentileVisibility, StatsRow, percentile_visibility};
 use fwit_quantities::ratio::ChangeWording;
 use serde::Serialize;
 
@@ -14,8 +14,8 @@ pub enum StatColumn {
     Rate,
     /// Mean, ms.
     Mean,
-    /// The percentile with this index in [`PERCENTILES`], ms.
-    Percentile(usize),
+    /// A percentile, ms.
+    Percentile(Percentile),
     /// Largest, ms.
     Max,
     /// Failed requests; in comparisons, their share.
@@ -30,11 +30,11 @@ impl StatColumn {
         StatColumn::Count,
         StatColumn::Rate,
         StatColumn::Mean,
-        StatColumn::Percentile(0),
-        StatColumn::Percentile(1),
-        StatColumn::Percentile(2),
-        StatColumn::Percentile(3),
-        StatColumn::Percentile(4),
+        StatColumn::Percentile(Percentile::P50),
+        StatColumn::Percentile(Percentile::P90),
+        StatColumn::Percentile(Percentile::P95),
+        StatColumn::Percentile(Percentile::P99),
+        StatColumn::Percentile(Percentile::P999),
         StatColumn::Max,
         StatColumn::Errors,
         StatColumn::Redirected,
@@ -55,9 +55,7 @@ impl StatColumn {
             StatColumn::Count => "responses".into(),
             StatColumn::Rate => "throughput".into(),
             StatColumn::Mean => "mean".into(),
-            StatColumn::Percentile(i) => {
-                PERCENTILES.get(i).copied().map(percentile_name).unwrap_or_default()
-            }
+            StatColumn::Percentile(percentile) => percentile_name(percentile.quantile()),
             StatColumn::Max => "max".into(),
             StatColumn::Errors => "errors".into(),
             StatColumn::Redirected => "redirected".into(),
@@ -105,10 +103,8 @@ impl StatColumn {
             StatColumn::Mean => {
                 (summary.count > 0 && summary.has_mean()).then_some(summary.mean_us)
             }
-            StatColumn::Percentile(i) => {
-                let enough = shown(*PERCENTILES.get(i)?, summary.sample_count())
-                    != PercentileVisibility::Hidden;
-                (enough && summary.has_percentile(i)).then_some(*summary.at_us.get(i)? as f64)
+            StatColumn::Percentile(percentile) => {
+                summary.visible_percentile_us(percentile).map(|us| us as f64)
             }
             StatColumn::Max => {
                 (summary.sample_count() > 0 && summary.has_max()).then_some(summary.max_us as f64)
@@ -137,10 +133,13 @@ impl StatColumn {
     pub fn is_reliable(self, row: &StatsRow, measure: Measure) -> bool {
         let summary = row.latency(measure);
         match self {
-            StatColumn::Mean => shown(0.5, summary.count) == PercentileVisibility::Full,
-            StatColumn::Percentile(i) => PERCENTILES
-                .get(i)
-                .is_some_and(|p| shown(*p, summary.sample_count()) == PercentileVisibility::Full),
+            StatColumn::Mean => {
+                percentile_visibility(0.5, summary.count) == PercentileVisibility::Full
+            }
+            StatColumn::Percentile(percentile) => {
+                percentile_visibility(percentile.quantile(), summary.sample_count())
+                    == PercentileVisibility::Full
+            }
             _ => self.comparison_value(row, measure).is_some(),
         }
     }
@@ -148,7 +147,7 @@ impl StatColumn {
     /// Whether the value is only a lower bound, because requests without a response are among the
     /// slowest.
     pub fn is_lower_bound(self, row: &StatsRow, measure: Measure) -> bool {
-        matches!(self, StatColumn::Percentile(i) if row.latency(measure).is_percentile_lower_bound(i))
+        matches!(self, StatColumn::Percentile(p) if row.latency(measure).is_percentile_lower_bound(p))
     }
 }
 

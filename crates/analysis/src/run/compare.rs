@@ -15,6 +15,7 @@ mod notes;
 pub(in crate::run) mod plans;
 
 use super::columns::{BetterDirection, ValueUnit};
+use crate::run::view::Percentile;
 pub use notes::{ComparedRunHeader, SimulationMix};
 use notes::{build_comparison_notes, classify_simulation_mix, have_different_clocks};
 use plans::diff_run_plans;
@@ -145,11 +146,11 @@ pub fn run_letter(i: usize) -> String {
 const RUN_COLUMNS: [StatColumn; 9] = [
     StatColumn::Rate,
     StatColumn::Mean,
-    StatColumn::Percentile(0),
-    StatColumn::Percentile(1),
-    StatColumn::Percentile(2),
-    StatColumn::Percentile(3),
-    StatColumn::Percentile(4),
+    StatColumn::Percentile(Percentile::P50),
+    StatColumn::Percentile(Percentile::P90),
+    StatColumn::Percentile(Percentile::P95),
+    StatColumn::Percentile(Percentile::P99),
+    StatColumn::Percentile(Percentile::P999),
     StatColumn::Errors,
     StatColumn::Redirected,
 ];
@@ -158,9 +159,9 @@ const RUN_COLUMNS: [StatColumn; 9] = [
 const OPERATION_COLUMNS: [StatColumn; 6] = [
     StatColumn::Rate,
     StatColumn::Mean,
-    StatColumn::Percentile(0),
-    StatColumn::Percentile(1),
-    StatColumn::Percentile(3),
+    StatColumn::Percentile(Percentile::P50),
+    StatColumn::Percentile(Percentile::P90),
+    StatColumn::Percentile(Percentile::P99),
     StatColumn::Errors,
 ];
 

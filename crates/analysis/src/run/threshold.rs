@@ -1,9 +1,10 @@
 //! Evaluates thresholds against the measurements so far.
 
 use super::view::{
-    LatencySummary, Measure, PERCENTILES, PercentileVisibility, RunView, StatsRow,
-    SubscriberResults, shown,
+    LatencySummary, Measure, PercentileVisibility, RunView, StatsRow, SubscriberResults,
+    percentile_visibility,
 };
+use crate::run::view::Percentile;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::units::{Micros, format_three_digits};
@@ -106,9 +107,9 @@ fn latency_stat_us(summary: &LatencySummary, stat: LatencyStatistic) -> Option<f
         LatencyStatistic::Mean => Some(summary.mean_us),
         LatencyStatistic::Max => Some(summary.max_us as f64),
         LatencyStatistic::Percentile(p) => {
-            let i = PERCENTILES.iter().position(|q| *q == p)?;
-            (shown(p, summary.sample_count()) != PercentileVisibility::Hidden)
-                .then(|| summary.at_us[i] as f64)
+            let percentile = Percentile::from_quantile(p)?;
+            (percentile_visibility(p, summary.sample_count()) != PercentileVisibility::Hidden)
+                .then(|| summary.at_us[percentile] as f64)
         }
     }
 }

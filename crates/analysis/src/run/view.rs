@@ -29,7 +29,8 @@ pub use fwit_run_file::labels::UserLabels;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 pub use fwit_run_file::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
 pub use fwit_run_file::percentiles::{
-    CensoredLatencies, LatencySummary, PERCENTILES, PercentileVisibility, ReportedStatistics, shown,
+    CensoredLatencies, LatencySummary, PERCENTILES, Percentile, PercentileVisibility,
+    ReportedStatistics, percentile_visibility,
 };
 pub use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
 pub use fwit_run_file::slowest::{SlowRequest, SlowestOfSecond};

@@ -9,6 +9,7 @@
 use std::io::{Cursor, Write};
 use std::path::PathBuf;
 
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::StatsRow;
 use fwit_import::{ImportEntry, ImportedItem, import_file};
 use fwit_run_file::format::RunFile;
@@ -135,7 +136,8 @@ pub fn import_fixture_runs(fixture: &Fixture) -> Vec<RunFile> {
 fn format_summary_row(name: &str, row: &StatsRow) -> String {
     let s = &row.cluster;
     let ms = |has: bool, us: f64| if has { format!("{:.3}", us / 1e3) } else { "-".into() };
-    let at: Vec<String> = (0..5).map(|i| ms(s.has_percentile(i), s.at_us[i] as f64)).collect();
+    let at: Vec<String> =
+        Percentile::ALL.map(|p| ms(s.has_percentile(p), s.at_us[p] as f64)).into();
     format!(
         "  {name}: {} requests, {} answers, {} errors, {} redirected, {:.3}/s; {} timed, ms: mean {}, {} (p50 p90 \
          p95 p99 p99.9), max {}\n",

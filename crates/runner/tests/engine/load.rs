@@ -17,6 +17,7 @@ use fwit_runner::report::{RunMetadata, RunReport};
 
 use super::*;
 use crate::cluster::FakeEventStream;
+use fwit_analysis::run::view::Percentile;
 
 /// A clock whose timers fire only at multiples of `step`, and not during `stall`.
 #[derive(Clone, Debug)]
@@ -247,7 +248,7 @@ fn open_load_catches_up_after_engine_stall() {
     let issued: u64 =
         file.totals.values().chain(file.warmup_totals.values()).map(|c| c.issued).sum();
     assert_eq!(Some(issued), file.concurrency.due, "what was due in the stall is sent after it");
-    assert!(view.total.response.at_us[3] > 1_700_000, "{:?}", view.total.response);
+    assert!(view.total.response.at_us[Percentile::P99] > 1_700_000, "{:?}", view.total.response);
     let stalls: Vec<_> =
         view.health.annotations.iter().filter(|a| a.kind == DisturbanceKind::StoodStill).collect();
     assert!(

@@ -30,6 +30,7 @@ use std::pin::pin;
 use crate::cluster::{self, FakeCluster};
 use crate::hashed_run;
 use futures_util::future::{Either, select};
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{Measure, RunEndReason, RunView};
 use fwit_analysis::run::{self};
 use fwit_engine::environment::Clock;
@@ -131,7 +132,7 @@ fn sticky_clients_stay_on_leader_after_first_redirect() {
     // the wait.
     let (service, response) = (view.total.service, view.total.response);
     assert!(service.at_us.iter().all(|v| v.abs_diff(5_000) <= 5), "{service:?}");
-    assert!(response.at_us[0] > 25_000, "{response:?}");
+    assert!(response.at_us[Percentile::P50] > 25_000, "{response:?}");
     assert!((view.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.02);
 }
 
@@ -276,7 +277,10 @@ fn published_events_are_accounted_for() {
             (file.subscribers.published, 0, 0, 0)
         );
     }
-    assert!(file.subscribers.published > 1_000 && view.subscribers.delivery.at_us[0] > 5_000);
+    assert!(
+        file.subscribers.published > 1_000
+            && view.subscribers.delivery.at_us[Percentile::P50] > 5_000
+    );
 
     let cluster = FakeCluster::new(5.0);
     cluster.state.lose_every.set(10);
@@ -312,8 +316,8 @@ fn open_load_keeps_schedule_and_stall_raises_response_time() {
     let (file, view) = run_on_fake_cluster(open, &cluster, None);
     assert_eq!(file.concurrency.due, Some(1_999));
     assert!(view.total.issued >= 1_998, "nothing is dropped: {}", view.total.issued);
-    assert!(view.total.response.at_us[3] > 1_800_000, "{:?}", view.total.response);
-    assert!(view.total.service.at_us[3] < 6_010, "{:?}", view.total.service);
+    assert!(view.total.response.at_us[Percentile::P99] > 1_800_000, "{:?}", view.total.response);
+    assert!(view.total.service.at_us[Percentile::P99] < 6_010, "{:?}", view.total.service);
 }
 
 #[test]

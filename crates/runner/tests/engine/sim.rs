@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::run::intervals::regression::{self, RuleVerdict, RunWithView};
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::RunView;
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{LiveRun, StopHandle};
@@ -85,7 +86,7 @@ fn two_read_groups_without_stickiness_and_one_with_it() {
     );
     // The measured times match the parameters: mainly the network delay.
     let get = view.by_op.iter().find(|r| r.op.as_deref() == Some("get")).unwrap();
-    assert!((80_000..95_000).contains(&get.service.at_us[0]), "{:?}", get.service);
+    assert!((80_000..95_000).contains(&get.service.at_us[Percentile::P50]), "{:?}", get.service);
     assert_eq!((view.total.errors(), view.time_sources.page_clock), (0, 0));
 }
 
@@ -253,7 +254,7 @@ fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
             .by_op_node
             .iter()
             .find(|r| r.op.as_deref() == Some(op) && r.node.as_deref() == Some(node));
-        row.unwrap().cluster.at_us[0] as f64 / 1e3
+        row.unwrap().cluster.at_us[Percentile::P50] as f64 / 1e3
     };
     let redirects = |view: &RunView, op| {
         view.by_op.iter().find(|r| r.op.as_deref() == Some(op)).unwrap().redirected

@@ -2,6 +2,7 @@
 
 use super::*;
 use fwit_analysis::run::view::HealthVerdict;
+use fwit_analysis::run::view::Percentile;
 
 /// A plan in which `clients` clients only read, for 24 measured seconds.
 fn read_only_plan(clients: u32) -> Plan {
@@ -48,13 +49,16 @@ fn final_hang_appears_in_headline_and_percentiles() {
     let (service, response) = (view.total.service, view.total.response);
     for summary in [service, response] {
         assert!(
-            summary.is_max_lower_bound() && summary.is_percentile_lower_bound(4),
+            summary.is_max_lower_bound() && summary.is_percentile_lower_bound(Percentile::P999),
             "{summary:?}"
         );
-        assert!(summary.max_us >= 10_000_000 && summary.at_us[4] >= 10_000_000, "{summary:?}");
         assert!(
-            !summary.is_percentile_lower_bound(0)
-                && summary.censored.unwrap().answers_at_us[4] < 200_000
+            summary.max_us >= 10_000_000 && summary.at_us[Percentile::P999] >= 10_000_000,
+            "{summary:?}"
+        );
+        assert!(
+            !summary.is_percentile_lower_bound(Percentile::P50)
+                && summary.censored.unwrap().answers_at_us[Percentile::P999] < 200_000
         );
     }
     assert_eq!(view.health.timing_warnings, Vec::<String>::new(), "the instrument is healthy");
@@ -68,8 +72,12 @@ fn two_percent_timeouts_determine_the_p99() {
     let (_, view) = run_on_fake_cluster(read_only_plan(12), &cluster, None);
     let service = view.total.service;
     assert!(view.total.error_share() > 0.02, "{}", view.total.error_share());
-    assert!(service.is_percentile_lower_bound(3) && service.at_us[3] >= 10_000_000, "{service:?}");
-    assert!(service.censored.unwrap().answers_at_us[3] < 6_000);
+    assert!(
+        service.is_percentile_lower_bound(Percentile::P99)
+            && service.at_us[Percentile::P99] >= 10_000_000,
+        "{service:?}"
+    );
+    assert!(service.censored.unwrap().answers_at_us[Percentile::P99] < 6_000);
 }
 
 #[test]

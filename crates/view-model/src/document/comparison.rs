@@ -23,6 +23,7 @@ use crate::run::table_cells::{StatColumn, format_compared_metric, partition_plan
 use crate::run::{checks, import_source, latency_breakdown, messages, verdict};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
+use fwit_analysis::run::view::Percentile;
 
 /// Maximum number of plan differences listed below the verdict.
 const MAX_NAMED_DIFFERENCES: usize = 3;
@@ -211,8 +212,8 @@ fn overview_table(ComparisonInput { comparison: c, runs, styles, .. }: Compariso
     let hide_priority = u8::from(by_kind);
     let columns = [
         StatColumn::Mean,
-        StatColumn::Percentile(0),
-        StatColumn::Percentile(3),
+        StatColumn::Percentile(Percentile::P50),
+        StatColumn::Percentile(Percentile::P99),
         StatColumn::Rate,
         StatColumn::Errors,
     ];

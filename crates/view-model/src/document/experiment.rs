@@ -11,7 +11,8 @@ use super::{
     number_column, plan_json_block, text_block, text_column,
 };
 use crate::experiment::{
-    self as shown, format_metric_value, format_p_value, format_ratio_change, format_ratio_interval,
+    self as percentile_visibility, format_metric_value, format_p_value, format_ratio_change,
+    format_ratio_interval,
 };
 use crate::number_format::{format_count, format_percent};
 use crate::page::view_state::ResultTab;
@@ -100,9 +101,9 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
     let style = if problem.is_some() { TextStyle::Lead } else { TextStyle::Verdict };
     blocks.extend(problem.map(|line| Block::Text(TextStyle::Verdict, line)));
     for c in &view.comparisons {
-        blocks.push(Block::Text(style, shown::comparison_verdict(view, c).into()));
+        blocks.push(Block::Text(style, percentile_visibility::comparison_verdict(view, c).into()));
         blocks.extend(
-            shown::describe_mean_latency_for_mix(view, c)
+            percentile_visibility::describe_mean_latency_for_mix(view, c)
                 .map(|(_, mix)| Block::Text(TextStyle::Lead, mix)),
         );
         blocks.extend(combined_note_block(ColorTone::Warn, &c.warnings));
@@ -155,7 +156,7 @@ fn effect_blocks(c: &VariantComparison) -> Vec<Block> {
             c.primaries
                 .iter()
                 .filter(|m| !m.verdict.is_difference())
-                .filter_map(shown::more_pairs_hint)
+                .filter_map(percentile_visibility::more_pairs_hint)
                 .map(hint_block),
         )
         .collect()
@@ -172,7 +173,10 @@ fn format_metric_interval(m: &MetricComparison) -> String {
 fn verdict_cell(m: &MetricComparison) -> TableCell {
     TableCell {
         tooltip: Some(m.text.clone()),
-        ..TableCell::with_tone(shown::verdict_label(m), shown::verdict_tone(m))
+        ..TableCell::with_tone(
+            percentile_visibility::verdict_label(m),
+            percentile_visibility::verdict_tone(m),
+        )
     }
 }
 
@@ -183,7 +187,10 @@ pub fn period_charts_block(view: &ExperimentView) -> Block {
         view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.verdict.is_difference());
     let largest = significant.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()));
     let option = |(i, (name, _)): (usize, &(String, _))| {
-        let charts = view.comparisons.iter().map(|c| shown::paired_periods_chart(view, c, i));
+        let charts = view
+            .comparisons
+            .iter()
+            .map(|c| percentile_visibility::paired_periods_chart(view, c, i));
         (name.clone(), vec![charts_block(280.0, ChartSync::None, charts.collect())])
     };
     let options = view.metrics.iter().enumerate().map(option);
@@ -217,7 +224,7 @@ fn statistics_table(
             format_metric_change(m),
             format_metric_interval(m),
             p,
-            with_method(shown::format_e_value(m.e), statistical_methods::E_VALUES),
+            with_method(percentile_visibility::format_e_value(m.e), statistical_methods::E_VALUES),
             with_method(
                 format!("±{} ({equivalence})", format_percent(m.margin)),
                 statistical_methods::TOST
@@ -244,12 +251,18 @@ fn primary_test_blocks(c: &VariantComparison) -> Vec<Block> {
         charts_block(
             420.0,
             ChartSync::None,
-            vec![shown::confidence_interval_chart(c), shown::shift_function_chart(c)],
+            vec![
+                percentile_visibility::confidence_interval_chart(c),
+                percentile_visibility::shift_function_chart(c),
+            ],
         ),
         hint_block(if c.shift.is_empty() {
             String::new()
         } else {
-            format!("In the shift function, {}", shown::describe_confidence_bands(c))
+            format!(
+                "In the shift function, {}",
+                percentile_visibility::describe_confidence_bands(c)
+            )
         }),
     ]
 }
@@ -305,7 +318,10 @@ fn percentile_charts_block(view: &ExperimentView) -> Block {
         if options.iter().all(|(name, _)| *name != curve.group) {
             options.push((
                 curve.group.clone(),
-                vec![chart_block(340.0, shown::variant_percentile_chart(view, &curve.group))],
+                vec![chart_block(
+                    340.0,
+                    percentile_visibility::variant_percentile_chart(view, &curve.group),
+                )],
             ));
         }
     }

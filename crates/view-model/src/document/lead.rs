@@ -10,6 +10,7 @@ use crate::run::table_cells::format_non_error_outcomes;
 use crate::run::table_cells::{StatColumn, format_error_summary, latency_table_cell};
 use crate::run::{capacity, checks, messages, node_status, subscribers};
 use crate::tone::ColorTone;
+use fwit_analysis::run::view::Percentile;
 
 /// Limits the list because GitHub rejects comments of more than 65,536 characters.
 const MAX_LISTED_CHECKS: usize = 70;
@@ -137,11 +138,16 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
         ),
         plain_tile(
             "p50 latency",
-            value(StatColumn::Percentile(0)),
+            value(StatColumn::Percentile(Percentile::P50)),
             "ms",
             format!("mean {mean} ms"),
         ),
-        plain_tile("p99 latency", value(StatColumn::Percentile(3)), "ms", format!("max {max} ms")),
+        plain_tile(
+            "p99 latency",
+            value(StatColumn::Percentile(Percentile::P99)),
+            "ms",
+            format!("max {max} ms"),
+        ),
         MetricTile { tone, ..plain_tile("Errors", format_integer(total.errors()), "", kinds) },
     ])
 }

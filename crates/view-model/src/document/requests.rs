@@ -18,16 +18,19 @@ use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTIO
 use crate::run::table_cells::{StatColumn, latency_table_cell, partition_requested_nodes};
 use crate::run::{messages, request_errors, slowest_requests};
 use crate::tone::ColorTone;
+use fwit_analysis::run::view::Percentile;
 
 const MAX_SLOWEST_ROWS: usize = 20;
 
 fn column_header(column: StatColumn) -> ColumnHeader {
     let hide_priority = match column {
-        StatColumn::Count | StatColumn::Percentile(0 | 3) | StatColumn::Errors => 0,
+        StatColumn::Count
+        | StatColumn::Percentile(Percentile::P50 | Percentile::P99)
+        | StatColumn::Errors => 0,
         StatColumn::Max => 1,
-        StatColumn::Percentile(4) => 2,
+        StatColumn::Percentile(Percentile::P999) => 2,
         StatColumn::Rate => 3,
-        StatColumn::Percentile(1) => 4,
+        StatColumn::Percentile(Percentile::P90) => 4,
         StatColumn::Mean => 5,
         StatColumn::Percentile(_) | StatColumn::Redirected => 6,
     };

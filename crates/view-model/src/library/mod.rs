@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
-use fwit_analysis::run::view::{PercentileVisibility, RunEndReason, RunView, shown};
+use fwit_analysis::run::view::Percentile;
+use fwit_analysis::run::view::{RunEndReason, RunView};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timestamp::parse_rfc3339;
@@ -111,11 +112,6 @@ impl LibraryCard {
     /// `bytes` is the size of the run's file.
     pub fn from_run(view: &RunView, bytes: u64) -> LibraryCard {
         let cluster = &view.total.cluster;
-        let percentile_us = |i: usize, p: f64| {
-            let enough = shown(p, cluster.sample_count()) != PercentileVisibility::Hidden
-                && cluster.has_percentile(i);
-            enough.then(|| cluster.at_us[i])
-        };
         let problems = view.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
@@ -132,9 +128,9 @@ impl LibraryCard {
             sticky: view.is_sticky(),
             simulated: view.is_simulated(),
             rate_per_s: view.total.rate_per_s,
-            p50_us: percentile_us(0, 0.5),
-            p95_us: percentile_us(2, 0.95),
-            p99_us: percentile_us(3, 0.99),
+            p50_us: cluster.visible_percentile_us(Percentile::P50),
+            p95_us: cluster.visible_percentile_us(Percentile::P95),
+            p99_us: cluster.visible_percentile_us(Percentile::P99),
             intervals: card_confidence_intervals(view),
             errors: view.total.errors(),
             error_share: view.total.error_share(),

@@ -2,7 +2,7 @@
 //! percentiles in tables, and the hosts on which it may be measured.
 
 use fwit_analysis::run::view::{
-    BrowserCalibration, Measure, PERCENTILES, PercentileVisibility, RunView, StatsRow, shown,
+    BrowserCalibration, Measure, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
 use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::Micros;
@@ -46,13 +46,11 @@ impl BrowserOverhead {
     /// Whether a cell is a percentile that includes the service time and is small enough for the
     /// browser overhead to matter.
     pub fn should_mark(self, column: StatColumn, row: &StatsRow, measure: Measure) -> bool {
-        let StatColumn::Percentile(i) = column else { return false };
+        let StatColumn::Percentile(percentile) = column else { return false };
         let summary = row.latency(measure);
-        let (Some(&p), Some(&value)) = (PERCENTILES.get(i), summary.at_us.get(i)) else {
-            return false;
-        };
+        let (p, value) = (percentile.quantile(), summary.at_us[percentile]);
         measure != Measure::Wait
-            && shown(p, summary.count) != PercentileVisibility::Hidden
+            && percentile_visibility(p, summary.count) != PercentileVisibility::Hidden
             && value < OVERHEAD_MARK_FACTOR * self.p50_us
     }
 
@@ -115,6 +113,7 @@ pub fn check_calibration_allowed(host: &str) -> Result<(), String> {
 mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::view::Percentile;
     use fwit_analysis::run::view::TimeSourceCounts;
 
     fn sample_calibration() -> BrowserCalibration {
@@ -179,7 +178,8 @@ mod tests {
         let marks = |measure| {
             StatColumn::ALL.map(|column| overhead.should_mark(column, &run.total, measure))
         };
-        let marked = [StatColumn::Percentile(0), StatColumn::Percentile(1)];
+        let marked =
+            [StatColumn::Percentile(Percentile::P50), StatColumn::Percentile(Percentile::P90)];
         assert_eq!(marks(Measure::Service), StatColumn::ALL.map(|c| marked.contains(&c)));
         assert_eq!(marks(Measure::Cluster), marks(Measure::Service));
         // Wait time does not include the browser overhead, and hidden values are not marked.

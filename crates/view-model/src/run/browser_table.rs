@@ -4,6 +4,7 @@ use fwit_analysis::run::view::{BrowserResult, HealthVerdict, PercentileVisibilit
 use fwit_quantities::units::format_three_digits;
 
 use crate::number_format::{FormattedValue, format_integer, percentile_cell};
+use fwit_analysis::run::view::Percentile;
 
 /// If there are more browsers, those with problems are listed first.
 const MAX_ROWS: usize = 50;
@@ -75,7 +76,8 @@ fn browser_row(b: &BrowserResult) -> BrowserRow {
         rate: format_three_digits(b.rate_per_s()),
         errors: format_integer(b.errors),
         in_flight: format_three_digits(b.in_flight),
-        service: [0, 3].map(|i| mark_if_uncertain(percentile_cell(&b.service, i))),
+        service: [Percentile::P50, Percentile::P99]
+            .map(|p| mark_if_uncertain(percentile_cell(&b.service, p))),
         start_offset: if b.ended.is_some() { format!("{:.2}", b.started_s) } else { "–".into() },
         status,
         is_warning,

@@ -2,9 +2,10 @@
 
 use crate::number_format;
 use fwit_analysis::run::resource_estimate;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
-    LiveRunPhase, LiveSnapshot, PercentileVisibility, RunEndReason, RunView, shown,
+    LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
 };
 use fwit_plan::plan::{
     ArrivalDistribution, LoadModel, Plan, SIM_PRESETS, preset_sim_cluster, stages,
@@ -305,19 +306,16 @@ pub fn accessible_progress_message(live: &LiveSnapshot) -> String {
 /// A run's result in one sentence, for its heading and for screen readers.
 pub fn describe_run_totals(view: &RunView) -> String {
     let cluster = &view.total.cluster;
-    let known = |i: usize, p: f64| {
-        shown(p, cluster.sample_count()) != PercentileVisibility::Hidden
-            && cluster.has_percentile(i)
-            && !cluster.is_percentile_lower_bound(i)
-    };
-    let latency = match (known(0, 0.5), known(3, 0.99)) {
+    let known =
+        |p| cluster.visible_percentile_us(p).is_some() && !cluster.is_percentile_lower_bound(p);
+    let latency = match (known(Percentile::P50), known(Percentile::P99)) {
         _ if view.latencies_include_failures() => String::new(),
         (false, _) => String::new(),
-        (_, false) => format!(", half of them within {}", Micros(cluster.at_us[0])),
+        (_, false) => format!(", half of them within {}", Micros(cluster.at_us[Percentile::P50])),
         _ => format!(
             ", half of them within {} and 99% within {}",
-            Micros(cluster.at_us[0]),
-            Micros(cluster.at_us[3])
+            Micros(cluster.at_us[Percentile::P50]),
+            Micros(cluster.at_us[Percentile::P99])
         ),
     };
     let errors = match view.total.errors() {

@@ -6,6 +6,7 @@ use fwit_quantities::units::Micros;
 
 use crate::number_format::{format_count, format_percent};
 use crate::tone::ColorTone;
+use fwit_analysis::run::view::Percentile;
 
 const MAX_NODES_SHOWN: usize = 8;
 
@@ -57,8 +58,8 @@ pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
         None if node.leads == Some(true) || row.redirected > 0 => return None,
         None => {
             let times = notable_slowdown_factor(
-                row.cluster.at_us[0],
-                rows().map(|row| row.cluster.at_us[0]),
+                row.cluster.at_us[Percentile::P50],
+                rows().map(|row| row.cluster.at_us[Percentile::P50]),
             )?;
             format!("takes {times} times as long as the fastest node")
         }
@@ -134,7 +135,7 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
             );
         }
         if is_slow {
-            requests += &format!(", slow: p50 {}", Micros(row.cluster.at_us[0]));
+            requests += &format!(", slow: p50 {}", Micros(row.cluster.at_us[Percentile::P50]));
         }
         NodeStatusRow {
             name: node.name.clone(),

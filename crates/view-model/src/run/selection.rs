@@ -5,6 +5,7 @@ use fwit_analysis::run::view::{Measure, RunView, StatsRow};
 use fwit_quantities::units::format_three_digits;
 
 use crate::number_format;
+use fwit_analysis::run::view::Percentile;
 
 /// The whole seconds of a span in a chart over time: all that overlap it, at least one.
 pub fn round_out_to_seconds([from, to]: [f64; 2]) -> (u32, u32) {
@@ -103,7 +104,7 @@ pub fn selection_table_rows(
 
 fn selection_table_row(name: String, row: &StatsRow, measure: Measure) -> SelectionTableRow {
     let summary = row.latency(measure);
-    let percentile = |i: usize| number_format::percentile_cell(summary, i).text;
+    let percentile = |p| number_format::percentile_cell(summary, p).text;
     let ms = |known: bool, us: f64| if known { number_format::format_ms(us) } else { "–".into() };
     let max = ms(summary.sample_count() > 0, summary.max_us as f64);
     let cells = [
@@ -112,9 +113,9 @@ fn selection_table_row(name: String, row: &StatsRow, measure: Measure) -> Select
         number_format::format_integer(row.errors()),
         // If seconds are selected, nodes have only a mean.
         ms(summary.mean_us > 0.0, summary.mean_us),
-        percentile(0),
-        percentile(1),
-        percentile(3),
+        percentile(Percentile::P50),
+        percentile(Percentile::P90),
+        percentile(Percentile::P99),
         max,
     ];
     SelectionTableRow { name, cells, is_whole_run: false }

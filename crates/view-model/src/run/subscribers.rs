@@ -4,6 +4,7 @@ use fwit_analysis::run::view::{OperationKind, RunView, SubscriberResults};
 
 use crate::number_format::{format_integer, percentile_cell};
 use crate::tone::ColorTone;
+use fwit_analysis::run::view::Percentile;
 
 /// The delivered and the lost events in one line. `None` without subscribers, or if the run
 /// publishes nothing.
@@ -79,7 +80,8 @@ pub fn describe_event_delivery(v: &SubscriberResults) -> Vec<String> {
         ));
     }
     if v.delivery.count > 0 {
-        let percentiles = [0, 1, 3].map(|i| percentile_cell(&v.delivery, i).text);
+        let percentiles = [Percentile::P50, Percentile::P90, Percentile::P99]
+            .map(|p| percentile_cell(&v.delivery, p).text);
         sentences.push(format!(
             "Publish to receipt: p50 {} ms, p90 {} ms, p99 {} ms. Both ends are this page’s clock: \
              there is no offset between clocks in it.",

@@ -22,7 +22,7 @@ pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) 
         StatColumn::Mean => {
             FormattedValue::without_caveat(number_format::format_mean_and_max(summary).0)
         }
-        StatColumn::Percentile(i) => number_format::percentile_cell(summary, i),
+        StatColumn::Percentile(p) => number_format::percentile_cell(summary, p),
         StatColumn::Max => {
             FormattedValue::without_caveat(number_format::format_mean_and_max(summary).1)
         }

@@ -1,7 +1,7 @@
 //! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
 
 use fwit_analysis::run::view::{
-    HealthVerdict, LatencySummary, NodeRecord, PercentileVisibility, RunView, shown,
+    HealthVerdict, LatencySummary, NodeRecord, PercentileVisibility, RunView, percentile_visibility,
 };
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
@@ -9,6 +9,7 @@ use fwit_quantities::units::Micros;
 use super::capacity;
 use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
 use crate::number_format::{format_integer, format_percent};
+use fwit_analysis::run::view::Percentile;
 
 /// Smallest ratio of their medians at which reads and writes are reported separately.
 const MIN_READ_WRITE_RATIO: f64 = 1.1;
@@ -179,9 +180,10 @@ pub fn inaccurate_timing_message(runs: &[&RunView], labels: &[String]) -> Option
 }
 
 fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
-    let known = shown(0.5, summary.sample_count()) != PercentileVisibility::Hidden
-        && summary.has_percentile(0);
-    (known && !summary.is_percentile_lower_bound(0)).then(|| summary.at_us[0])
+    let known = percentile_visibility(0.5, summary.sample_count()) != PercentileVisibility::Hidden
+        && summary.has_percentile(Percentile::P50);
+    (known && !summary.is_percentile_lower_bound(Percentile::P50))
+        .then(|| summary.at_us[Percentile::P50])
 }
 
 /// Names the nodes that did not respond, or else the node with most of the errors.

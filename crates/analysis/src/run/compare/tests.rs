@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::run::sample::sample_run_view;
+use crate::run::view::Percentile;
 use crate::run::view::TimeSourceCounts;
 use fwit_plan::plan::{preset_plan, serialization};
 use fwit_quantities::sample::RequestOutcome;
@@ -51,11 +52,12 @@ fn percentile_changes_with_few_samples_are_neutral() {
 #[test]
 fn compared_percentiles_match_the_run_table() {
     let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 1.0));
-    b.total.cluster.at_us[0] = 4_400;
+    b.total.cluster.at_us[Percentile::P50] = 4_400;
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     let p50 = find_metric(&c, None, "p50");
-    let table =
-        [&a, &b].map(|run| StatColumn::Percentile(0).table_value(&run.total, Measure::Cluster));
+    let table = [&a, &b].map(|run| {
+        StatColumn::Percentile(Percentile::P50).table_value(&run.total, Measure::Cluster)
+    });
     assert_eq!((&p50.values[..], table), (&table[..], [Some(4_000.0), Some(4_400.0)]));
     assert_eq!(p50.changes[1].as_ref().unwrap().words, "10.0 % slower");
 }

@@ -17,7 +17,8 @@ use fwit_stats::sections::{
 use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
 use crate::run::columns::StatColumn;
 use crate::run::compare::ERROR_SHARE_TOLERANCE;
-use crate::run::view::{PERCENTILES, RunView, StatsRow};
+use crate::run::view::Percentile;
+use crate::run::view::{RunView, StatsRow};
 use fwit_run_file::format::RunFile;
 
 /// The metric that a rule applies to.
@@ -196,12 +197,12 @@ fn client_delay_caveat(
     let delays = [0, 1].map(|i| after[i].saturating_sub(before[i]));
     let row = run.operation_row(rule.op.as_deref())?;
     let (delay, value) = match rule.metric {
-        RuleMetric::Rate => (delays[0], row.response.at_us[0]),
+        RuleMetric::Rate => (delays[0], row.response.at_us[Percentile::P50]),
         RuleMetric::Percentile(measure, p) => {
-            let index = PERCENTILES.iter().position(|known| *known == p)?;
+            let percentile = Percentile::from_quantile(p)?;
             (
                 delays[usize::from(p > 0.5)],
-                StatColumn::Percentile(index).table_value(row, measure)? as u64,
+                StatColumn::Percentile(percentile).table_value(row, measure)? as u64,
             )
         }
     };
@@ -384,8 +385,8 @@ fn displayed_ratio(
         match rule.metric {
             RuleMetric::Rate => Some(row.rate_per_s),
             RuleMetric::Percentile(measure, p) => {
-                let i = PERCENTILES.iter().position(|known| *known == p)?;
-                StatColumn::Percentile(i).table_value(row, measure)
+                let percentile = Percentile::from_quantile(p)?;
+                StatColumn::Percentile(percentile).table_value(row, measure)
             }
         }
     };

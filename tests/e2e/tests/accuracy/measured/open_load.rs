@@ -7,6 +7,7 @@ use fwit_e2e::server::{LatencyProfile, MockServerOptions, RequestRecord};
 use serde_json::json;
 
 use super::super::{RELATIVE_TOLERANCE, percentile, run_against_mock_server};
+use fwit_analysis::run::view::Percentile;
 
 /// Requests per second. This is low enough for a busy machine.
 const RATE_PER_S: f64 = 60.0;
@@ -53,9 +54,9 @@ fn server_stall_delays_every_request_due_during_it() {
     };
     for measure in Measure::ALL {
         let (ours, theirs) = (total.latency(measure), expected_ms(measure));
-        let percentiles = [(1, 0.9), (2, 0.95), (3, 0.99)];
-        for (index, p) in percentiles {
-            let (ours, theirs) = (ours.at_us[index] as f64 / 1e3, percentile(&theirs, p));
+        for column in [Percentile::P90, Percentile::P95, Percentile::P99] {
+            let p = column.quantile();
+            let (ours, theirs) = (ours.at_us[column] as f64 / 1e3, percentile(&theirs, p));
             println!(
                 "{}, p{}: {ours:.1} ms, by the server's books {theirs:.1} ms",
                 measure.name(),
