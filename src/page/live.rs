@@ -215,7 +215,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
             ></progress>
             <span
                 class="progress-phase"
-                data-phase=move || format!("{:?}", phase.get()).to_ascii_lowercase()
+                data-phase=move || phase_attribute(phase.get())
             >
                 {phase_label}
             </span>
@@ -233,5 +233,15 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
             </button>
             <p class="visually-hidden" aria-live="polite">{announcement}</p>
         </div>
+    }
+}
+
+/// The value of `data-phase`, by which styles and scripts select the phase.
+fn phase_attribute(phase: LiveRunPhase) -> &'static str {
+    match phase {
+        LiveRunPhase::Starting => "starting",
+        LiveRunPhase::Warmup => "warmup",
+        LiveRunPhase::Measuring => "measuring",
+        LiveRunPhase::Draining => "draining",
     }
 }

@@ -7,6 +7,7 @@ use super::components::Icon;
 use super::state::EngineClient;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::{LoadModel, Plan};
+use fwit_plan::protocol::ProtocolFault;
 use fwit_quantities::units::{format_three_digits, parse_decimal};
 
 #[component]
@@ -106,9 +107,8 @@ fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
 #[component]
 fn FaultInjectionForm(engine: EngineClient, plan: Plan) -> impl IntoView {
     let protocol = plan.cluster.protocol.clone();
-    let names: Vec<(String, bool, bool)> =
-        protocol.faults().iter().map(|f| (f.name.clone(), f.at_leader, f.has_undo())).collect();
-    let first = names.first().map(|(name, ..)| name.clone());
+    let names: Vec<String> = protocol.faults().iter().map(|fault| fault.name.clone()).collect();
+    let first = names.first().cloned();
     first.map(|first| {
         let fault = RwSignal::new(first);
         let finds_leader = protocol.supports_leader_discovery();
@@ -120,14 +120,15 @@ fn FaultInjectionForm(engine: EngineClient, plan: Plan) -> impl IntoView {
             .collect();
         let target = RwSignal::new(targets.first().cloned().unwrap_or_default());
         let seconds = RwSignal::new("5".to_string());
-        let faults = StoredValue::new(names.clone());
-        let flag_of = move |which: fn(&(String, bool, bool)) -> bool| {
+        let selected_fault_has = |property: fn(&ProtocolFault) -> bool| {
+            let protocol = protocol.clone();
             Memo::new(move |_| {
                 let name = fault.get();
-                faults.with_value(|list| list.iter().any(|f| f.0 == name && which(f)))
+                protocol.faults().iter().any(|fault| fault.name == name && property(fault))
             })
         };
-        let (at_leader, has_undo) = (flag_of(|f| f.1), flag_of(|f| f.2));
+        let at_leader = selected_fault_has(|fault| fault.at_leader);
+        let has_undo = selected_fault_has(ProtocolFault::has_undo);
         let inject = move || {
             let mut command = fault.get_untracked();
             if !at_leader.get_untracked() {
@@ -156,7 +157,7 @@ fn FaultInjectionForm(engine: EngineClient, plan: Plan) -> impl IntoView {
                         id="live-fault"
                         on:change:target=move |event| fault.set(event.target().value())
                     >
-                        {options(names.into_iter().map(|f| f.0).collect())}
+                        {options(names)}
                     </select>
                     <select
                         aria-label="Node"

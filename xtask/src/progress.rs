@@ -21,10 +21,16 @@ pub struct CargoBuild {
     pub expected_crates: u32,
 }
 
-/// The progress of the builds: for each, the number of compiled crates and whether it has finished.
+#[derive(Debug)]
+struct BuildState {
+    build: CargoBuild,
+    compiled_crates: u32,
+    is_finished: bool,
+}
+
 #[derive(Debug)]
 struct BuildProgress {
-    builds: Vec<(CargoBuild, u32, bool)>,
+    builds: Vec<BuildState>,
     started: Instant,
     last_printed: Option<Instant>,
 }
@@ -36,7 +42,10 @@ type PostBuildStep = Box<dyn FnOnce() -> Result<()> + Send>;
 pub fn run_builds_with_progress(
     builds: Vec<(CargoBuild, Command, Option<PostBuildStep>)>,
 ) -> Result<()> {
-    let parts = builds.iter().map(|(part, ..)| (*part, 0, false)).collect();
+    let parts = builds
+        .iter()
+        .map(|(part, ..)| BuildState { build: *part, compiled_crates: 0, is_finished: false })
+        .collect();
     let progress =
         Mutex::new(BuildProgress { builds: parts, started: Instant::now(), last_printed: None });
     let change = |change: &dyn Fn(&mut BuildProgress)| {
@@ -48,7 +57,9 @@ pub fn run_builds_with_progress(
         let ended = process::run_command(command, |line| {
             let line = line.unwrap_or_default().trim_start();
             let compiled = u32::from(line.starts_with("Compiling "));
-            change(&|progress: &mut BuildProgress| progress.builds[index].1 += compiled);
+            change(&|progress: &mut BuildProgress| {
+                progress.builds[index].compiled_crates += compiled
+            });
         });
         let ended = ended?;
         if !ended.success {
@@ -60,7 +71,7 @@ pub fn run_builds_with_progress(
             );
         }
         post_build.map_or(Ok(()), |post_build| post_build())?;
-        change(&|progress: &mut BuildProgress| progress.builds[index].2 = true);
+        change(&|progress: &mut BuildProgress| progress.builds[index].is_finished = true);
         Ok(())
     };
     let outcome = thread::scope(|scope| {
@@ -108,9 +119,9 @@ impl BuildProgress {
         const BAR_WIDTH: usize = 20;
         let mut fraction = 0.0;
         let mut text = String::new();
-        for (part, compiled, ended) in &self.builds {
+        for BuildState { build: part, compiled_crates: compiled, is_finished } in &self.builds {
             let all = part.expected_crates.max(*compiled).max(1);
-            if *ended {
+            if *is_finished {
                 text += &format!("{}: done, ", part.name);
                 fraction += 1.0;
             } else {
@@ -139,7 +150,10 @@ mod tests {
 
     #[test]
     fn progress_line_summarizes_all_builds() {
-        let parts = vec![(PAGE_BUILD, 100, false), (CLUSTER_BUILD, 90, true)];
+        let parts = vec![
+            BuildState { build: PAGE_BUILD, compiled_crates: 100, is_finished: false },
+            BuildState { build: CLUSTER_BUILD, compiled_crates: 90, is_finished: true },
+        ];
         let progress = BuildProgress { builds: parts, started: Instant::now(), last_printed: None };
         assert_eq!(
             progress.format_progress_line(Duration::from_secs(75)),

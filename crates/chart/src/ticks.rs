@@ -170,13 +170,21 @@ fn candidate_tick_sets(
     out
 }
 
+struct TickLayout {
+    ticks: Vec<Tick>,
+    /// Width of the widest label, px.
+    widest: f64,
+    /// Whether no labels overlap.
+    fits: bool,
+}
+
 fn layout_ticks(
     scale: &AxisScale,
     orientation: AxisOrientation,
     values: &[f64],
     notation: &TickFormat,
     measure: MeasureText<'_>,
-) -> (Vec<Tick>, f64, bool) {
+) -> TickLayout {
     let (mut widest, mut fits) = (0f64, true);
     let mut end: Option<f64> = None;
     let mut ticks = Vec::with_capacity(values.len());
@@ -201,7 +209,7 @@ fn layout_ticks(
         end = Some(far);
         ticks.push(Tick { value, px, label, label_px });
     }
-    (ticks, widest, fits)
+    TickLayout { ticks, widest, fits }
 }
 
 /// The ticks of a scale: the finest set whose labels fit without touching each other.
@@ -226,7 +234,8 @@ pub fn fit_ticks(
         let even = *step > 0.0 && scale.kind() == ScaleKind::Percentile;
         let kind = if even { ScaleKind::Linear } else { scale.kind() };
         let notation = TickFormat::new(quantity, kind, scale.domain(), *step);
-        let (major, widest, fits) = layout_ticks(scale, orientation, values, &notation, measure);
+        let TickLayout { ticks: major, widest, fits } =
+            layout_ticks(scale, orientation, values, &notation, measure);
         let too_many = major.len() > 2 * max_ticks + 2;
         let last = i + 1 == found.len();
         if (fits && !too_many) || last {
@@ -256,12 +265,14 @@ fn thin_until_labels_fit(
     let mut values: Vec<f64> = major.into_iter().map(|t| t.value).collect();
     while values.len() > 1 {
         values = values.into_iter().step_by(2).collect();
-        let (ticks, _, fits) = layout_ticks(scale, orientation, &values, notation, measure);
+        let TickLayout { ticks, fits, .. } =
+            layout_ticks(scale, orientation, &values, notation, measure);
         if fits {
             return ticks;
         }
     }
-    let (ticks, _, fits) = layout_ticks(scale, orientation, &values, notation, measure);
+    let TickLayout { ticks, fits, .. } =
+        layout_ticks(scale, orientation, &values, notation, measure);
     if fits { ticks } else { Vec::new() }
 }
 

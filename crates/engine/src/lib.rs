@@ -24,4 +24,5 @@ pub mod load;
 pub mod monitoring;
 pub mod recorder;
 pub mod run_state;
+pub mod run_windows;
 pub mod sim;

@@ -23,6 +23,7 @@ use crate::load::capacity::CapacitySearch;
 use crate::load::client::SimulatedClient;
 use crate::load::controls::RunControl;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
+use crate::run_windows::RunWindows;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::health::BrowserCalibration;
@@ -273,7 +274,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             shared.leader_cache.last_result.set(Some((shared.clock.now(), leader)));
             let open = || {
                 (0..shared.plan.subscribers as usize)
-                    .all(|s| shared.ledger.borrow().stream_status(s).2)
+                    .all(|s| shared.ledger.borrow().stream_status(s).was_opened)
             };
             self.wait_until(SUBSCRIBE_TIMEOUT, open).await;
             shared.read_initial_counters().await;
@@ -308,7 +309,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             return Err(RunStartError::KeyRejected(rejection));
         }
         shared.start_load();
-        let (_, measured_from, measured_to) = shared.windows.get();
+        let RunWindows { measured_from, measured_to, .. } = shared.windows.get();
         self.phase.set(if measured_from > shared.clock.now() {
             LiveRunPhase::Warmup
         } else {
@@ -424,7 +425,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     /// send them in turn. If the queue is full, a request is dropped, which limits the memory.
     async fn run_open_load(&self, schedule: ArrivalSchedule) {
         let shared = &self.shared;
-        let (start, measured_from, measured_to) = shared.windows.get();
+        let RunWindows { start, measured_from, measured_to } = shared.windows.get();
         let mut in_flight: FuturesUnordered<BoxedTask> = FuturesUnordered::new();
         let Plan { seed, load, .. } = &shared.plan;
         let (mut schedule, mut base, mut level) = (schedule, start, None);

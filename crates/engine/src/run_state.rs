@@ -19,6 +19,7 @@ use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
 use crate::monitoring::server_metrics::ServerMetricsLog;
 use crate::monitoring::timeline::RunTimeline;
 use crate::recorder::Recorder;
+use crate::run_windows::RunWindows;
 use fwit_plan::plan::{BaseUrl, LoadModel, Plan};
 use fwit_plan::protocol::Protocol;
 use fwit_quantities::sample::HttpVersion;
@@ -88,8 +89,7 @@ pub struct SharedRunState<T, C> {
     /// Requests of the measured window that failed because this machine ran out of a resource, by
     /// error message.
     pub resource_errors: RefCell<BTreeMap<String, u64>>,
-    /// Start of the warm-up, start and end of the measured window.
-    pub windows: Cell<(Micros, Micros, Micros)>,
+    pub windows: Cell<RunWindows>,
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
@@ -163,7 +163,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let start = self.clock.now();
         let from = start + self.plan.load.warmup;
         let to = from + self.plan.load.duration;
-        self.windows.set((start, from, to));
+        self.windows.set(RunWindows { start, measured_from: from, measured_to: to });
         self.leadership.borrow_mut().start_load(start);
         self.timeline.borrow_mut().clear();
         self.server_metrics.borrow_mut().clear();
@@ -278,13 +278,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         // Only the CLI has this flag.
         let remedy = if self.transport.restricts_origins() { " (--trust)" } else { "" };
         let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
-        trust.failed_requests += u64::from(issued >= self.windows.get().1);
+        trust.failed_requests += u64::from(issued >= self.windows.get().measured_from);
         Some(message)
     }
 
     /// Counts a request that failed because this machine ran out of a resource.
     pub(crate) fn record_resource_error(&self, message: String, issued: Micros) {
-        if issued >= self.windows.get().1 {
+        if issued >= self.windows.get().measured_from {
             *self.resource_errors.borrow_mut().entry(message).or_default() += 1;
         }
     }
@@ -292,7 +292,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Counts a failed request among the errors.
     pub fn record_error(&self, key: ErrorKey, client: u32, status: u16, issued: Micros) {
         let now = self.clock.now();
-        let (start, measured_from, _) = self.windows.get();
+        let RunWindows { start, measured_from, .. } = self.windows.get();
         if issued < measured_from {
             return;
         }

@@ -64,6 +64,16 @@ pub(crate) fn phase_of_second(file: &RunFile, t_s: u32) -> RunPhase {
     }
 }
 
+/// The sums over all operations in one second.
+#[derive(Default)]
+struct SecondTotals {
+    successes: u64,
+    errors: u64,
+    aborted: u64,
+    cluster: SparseHistogram,
+    response: SparseHistogram,
+}
+
 /// The rows of one second: the run's row, then one per operation, including operations without
 /// successful requests.
 fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Vec<Vec<String>> {
@@ -76,15 +86,15 @@ fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Ve
             csv_writer::escape_formula(op),
         ]
     };
-    let mut totals = (0_u64, 0_u64, 0_u64, SparseHistogram::default(), SparseHistogram::default());
+    let mut totals = SecondTotals::default();
     let mut op_rows = Vec::new();
     let none = OperationSecondStats::default();
     for cell in second.ops.values() {
-        totals.0 += u64::from(cell.answers);
-        totals.1 += u64::from(cell.errors);
-        totals.2 += u64::from(cell.aborted);
-        totals.3.merge(&cell.cluster);
-        totals.4.merge(&cell.response);
+        totals.successes += u64::from(cell.answers);
+        totals.errors += u64::from(cell.errors);
+        totals.aborted += u64::from(cell.aborted);
+        totals.cluster.merge(&cell.cluster);
+        totals.response.merge(&cell.response);
     }
     for op in ops {
         let cell = second.ops.get(*op).unwrap_or(&none);
@@ -95,13 +105,13 @@ fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Ve
         op_rows.push(row);
     }
     let mut row = leading_cells("run", "");
-    row.extend([totals.0, totals.1, totals.2].map(|n| n.to_string()));
-    let mut cluster = latency_cells(&totals.3);
-    if let (true, Some([p50, p99])) = (totals.3.is_empty(), second.given_us) {
+    row.extend([totals.successes, totals.errors, totals.aborted].map(|n| n.to_string()));
+    let mut cluster = latency_cells(&totals.cluster);
+    if let (true, Some([p50, p99])) = (totals.cluster.is_empty(), second.given_us) {
         // Other tools may have only percentiles by second, not a distribution.
         cluster = vec![p50.to_string(), String::new(), p99.to_string(), String::new()];
     }
-    row.extend(cluster.into_iter().chain(latency_cells(&totals.4)));
+    row.extend(cluster.into_iter().chain(latency_cells(&totals.response)));
     row.extend([second.in_flight, second.waiting].map(|n| format_csv_number(f64::from(n))));
     row.push(second.target.map_or_else(String::new, |n| format_csv_number(f64::from(n))));
     std::iter::once(row).chain(op_rows).collect()

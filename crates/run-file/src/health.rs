@@ -8,6 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::warning::{RunWarning, WarningKind, WarningLevel};
 
+// Keys of the entries in `GeneratorHealth::facts` that describe the browser. Saved runs contain
+// them, so they must not change.
+pub const BROWSER_STALL_FACT: &str = "stall in the browser";
+pub const HEARTBEAT_LAG_FACT: &str = "lateness of the engine's heartbeat";
+pub const CALIBRATION_FACT: &str = "this browser against a server that does nothing";
+
 /// An event that can distort the load generator's measurements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -17,7 +17,7 @@ pub(crate) fn collect_leadership<T: Transport, C: Clock>(
     to: Micros,
 ) -> Option<LeadershipHistory> {
     let shared = &run.shared;
-    let (start, _, _) = shared.windows.get();
+    let start = shared.windows.get().start;
     let roles = shared.leadership.borrow();
     let end = shared.clock.now().min(to);
     let seconds = |at: Micros| round_to_three_decimals(at.min(end).since(start).as_secs());
@@ -59,7 +59,7 @@ pub(crate) fn collect_timeline<T: Transport, C: Clock>(
     to: Micros,
 ) -> Vec<TimelineEvent> {
     let shared = &run.shared;
-    let (start, _, _) = shared.windows.get();
+    let start = shared.windows.get().start;
     let end = shared.clock.now().min(to);
     let seconds = |at: Micros| round_to_three_decimals(at.since(start).as_secs());
     let timeline = shared.timeline.borrow();
@@ -89,7 +89,7 @@ pub(crate) fn collect_server_metrics<T: Transport, C: Clock>(
     to: Micros,
 ) -> Option<ServerMetrics> {
     let shared = &run.shared;
-    let (start, _, _) = shared.windows.get();
+    let start = shared.windows.get().start;
     let vitals = shared.server_metrics.borrow();
     let rounds = vitals.round_start_times();
     let count = rounds.iter().take_while(|at| **at <= to).count();

@@ -17,6 +17,7 @@ use hdrhistogram::Histogram;
 use crate::report::RunReport;
 use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
+use fwit_engine::run_windows::RunWindows;
 use fwit_run_file::health::ThresholdResult;
 
 /// Measured time between checks, and before the first one.
@@ -39,7 +40,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut EarlyStopState) {
         let run: &LiveRun<T, C> = self.run;
         let recorder = run.shared.recorder.borrow();
-        let (start, from, to) = recorder.window_bounds();
+        let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
         let measured = Micros(live.elapsed_us).since(from.since(start));
         let seconds = measured.0 / CHECK_INTERVAL.0;
         let is_stopped = run.stopped_by.borrow().is_some();

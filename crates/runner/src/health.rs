@@ -14,11 +14,13 @@ use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::{LoadModel, NodeConfig, Plan};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_digits};
 use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 use fwit_run_file::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
 };
@@ -105,7 +107,7 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         own_delay_us: client_delay_us(input.instrument.heartbeat_lag()),
         ..GeneratorHealth::default()
     };
-    let (start, from, _) = recorder.window_bounds();
+    let RunWindows { start, measured_from: from, .. } = recorder.window_bounds();
     if now <= from || from < start {
         health.verdict = HealthVerdict::NotJudged;
         return health;
@@ -161,7 +163,7 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         );
         health.add_hint(WarningKind::SeriesTruncated, text);
     }
-    if input.is_too_short_to_evaluate() && input.now >= recorder.window_bounds().2 {
+    if input.is_too_short_to_evaluate() && input.now >= recorder.window_bounds().measured_to {
         let text = "Less than 3 s were measured: too little to judge the measurement.";
         health.add_hint(WarningKind::TooShort, text);
     }
@@ -174,7 +176,7 @@ impl HealthInput<'_> {
     }
 
     fn measured_window(&self) -> (Micros, Micros) {
-        let (_, from, to) = self.recorder.window_bounds();
+        let RunWindows { measured_from: from, measured_to: to, .. } = self.recorder.window_bounds();
         (from, self.now.min(to))
     }
 
@@ -365,7 +367,7 @@ fn client_delay_us(lag: &Histogram<u64>) -> Option<[u64; 2]> {
 }
 
 fn send_delay_warning(input: &HealthInput) -> Option<String> {
-    let (stall, _, _) = input.recorder.stall_server_redirect_histograms();
+    let stall = input.recorder.stall_histogram();
     let proxy = proxy_limit_hint(&input.plan.cluster.nodes);
     (stall.len() >= 300 && input.is_significant_delay(stall)).then(|| {
         if !input.in_browser {
@@ -530,7 +532,7 @@ fn cpu_pressure_warning(input: &HealthInput) -> Option<String> {
 
 /// The disturbances, with their times in seconds since the start.
 fn disturbance_annotations(input: &HealthInput) -> Vec<DisturbanceSpan> {
-    let (start, _, to) = input.recorder.window_bounds();
+    let RunWindows { start, measured_to: to, .. } = input.recorder.window_bounds();
     let end = input.now.min(to);
     let mut list: Vec<DisturbanceSpan> = Vec::new();
     for span in input.instrument.disturbance_spans(input.now) {
@@ -562,7 +564,7 @@ fn disturbance_annotations(input: &HealthInput) -> Vec<DisturbanceSpan> {
 
 /// Diagnostic values for display, as label-value pairs.
 fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
-    let (stall, server, redirect) = input.recorder.stall_server_redirect_histograms();
+    let recorder = input.recorder;
     let format_p50_p99 = |h: &Histogram<u64>| {
         format!(
             "p50 {}, p99 {}",
@@ -572,10 +574,13 @@ fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
     };
     let mut list = Vec::new();
     for (label, histogram) in [
-        (if input.in_browser { "stall in the browser" } else { "wait for new connections" }, stall),
-        ("time by the nodes' own word (Server-Timing)", server),
-        ("cost of redirects", redirect),
-        ("lateness of the engine's heartbeat", input.instrument.heartbeat_lag()),
+        (
+            if input.in_browser { BROWSER_STALL_FACT } else { "wait for new connections" },
+            recorder.stall_histogram(),
+        ),
+        ("time by the nodes' own word (Server-Timing)", recorder.server_time_histogram()),
+        ("cost of redirects", recorder.redirect_time_histogram()),
+        (HEARTBEAT_LAG_FACT, input.instrument.heartbeat_lag()),
     ] {
         if !histogram.is_empty() {
             list.push((label.into(), format_p50_p99(histogram)));
@@ -611,7 +616,7 @@ fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
             Micros(c.overhead_p50_us),
             Micros(c.overhead_p99_us)
         );
-        list.push(("this browser against a server that does nothing".into(), text));
+        list.push((CALIBRATION_FACT.into(), text));
     }
     list
 }

@@ -7,6 +7,7 @@
 //! incorrectly, or if responses waited while the page was not running (a suspended tab).
 
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_windows::RunWindows;
 use fwit_quantities::units::Micros;
 
 /// Length of the intervals in which the law is checked.
@@ -32,7 +33,7 @@ fn recorded_to_counted_ratio(recorder: &Recorder, seconds: std::ops::Range<usize
 /// The intervals (first second, ratio) up to `now` in which the law does not hold. All requests of
 /// the run must have ended.
 pub fn violating_intervals(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)> {
-    let (start, _, to) = recorder.window_bounds();
+    let RunWindows { start, measured_to: to, .. } = recorder.window_bounds();
     let complete_intervals = (now.min(to).since(start).0 / 1_000_000) as usize / INTERVAL_S;
     let interval_ratio = |i: usize| {
         Some((

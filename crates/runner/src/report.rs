@@ -9,9 +9,11 @@ use fwit_analysis::run::view::{
 };
 use fwit_analysis::run::{summary, warmup_check};
 use fwit_engine::environment::{Clock, Transport};
+use fwit_engine::events::ledger::EventStreamStatus;
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::client::SimulatedClient;
 use fwit_engine::recorder::{ClientTally, Recorder};
+use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::{LoadModel, serialization as plan_wire};
 use fwit_quantities::sample::{HttpVersion, Measure};
 use fwit_quantities::units::Micros;
@@ -57,7 +59,8 @@ impl<'a, T: Transport, C: Clock> RunReport<'a, T, C> {
 impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     /// The file of a finished run.
     pub fn to_run_file(&self, ended: RunEndReason, metadata: &RunMetadata) -> RunFile {
-        let (start, from, to) = self.run.shared.recorder.borrow().window_bounds();
+        let RunWindows { start, measured_from: from, measured_to: to } =
+            self.run.shared.recorder.borrow().window_bounds();
         let mut file = self.assemble_run_file(ended, metadata, to, 0);
         // If the rate changes, the latencies change too, so the hint would be wrong.
         if self.run.shared.plan.load.stages.is_empty() && file.capacity.is_none() {
@@ -77,7 +80,8 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     /// The file of a run in progress, with its seconds from `from_second` on. It is saved in case
     /// the run is interrupted. `recovery::recovered` handles the requests that have not ended.
     pub fn to_recovery_file(&self, metadata: &RunMetadata, from_second: usize) -> RunFile {
-        let (_, from, to) = self.run.shared.recorder.borrow().window_bounds();
+        let RunWindows { measured_from: from, measured_to: to, .. } =
+            self.run.shared.recorder.borrow().window_bounds();
         let now = self.run.shared.clock.now().min(to).max(from);
         self.assemble_run_file(RunEndReason::Recovered, metadata, now, from_second)
     }
@@ -141,7 +145,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let shared = &self.run.shared;
         let recorder = shared.recorder.borrow();
         let operations = shared.protocol.operations();
-        let (start, from, end) = recorder.window_bounds();
+        let RunWindows { start, measured_from: from, measured_to: end } = recorder.window_bounds();
         let (window, length) = if to < from {
             (RunPhase::Warmup, to.since(start))
         } else {
@@ -211,7 +215,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         LiveSnapshot {
             view,
             phase: self.run.phase.get(),
-            elapsed_us: now.since(recorder.window_bounds().0).0,
+            elapsed_us: now.since(recorder.window_bounds().start).0,
             total_us: shared.plan.load.total_duration().0,
             in_flight: recorder.in_flight_and_waiting_gauges().0.value(),
             waiting: recorder.in_flight_and_waiting_gauges().1.value(),
@@ -224,7 +228,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// The finished seconds from `from` on, after allowing time for their wire timings to arrive.
     fn finished_seconds(&self, recorder: &Recorder, from: usize, now: Micros) -> Range<usize> {
-        let (start, _, _) = recorder.window_bounds();
+        let start = recorder.window_bounds().start;
         match self.run.phase.get() {
             // Time starts with the load. Before that, there are no seconds.
             LiveRunPhase::Starting => 0..0,
@@ -240,7 +244,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let operation = shared.protocol.operations().get(usize::from(sample.op));
         SlowRequest {
             op: operation.map(|op| op.name.clone()).unwrap_or_default(),
-            at_us: sample.issued.since(shared.windows.get().0).0,
+            at_us: sample.issued.since(shared.windows.get().start).0,
             took_us: slow.latency().0,
             client: Some(sample.client),
             node: shared.node_name(sample.first_node),
@@ -337,7 +341,8 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let topology = self.run.shared.topology.borrow();
         let subscriber = |s: usize| {
             let counts = ledger.counts_for_subscriber(s, self.run.shared.clock.now());
-            let (disconnects, last_error, connected) = ledger.stream_status(s);
+            let EventStreamStatus { disconnects, last_error, was_opened: connected } =
+                ledger.stream_status(s);
             SubscriberStats {
                 node: topology
                     .nodes

@@ -12,7 +12,9 @@ use fwit_analysis::run::view::{
 };
 use fwit_engine::cluster::failover::PauseTotals;
 use fwit_engine::environment::{Clock, Transport};
+use fwit_engine::recorder::SlowestSample;
 use fwit_engine::recorder::{Recorder, SecondTally};
+use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::PerSecondRecord;
@@ -56,7 +58,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// How long the clients have paused in the measured window, on average.
     fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> PauseTotals {
-        let (_, from, to) = recorder.window_bounds();
+        let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
         let window = (from, now.min(to));
         let all = self.run.clients.iter().map(|client| client.pauses.totals_in_window(window));
         let sum = all.fold((0, 0), |(failures, asked), paused| {
@@ -77,7 +79,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         total: &StatsRow,
         errors: &[ErrorGroup],
     ) -> Vec<String> {
-        let (start, from, to) = recorder.window_bounds();
+        let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
         if now <= from {
             return Vec::new();
         }
@@ -115,7 +117,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// Arrivals per second that were due in the measured window so far; `None` in the closed model.
     pub(crate) fn offered_per_s(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
-        let (_, from, to) = recorder.window_bounds();
+        let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
         let seconds = now.min(to).since(from).as_secs();
         let open = matches!(self.run.shared.plan.load.model, LoadModel::Open { .. });
         (open && seconds > 0.0).then(|| self.run.due_measured.get() as f64 / seconds)
@@ -130,7 +132,8 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         events: &SubscriberResults,
         now: Micros,
     ) -> Vec<ThresholdResult> {
-        let (_, from, to) = self.run.shared.recorder.borrow().window_bounds();
+        let RunWindows { measured_from: from, measured_to: to, .. } =
+            self.run.shared.recorder.borrow().window_bounds();
         let measured_s = now.min(to).since(from).as_secs();
         let (empty, none) = (StatsRow::default(), Vec::new());
         // The warm-up is not part of the measurement.
@@ -182,7 +185,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let ops = measured.operations.iter().cloned().zip(cell.ops.iter().cloned());
         let nodes = measured.nodes.iter().zip(&cell.nodes);
         let slowest = || {
-            let (took, op, node) = cell.slowest;
+            let SlowestSample { latency: took, op, node } = cell.slowest;
             let op = measured.operations.get(usize::from(op))?.clone();
             let node = measured.nodes.get(usize::from(node))?.clone();
             let took = u32::try_from(took.0).unwrap_or(u32::MAX);

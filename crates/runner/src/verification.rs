@@ -71,7 +71,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
             run.shared.plan.operations_in_mix().any(|o| o.written_key_pool() == Some(pool));
         protocol.read_back_operation_index(pool).filter(|_| is_written)
     });
-    let (start, _, _) = run.shared.windows.get();
+    let start = run.shared.windows.get().start;
     let mean = |sum: u64, count: u64| if count == 0 { 0.0 } else { sum as f64 / count as f64 };
     Some(VerificationResult {
         present: found.present,
@@ -156,7 +156,7 @@ fn linearizability_result<T: Transport, C: Clock>(
     } else {
         None
     };
-    let (start, _, _) = run.shared.windows.get();
+    let start = run.shared.windows.get().start;
     let operation = |(value, event): &(usize, TimedOperation)| HistoryOperation {
         op: op_name(event.op),
         writes: event.is_write,

@@ -9,6 +9,7 @@ use super::{MAX_ID_ATTEMPTS, PageActions};
 use crate::browser::fetch::fetch_blob;
 use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
 use crate::browser::run_store::RunStoreError;
+use crate::page::state::ImportedEntry;
 use crate::page::state::{AmbiguousFile, LibraryItem, navigate_to};
 use fwit_plan::plan::serialization;
 use fwit_run_file::relabel::{
@@ -115,7 +116,7 @@ impl PageActions {
         let mut titles = titles.to_vec();
         let cancelled = self
             .imports
-            .read_files(files, import_options, async |(file_index, name, item)| {
+            .read_files(files, import_options, async |ImportedEntry { file_index, name, item }| {
                 let item = match item {
                     Ok(OpenedItem::Run(run)) => {
                         let mut run = *run;

@@ -6,7 +6,6 @@ use super::PageActions;
 use crate::browser::document;
 use crate::browser::download::ChunkedDownload;
 use crate::browser::environment::now_rfc3339;
-use crate::page::state::UNDO_LABEL;
 use fwit_import::MAX_ARCHIVE_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
 use fwit_run_file::labels::UserLabels;
@@ -39,10 +38,7 @@ impl PageActions {
                     }
                 });
             });
-            notices.show_success_with_action(
-                labels::deleted_message(&cards),
-                (UNDO_LABEL.into(), undo),
-            );
+            notices.show_success_with_undo(labels::deleted_message(&cards), undo);
         });
     }
 

@@ -44,9 +44,7 @@ pub(super) fn ComparisonBody(
             labels.with(|labels| build_run_comparison(&run_views(&runs), labels, measure.get()));
         if seconds.is_some() {
             // Run files do not record this metric per second.
-            comparison
-                .metrics
-                .retain(|metric| metric.name != StatColumn::Redirected.comparison_name());
+            comparison.metrics.retain(|metric| metric.id != StatColumn::Redirected.id());
         }
         comparison
     });

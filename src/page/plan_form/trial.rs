@@ -70,6 +70,7 @@ fn render_trial_report(steps: Vec<TrialStep>) -> impl IntoView {
 fn render_trial_step(step: TrialStep) -> impl IntoView {
     let tone = if step.is_error { BadgeTone::Bad } else { BadgeTone::Good };
     let status = if step.status == 0 { String::new() } else { format!("HTTP {} · ", step.status) };
+    let needs_preflight = !step.preflight_reasons.is_empty();
     let lines: Vec<(&str, String)> = [
         ("sent", step.body),
         ("answer", step.answer),
@@ -81,7 +82,6 @@ fn render_trial_step(step: TrialStep) -> impl IntoView {
     .filter(|(_, text)| !text.is_empty())
     .collect();
     let failure_advice = step.failure.map(|error| {
-        let needs_preflight = lines.iter().any(|(name, _)| *name == "permission");
         let advice = if needs_preflight {
             "Before it sends this, a browser asks the node for permission (CORS): the node must allow \
              what is listed under “permission”, or a gateway must. “Check connections” shows more."

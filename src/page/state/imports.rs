@@ -28,9 +28,14 @@ pub struct FileImportProgress {
     pub position: [usize; 2],
 }
 
-/// An imported item: the index of its file in the list, the name of the file or archive entry, and
-/// the item or an error message.
-pub type ImportedEntry = (usize, String, Result<OpenedItem, String>);
+/// One item of an import, or the reason why a file could not be read.
+pub struct ImportedEntry {
+    /// The index of its file in the list.
+    pub file_index: usize,
+    /// The name of the file or archive entry.
+    pub name: String,
+    pub item: Result<OpenedItem, String>,
+}
 
 /// Larger than the maximum number of items in a file (`fwit_import::ITEMS_MAX`), so that no message
 /// is dropped.
@@ -127,7 +132,12 @@ impl ImportQueue {
                 return true;
             }
             if file.size == 0 {
-                on_item((i, file.name, Err("It is empty.".into()))).await;
+                on_item(ImportedEntry {
+                    file_index: i,
+                    name: file.name,
+                    item: Err("It is empty.".into()),
+                })
+                .await;
                 continue;
             }
             self.progress.set(Some(FileImportProgress {
@@ -139,7 +149,7 @@ impl ImportQueue {
             if let Err(error) =
                 self.read_file((i, &file), import_options, initial_cancel_count, &mut on_item).await
             {
-                on_item((i, file.name, Err(error))).await;
+                on_item(ImportedEntry { file_index: i, name: file.name, item: Err(error) }).await;
             }
         }
         self.progress.set(None);
@@ -158,7 +168,7 @@ impl ImportQueue {
             && let Ok(bytes) = file.read_bytes().await
             && let Some(run) = try_open_on_main_thread(&bytes)
         {
-            on_item((file_index, file.name.clone(), Ok(run))).await;
+            on_item(ImportedEntry { file_index, name: file.name.clone(), item: Ok(run) }).await;
             return Ok(());
         }
         let mut messages =
@@ -173,7 +183,9 @@ impl ImportQueue {
                 return Err("Its worker stopped before the end. Open it once more.".into());
             };
             match message {
-                Ok(FromWorker::Imported { name, item }) => on_item((file_index, name, item)).await,
+                Ok(FromWorker::Imported { name, item }) => {
+                    on_item(ImportedEntry { file_index, name, item }).await
+                }
                 Ok(FromWorker::ImportFinished) => break,
                 Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),
                 Ok(_) => {}

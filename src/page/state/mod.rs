@@ -28,13 +28,13 @@ pub use self::engine::{
 };
 pub use self::experiment_form::ExperimentFormState;
 pub use self::form_validation::FormValidation;
-pub use self::imports::{AmbiguousFile, FileImportProgress, ImportQueue};
+pub use self::imports::{AmbiguousFile, FileImportProgress, ImportQueue, ImportedEntry};
 pub use self::item::LibraryItem;
 pub use self::library::RunLibrary;
 pub use self::library::edit::LibraryEditError;
 pub use self::library_list::LibraryListState;
 pub use self::navigation::{CurrentRoute, navigate_to};
-pub use self::notices::{Notice, NoticeKind, NoticeQueue, UNDO_LABEL};
+pub use self::notices::{Notice, NoticeKind, NoticeQueue};
 pub use self::plan_form::PlanFormState;
 pub use self::result_filters::ResultFilters;
 pub use self::theme::{Theme, ThemeSetting};

@@ -10,9 +10,6 @@ const SUCCESS_DURATION: Duration = Duration::from_secs(8);
 /// How long a success notice is shown if it has a button, such as “Undo”.
 const SUCCESS_WITH_ACTION_DURATION: Duration = Duration::from_secs(20);
 
-/// The label of a button that undoes something.
-pub const UNDO_LABEL: &str = "Undo";
-
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 
 /// The kind of a notice, which determines how long it is shown.
@@ -38,6 +35,8 @@ pub struct Notice {
     pub text: String,
     /// Its buttons. Each one also closes the notice.
     pub actions: Vec<NoticeAction>,
+    /// The action that Ctrl+Z runs. It also has a button.
+    undo: Option<Callback<()>>,
 }
 
 /// All notices that are shown.
@@ -68,7 +67,17 @@ impl NoticeQueue {
         self.push_notice(NoticeKind::Success, text.into(), Vec::new());
     }
 
-    /// Shows a success notice with a button, such as “Undo”.
+    /// Shows a success notice with an Undo button, which Ctrl+Z also triggers.
+    pub fn show_success_with_undo(self, text: impl Into<String>, undo: Callback<()>) {
+        self.show_success_with_action(text, ("Undo".into(), undo));
+        self.list.update(|list| {
+            if let Some(notice) = list.last_mut() {
+                notice.undo = Some(undo);
+            }
+        });
+    }
+
+    /// Shows a success notice with a button.
     pub fn show_success_with_action(self, text: impl Into<String>, action: NoticeAction) {
         self.push_notice(NoticeKind::Success, text.into(), vec![action]);
     }
@@ -139,8 +148,7 @@ impl NoticeQueue {
     /// Runs the action of the latest notice with an Undo button. Returns `false` if there is none.
     pub fn run_latest_undo(self) -> bool {
         let newest = self.list.with_untracked(|list| {
-            let undo = |n: &Notice| Some((n.id, n.actions.iter().find(|a| a.0 == UNDO_LABEL)?.1));
-            list.iter().rev().find_map(undo)
+            list.iter().rev().find_map(|notice| Some((notice.id, notice.undo?)))
         });
         if let Some((id, undo)) = newest {
             self.close(id);
@@ -161,7 +169,7 @@ impl NoticeQueue {
             // The same text is shown only once. Notices with buttons are kept, because each undoes
             // a different action.
             list.retain(|n| !n.actions.is_empty() || n.text != text);
-            list.push(Notice { id, kind, text, actions });
+            list.push(Notice { id, kind, text, actions, undo: None });
         });
         if kind == NoticeKind::Success {
             self.close_after(id, delay);

@@ -7,7 +7,6 @@ use leptos::prelude::*;
 use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
 use super::notices::NoticeQueue;
-use super::notices::UNDO_LABEL;
 use crate::browser::{document, prefs};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_page_forms::extra_addresses::{
@@ -105,10 +104,7 @@ impl PlanFormState {
         }
         self.apply_preset(name);
         let undo = Callback::new(move |()| self.replace_draft(before.clone()));
-        notices.show_success_with_action(
-            format!("The form has the plan “{name}” now."),
-            (UNDO_LABEL.into(), undo),
-        );
+        notices.show_success_with_undo(format!("The form has the plan “{name}” now."), undo);
     }
 
     /// Returns to the user's own cluster.

@@ -39,7 +39,7 @@ fn main() {
             .map(|_| {
                 x.fill_with(|| stream.uniform_unit());
                 x.sort_unstable_by(f64::total_cmp);
-                dip_statistic_of_sorted(&x).0
+                dip_statistic_of_sorted(&x).dip
             })
             .collect();
         dips.sort_unstable_by(f64::total_cmp);

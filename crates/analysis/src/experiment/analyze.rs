@@ -7,7 +7,7 @@ use super::format::{ExperimentFile, PeriodFile, VariantFile};
 use super::half_load::with_half_load;
 use super::merge::merge_periods;
 use super::metrics::{
-    LatencyDistribution, OPERATION_GROUP_NAMES, count_successes_and_errors, primary_metrics,
+    LatencyDistribution, OperationGroup, count_successes_and_errors, primary_metrics,
 };
 use super::model::{MIN_PAIRS, min_pairs_for_significance};
 use super::outlier_detection;
@@ -155,21 +155,22 @@ fn variant_percentile_curves(
     variant: usize,
     compared: &VariantComparisons,
 ) -> Vec<PercentileCurveView> {
-    let group_curve = |(group, name): (usize, &&str)| {
-        let period =
-            |pair: &Vec<usize>| compared.period_metrics.get(*pair.get(variant)?)?.groups.get(group);
+    let group_curve = |group: OperationGroup| {
+        let period = |pair: &Vec<usize>| {
+            Some(compared.period_metrics.get(*pair.get(variant)?)?.group_latencies(group))
+        };
         let periods: Vec<&LatencyDistribution> = compared.pairs.iter().filter_map(period).collect();
         let count: u64 = periods.iter().map(|l| l.successes.total()).sum();
         let points = percentile_curve_points(&periods);
         let view = PercentileCurveView {
             variant: variant as u32,
-            group: (*name).to_string(),
+            group: group.label().to_string(),
             count,
             points,
         };
         (!view.points.is_empty()).then_some(view)
     };
-    OPERATION_GROUP_NAMES.iter().enumerate().filter_map(group_curve).collect()
+    OperationGroup::IN_ORDER.into_iter().filter_map(group_curve).collect()
 }
 
 /// The points of [`CurveView`], up to the highest percentile for which every period has enough

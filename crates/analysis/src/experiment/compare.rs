@@ -5,8 +5,8 @@ use super::client_delay;
 use super::format::ExperimentFile;
 use super::headline::{self, PairCounts};
 use super::metrics::{
-    MetricSelector, OPERATION_GROUP_NAMES, PeriodMetrics, exploratory_metrics,
-    extract_period_metrics, primary_metrics,
+    MetricSelector, OperationGroup, PeriodMetrics, exploratory_metrics, extract_period_metrics,
+    primary_metrics,
 };
 use super::model::{min_pairs_for_order, min_pairs_for_significance};
 use super::view::{
@@ -464,9 +464,15 @@ impl VariantComparisons {
         variant: usize,
     ) -> Result<Vec<(String, Vec<PercentileShift>)>, StatsError> {
         let mut out = Vec::new();
-        for (group, name) in OPERATION_GROUP_NAMES.iter().enumerate() {
+        for group in OperationGroup::IN_ORDER {
             let latencies_of = |period_index: Option<&usize>| {
-                Some(self.period_metrics.get(*period_index?)?.groups.get(group)?.successes.clone())
+                Some(
+                    self.period_metrics
+                        .get(*period_index?)?
+                        .group_latencies(group)
+                        .successes
+                        .clone(),
+                )
             };
             let pairs: Vec<_> = self
                 .pairs
@@ -486,7 +492,7 @@ impl VariantComparisons {
                 })
                 .collect();
             if views.iter().any(|v| v.ratio.is_some()) {
-                out.push(((*name).to_string(), views));
+                out.push((group.label().to_string(), views));
             }
         }
         Ok(out)
@@ -540,7 +546,10 @@ pub(super) mod tests {
         );
         assert_eq!(c.control[1].pairs, 10);
         // The shift is the same at all percentiles.
-        assert_eq!(c.shift.iter().map(|s| s.0.as_str()).collect::<Vec<_>>(), OPERATION_GROUP_NAMES);
+        assert_eq!(
+            c.shift.iter().map(|s| s.0.as_str()).collect::<Vec<_>>(),
+            ["reads", "writes", "all operations"]
+        );
         let median = c.shift[0].1.iter().find(|p| p.p == 0.5).unwrap();
         assert!((median.ratio.unwrap() - 1.5).abs() < 0.05 && median.band.is_some());
     }

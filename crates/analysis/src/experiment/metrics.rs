@@ -22,7 +22,7 @@ use fwit_stats::verdict::ComparedMetric;
 pub(super) struct PeriodMetrics {
     /// Successful requests per second.
     pub throughput: f64,
-    /// Reads, writes, all operations.
+    /// In the order of [`OperationGroup::IN_ORDER`].
     pub groups: [LatencyDistribution; 3],
     /// One entry per operation.
     pub by_op: BTreeMap<String, LatencyDistribution>,
@@ -106,15 +106,48 @@ impl LatencyDistribution {
     }
 }
 
-/// Names of the operation groups, in the order of [`PeriodMetrics::groups`].
-pub(super) const OPERATION_GROUP_NAMES: [&str; 3] = ["reads", "writes", "all operations"];
+/// The operations whose latencies a metric combines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum OperationGroup {
+    Reads,
+    Writes,
+    All,
+}
+
+impl OperationGroup {
+    pub(super) const IN_ORDER: [OperationGroup; 3] = [Self::Reads, Self::Writes, Self::All];
+
+    /// Its name in charts.
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Reads => "reads",
+            Self::Writes => "writes",
+            Self::All => "all operations",
+        }
+    }
+
+    /// The first part of its metrics' names and identifiers, which never changes.
+    fn metric_prefix(self) -> &'static str {
+        match self {
+            Self::Reads => "read",
+            Self::Writes => "write",
+            Self::All => "all",
+        }
+    }
+}
+
+impl PeriodMetrics {
+    pub(super) fn group_latencies(&self, group: OperationGroup) -> &LatencyDistribution {
+        &self.groups[group as usize]
+    }
+}
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum MetricSelector {
     /// Successful requests per second.
     Throughput,
-    /// A percentile of reads (0), writes (1) or all (2).
-    Group(usize, f64),
+    /// A percentile of a group of operations.
+    Group(OperationGroup, f64),
     /// A percentile of one operation.
     Op(String, f64),
 }
@@ -126,16 +159,22 @@ pub const PRIMARY_METRIC_NAMES: [&str; PRIMARY_METRIC_COUNT] =
 /// The primary metrics, in the order of tables.
 pub(super) fn primary_metrics() -> [MetricSelector; PRIMARY_METRIC_COUNT] {
     use MetricSelector::{Group, Throughput};
-    [Throughput, Group(0, 0.5), Group(0, 0.99), Group(1, 0.5), Group(1, 0.99)]
+    [
+        Throughput,
+        Group(OperationGroup::Reads, 0.5),
+        Group(OperationGroup::Reads, 0.99),
+        Group(OperationGroup::Writes, 0.5),
+        Group(OperationGroup::Writes, 0.99),
+    ]
 }
 
 /// Further, exploratory metrics. Their p-values are not corrected.
 pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<MetricSelector> {
     let mut list = vec![
-        MetricSelector::Group(0, 0.9),
-        MetricSelector::Group(1, 0.9),
-        MetricSelector::Group(2, 0.5),
-        MetricSelector::Group(2, 0.99),
+        MetricSelector::Group(OperationGroup::Reads, 0.9),
+        MetricSelector::Group(OperationGroup::Writes, 0.9),
+        MetricSelector::Group(OperationGroup::All, 0.5),
+        MetricSelector::Group(OperationGroup::All, 0.99),
     ];
     let mut names: Vec<&String> = Vec::new();
     for name in periods.iter().flat_map(|p| p.by_op.keys()) {
@@ -154,7 +193,7 @@ impl MetricSelector {
     pub(super) fn value_in_period(&self, period: &PeriodMetrics) -> Option<f64> {
         let value = match self {
             MetricSelector::Throughput => Some(period.throughput),
-            MetricSelector::Group(group, p) => period.groups.get(*group)?.quantile(*p),
+            MetricSelector::Group(group, p) => period.group_latencies(*group).quantile(*p),
             MetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
         };
         value.filter(|v| v.is_finite() && *v > 0.0)
@@ -164,9 +203,7 @@ impl MetricSelector {
     pub(super) fn is_lower_bound(&self, period: &PeriodMetrics) -> bool {
         match self {
             MetricSelector::Throughput => false,
-            MetricSelector::Group(group, p) => {
-                period.groups.get(*group).is_some_and(|g| g.is_lower_bound(*p))
-            }
+            MetricSelector::Group(group, p) => period.group_latencies(*group).is_lower_bound(*p),
             MetricSelector::Op(op, p) => period.by_op.get(op).is_some_and(|o| o.is_lower_bound(*p)),
         }
     }
@@ -175,7 +212,7 @@ impl MetricSelector {
         match self {
             MetricSelector::Throughput => margins.apply_to(ComparedMetric::throughput(), None),
             MetricSelector::Group(group, p) => {
-                let name = ["read", "write", "all"].get(*group).copied().unwrap_or_default();
+                let name = group.metric_prefix();
                 margins.apply_to(ComparedMetric::latency(name, *p), Some(*p))
             }
             MetricSelector::Op(op, p) => {
@@ -189,7 +226,7 @@ impl MetricSelector {
         match self {
             MetricSelector::Throughput => "throughput".into(),
             MetricSelector::Group(group, p) => {
-                let name = ["read", "write", "all"].get(*group).copied().unwrap_or_default();
+                let name = group.metric_prefix();
                 format!("{name}.{}", percentile_name(*p))
             }
             MetricSelector::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),

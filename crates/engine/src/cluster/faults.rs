@@ -62,7 +62,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     async fn run_fault_schedule(&self, number: u64, line: &ChaosRule) {
-        let (start, _, _) = self.windows.get();
+        let start = self.windows.get().start;
         let mut random = RandomStream::new(self.plan.seed, "chaos", number);
         match line.schedule {
             ChaosSchedule::At(target_node) => {

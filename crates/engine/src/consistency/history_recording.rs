@@ -67,7 +67,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let ended = if is_outcome_unknown { RequestOutcome::Timeout } else { outcome };
         history.record_write_end(operation, &chosen.key, started_write, ended, node, sample.done);
         let found = reply.and_then(|_| read_result_from_outcome(outcome, value.as_deref()));
-        let (start, _, _) = self.windows.get();
+        let start = self.windows.get().start;
         let leader = self.leadership.borrow().established_leader();
         let read = ReadContext {
             op: sample.op,

@@ -184,7 +184,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> UncheckedReason {
         let settle_time = if nodes.len() > 1 { SETTLE_TIME_WITHOUT_LEADER } else { SETTLE_TIME };
         let settled_at = self.clock.now() + settle_time;
-        let (_, _, load_end) = self.recorder.borrow().window_bounds();
+        let load_end = self.recorder.borrow().window_bounds().measured_to;
         let (in_flight, _) = self.recorder.borrow().mean_in_flight_and_waiting(load_end);
         let mut concurrency = (in_flight.ceil() as usize).clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
         let mut silent_rounds = 0;
@@ -457,7 +457,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 (node, ViolationKind::CounterHigh, description)
             }
         };
-        let (start, _, _) = self.windows.get();
+        let start = self.windows.get().start;
         let (pool, key) = item.pool_and_key();
         let mut history = self.history.borrow_mut();
         let acknowledged = match violation {

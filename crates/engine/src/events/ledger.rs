@@ -326,13 +326,23 @@ impl EventLedger {
             .fold(Micros::ZERO, |sum, (a, b)| sum + b.since(a))
     }
 
-    /// The number of a subscriber's disconnects, its last error, and whether its stream was ever
-    /// open.
-    pub fn stream_status(&self, subscriber: usize) -> (u32, Option<&str>, bool) {
-        self.subscribers.get(subscriber).map_or((0, None, false), |s| {
-            (s.disconnects, s.last_error.as_deref(), s.first_opened_at.is_some())
+    pub fn stream_status(&self, subscriber: usize) -> EventStreamStatus<'_> {
+        self.subscribers.get(subscriber).map_or_else(EventStreamStatus::default, |s| {
+            EventStreamStatus {
+                disconnects: s.disconnects,
+                last_error: s.last_error.as_deref(),
+                was_opened: s.first_opened_at.is_some(),
+            }
         })
     }
+}
+
+/// What happened to a subscriber's stream so far.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct EventStreamStatus<'a> {
+    pub disconnects: u32,
+    pub last_error: Option<&'a str>,
+    pub was_opened: bool,
 }
 
 impl SubscriberState {

@@ -19,6 +19,7 @@ use crate::environment::{
     Clock, TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use crate::run_state::SharedRunState;
+use crate::run_windows::RunWindows;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest};
 use fwit_quantities::sample::{BodyBytes, RequestOutcome, RequestSample};
@@ -201,7 +202,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             let next = think_start + self.generator.borrow_mut().next_think_time();
             let (until, cause) = self.not_before.get();
             if until > next {
-                let (_, from, to) = shared.windows.get();
+                let RunWindows { measured_from: from, measured_to: to, .. } = shared.windows.get();
                 self.pauses.record_pause(next, until, cause, (from, to));
             }
             shared.clock.sleep_until(next.max(until)).await;
@@ -312,7 +313,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         pending.record_issued();
         let issued = pending.sample.issued;
         let (operation, key) = (&operations[chosen.op], &chosen.key);
-        if operation.kind != OperationKind::Read && issued >= shared.windows.get().1 {
+        if operation.kind != OperationKind::Read && issued >= shared.windows.get().measured_from {
             shared.leadership.borrow_mut().record_write_issued(pending.sample.first_node);
         }
         let write =
@@ -560,7 +561,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             outcome,
             response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
         );
-        if pending.sample.issued >= shared.windows.get().1 {
+        if pending.sample.issued >= shared.windows.get().measured_from {
             let slowest = &mut shared.recorder.borrow_mut().slowest;
             if slowest.should_retain(&pending.sample) {
                 let id = response.and_then(|reply| reply.id.as_deref());

@@ -111,7 +111,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The current target load, from the plan or the user: clients, or requests per second.
     pub fn target_load(&self) -> f64 {
-        let (start, _, _) = self.windows.get();
+        let start = self.windows.get().start;
         let planned = || self.plan.load.target_level_at(self.clock.now().since(start));
         self.load_override.get().unwrap_or_else(planned)
     }

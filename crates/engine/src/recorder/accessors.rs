@@ -3,15 +3,19 @@
 use hdrhistogram::Histogram;
 
 use super::{ClientTally, NodeTally, Recorder, SecondTally};
+use crate::run_windows::RunWindows;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
 use fwit_stats::gauge::TimeWeightedGauge;
 
 impl Recorder {
-    /// Start of the run, and start and end of the measured window.
-    pub fn window_bounds(&self) -> (Micros, Micros, Micros) {
-        (self.start, self.measured_from, self.measured_to)
+    pub fn window_bounds(&self) -> RunWindows {
+        RunWindows {
+            start: self.start,
+            measured_from: self.measured_from,
+            measured_to: self.measured_to,
+        }
     }
 
     /// Counts and latencies by operation and node.
@@ -64,12 +68,19 @@ impl Recorder {
         self.in_system.advance_to(now);
     }
 
-    /// Histograms of the time that requests were stalled in the browser, of the processing time
-    /// reported by the node, and of the time spent on redirects.
-    pub fn stall_server_redirect_histograms(
-        &self,
-    ) -> (&Histogram<u64>, &Histogram<u64>, &Histogram<u64>) {
-        (&self.stall, &self.server, &self.redirect)
+    /// How long requests were stalled in the browser, µs.
+    pub fn stall_histogram(&self) -> &Histogram<u64> {
+        &self.stall
+    }
+
+    /// The processing times that the nodes reported, µs.
+    pub fn server_time_histogram(&self) -> &Histogram<u64> {
+        &self.server
+    }
+
+    /// How long requests spent on redirects, µs.
+    pub fn redirect_time_histogram(&self) -> &Histogram<u64> {
+        &self.redirect
     }
 
     /// Number of requests with this outcome, including those of the warm-up.

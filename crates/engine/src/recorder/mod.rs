@@ -16,7 +16,7 @@ use std::collections::HashMap;
 
 use hdrhistogram::Histogram;
 
-pub use self::tallies::{ClientTally, NodeTally, SecondTally};
+pub use self::tallies::{ClientTally, NodeTally, SecondTally, SlowestSample};
 use fwit_quantities::sample::{
     HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
 };
@@ -273,7 +273,11 @@ impl Recorder {
                 self.record_node_failure(sample.done, sample.first_node);
                 if let Some(cell) = self.second_mut(sample.done) {
                     let latency = sample.done.since(sample.issued);
-                    cell.slowest = cell.slowest.max((latency, sample.op, sample.first_node));
+                    cell.slowest = cell.slowest.max(SlowestSample {
+                        latency,
+                        op: sample.op,
+                        node: sample.first_node,
+                    });
                 }
             }
             self.add_time_in_system(sample.due, sample.done);
@@ -390,8 +394,11 @@ impl Recorder {
         let second = self.second_mut(sample.done);
         if let Some(cell) = second {
             cell.parts.add_request(parts, server, source);
-            cell.slowest =
-                cell.slowest.max((parts.cluster_latency(), sample.op, sample.first_node));
+            cell.slowest = cell.slowest.max(SlowestSample {
+                latency: parts.cluster_latency(),
+                op: sample.op,
+                node: sample.first_node,
+            });
         }
         self.slowest.record_parts(sample, parts);
         if measured {

@@ -19,8 +19,16 @@ pub struct SecondTally {
     pub recorded_us: u64,
     /// Sums of the parts of response times.
     pub parts: LatencyBreakdownSums,
-    /// The slowest request: its latency, the operation, and the node of the first hop.
-    pub slowest: (Micros, u8, u16),
+    pub slowest: SlowestSample,
+}
+
+/// The slowest request of a second. Ordered by latency first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SlowestSample {
+    pub latency: Micros,
+    pub op: u8,
+    /// The node of the first hop.
+    pub node: u16,
 }
 
 /// Sums of one client over the measured window.

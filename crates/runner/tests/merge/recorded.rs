@@ -20,6 +20,7 @@ use fwit_stats::error_groups::{ErrorKey, ErrorSample};
 use fwit_stats::random::RandomStream;
 
 use super::browser_part;
+use fwit_engine::run_windows::RunWindows;
 
 const BROWSER_COUNT: u32 = 4;
 const SECOND_US: u64 = 1_000_000;
@@ -103,7 +104,7 @@ fn replay_into_run_file(
         StopHandle::default(),
     );
     let (from, to) = (Micros(WARMUP_AND_TOTAL_US.0), Micros(WARMUP_AND_TOTAL_US.1));
-    run.shared.windows.set((Micros(0), from, to));
+    run.shared.windows.set(RunWindows { start: Micros(0), measured_from: from, measured_to: to });
     let ops = plan.mix.iter().map(|(op, _)| op.clone()).collect();
     let nodes = plan.cluster.nodes.iter().map(|node| node.name.clone()).collect();
     let mut r = Recorder::new(ops, nodes, run.clients.len(), Micros(0), (from, to));

@@ -33,16 +33,24 @@ pub struct DipTestResult {
 pub fn dip_test(values: &[f64]) -> Result<DipTestResult, StatsError> {
     require_finite("dip test", values, 1)?;
     let x = sorted_copy(values);
-    let (dip, low, high) = dip_statistic_of_sorted(&x);
+    let DipStatistic { dip, low, high } = dip_statistic_of_sorted(&x);
     Ok(DipTestResult { dip, p: dip_p_value(dip, x.len()), modal_low: x[low], modal_high: x[high] })
 }
 
-/// Dip of sorted finite values, with the first and the last index of the modal interval.
-pub fn dip_statistic_of_sorted(x: &[f64]) -> (f64, usize, usize) {
+/// Hartigan's dip, with the first and the last index of the modal interval.
+#[derive(Clone, Copy, Debug)]
+pub struct DipStatistic {
+    pub dip: f64,
+    pub low: usize,
+    pub high: usize,
+}
+
+/// The values must be sorted and finite.
+pub fn dip_statistic_of_sorted(x: &[f64]) -> DipStatistic {
     let n = x.len();
     let floor = 0.5 / n.max(1) as f64;
     if n < 2 || x[0] == x[n - 1] {
-        return (floor, 0, n.saturating_sub(1));
+        return DipStatistic { dip: floor, low: 0, high: n.saturating_sub(1) };
     }
     let (mut low, mut high) = (0, n - 1);
     // All heights are ranks: a step of the distribution function has the height 1.
@@ -75,7 +83,7 @@ pub fn dip_statistic_of_sorted(x: &[f64]) -> (f64, usize, usize) {
         }
         (low, high) = (to_left, to_right);
     }
-    (dip * floor, low, high)
+    DipStatistic { dip: dip * floor, low, high }
 }
 
 fn ecdf_slope(x: &[f64], from: usize, to: usize) -> f64 {

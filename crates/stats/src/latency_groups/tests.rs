@@ -27,7 +27,7 @@ fn dip_reference_values() {
         }
     }
     let uniform: Vec<f64> = (1..=10).map(f64::from).collect();
-    assert_eq!(dip_statistic_of_sorted(&uniform).0, 0.05); // R's floor, 1 / (2n)
+    assert_eq!(dip_statistic_of_sorted(&uniform).dip, 0.05); // R's floor, 1 / (2n)
 }
 
 #[test]

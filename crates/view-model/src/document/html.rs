@@ -199,7 +199,9 @@ fn render_cell_content(cell: &TableCell) -> String {
 fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> String {
     let max_us = bars.iter().map(|bar| bar.response_us).fold(1.0, f64::max);
     let mut out = String::from("<ul class=\"parts-legend\">");
-    for (index, name, description) in latency_breakdown::legend_entries(bars) {
+    for latency_breakdown::LatencySegment { index, name, description, .. } in
+        latency_breakdown::legend_entries(bars)
+    {
         let key = format!("<span class=\"parts-key part-{index}\"></span>");
         out +=
             &format!("<li title=\"{}\">{key}{}</li>", escape_html(description), escape_html(name));

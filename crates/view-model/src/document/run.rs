@@ -325,7 +325,7 @@ fn import_source_blocks(run: &RunView) -> Vec<Block> {
     let Some(file) = &run.source else { return Vec::new() };
     let facts = import_source::source_badges(file)
         .into_iter()
-        .map(|(label, meaning, _)| (label, meaning.into()));
+        .map(|badge| (badge.text, badge.explanation.into()));
     vec![
         text_block(import_source::describe_latency_definition(file)),
         Block::Facts(facts.collect()),

@@ -52,9 +52,19 @@ impl ResultTab {
         ResultTab::All,
     ];
 
-    /// Existing links use this name, so it must not change.
-    fn url_name(self) -> String {
-        format!("{self:?}").to_ascii_lowercase()
+    /// Existing links use these names, so they must not change.
+    fn url_name(self) -> &'static str {
+        match self {
+            ResultTab::Operations => "operations",
+            ResultTab::Nodes => "nodes",
+            ResultTab::Clients => "clients",
+            ResultTab::Errors => "errors",
+            ResultTab::Events => "events",
+            ResultTab::Charts => "charts",
+            ResultTab::Statistics => "statistics",
+            ResultTab::Details => "details",
+            ResultTab::All => "all",
+        }
     }
 
     /// Its label on the page.
@@ -136,7 +146,7 @@ impl ResultViewState {
         let mut put =
             |name: &str, value: &str| pairs.push(format!("{name}={}", encode_query(value)));
         if self.tab != ResultTab::default() {
-            put("show", &self.tab.url_name());
+            put("show", self.tab.url_name());
         }
         if self.measure != Measure::Cluster {
             put("measure", self.measure.name());

@@ -79,7 +79,7 @@ impl BrowserOverhead {
 
 /// The browser overhead in a run's latencies. `None` if it is unknown or the cluster was simulated.
 pub fn run_browser_overhead(run: &RunView) -> Option<BrowserOverhead> {
-    let calibration = run.health.calibration.as_ref().filter(|_| !is_simulated(run))?;
+    let calibration = run.health.calibration.as_ref().filter(|_| !run.is_simulated())?;
     let sources = run.time_sources;
     Some(BrowserOverhead::from_calibration(calibration, sources.page_clock > sources.wire))
 }
@@ -89,11 +89,7 @@ pub fn describe_browser_overhead(run: &RunView) -> Option<String> {
     let unknown = "The browser's own delay is unknown. “Measure browser overhead” measures it.";
     let known =
         run_browser_overhead(run).map_or_else(|| unknown.into(), BrowserOverhead::description);
-    (!is_simulated(run) && !run.is_native()).then_some(known)
-}
-
-fn is_simulated(run: &RunView) -> bool {
-    run.environment.iter().any(|(label, text)| label == "cluster" && text == "simulated")
+    (!run.is_simulated() && !run.is_native()).then_some(known)
 }
 
 /// Checks that a page served from `host` (including the port) may send load to its own server. Only
@@ -165,7 +161,7 @@ mod tests {
                 .unwrap()
                 .contains("610 µs to a request, measured one at a time")
         );
-        run.environment.insert("cluster".into(), "simulated".into());
+        run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
         assert_eq!((describe_browser_overhead(&run), run_browser_overhead(&run)), (None, None));
     }
 

@@ -2,26 +2,29 @@
 
 use fwit_analysis::run::view::{ImportSource, LatencyDetail, OmissionCorrection, RunView};
 
-/// A badge: its text, an explanation, and whether it is a warning.
-pub type SourceBadge = (String, &'static str, bool);
+/// One fact about an imported file.
+#[derive(Debug)]
+pub struct SourceBadge {
+    pub text: String,
+    pub explanation: &'static str,
+}
 
 pub fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
     let tool = match &source.version {
         Some(version) => format!("{} {version}, {}", source.tool, source.form),
         None => format!("{}, {}", source.tool, source.form),
     };
-    let (carries, detail_explanation, coarse) = detail_level_badge(source.carries);
-    let (corrected, correction_explanation, is_uncertain) =
-        omission_correction_badge(source.corrected);
     vec![
-        (tool, "The tool that made this run, and which of its files was opened.", false),
-        (carries.into(), detail_explanation, coarse),
-        (
-            format!("times in {}", source.unit),
-            "How the file writes durations: finer differences are not in it.",
-            false,
-        ),
-        (corrected.into(), correction_explanation, is_uncertain),
+        SourceBadge {
+            text: tool,
+            explanation: "The tool that made this run, and which of its files was opened.",
+        },
+        detail_level_badge(source.carries),
+        SourceBadge {
+            text: format!("times in {}", source.unit),
+            explanation: "How the file writes durations: finer differences are not in it.",
+        },
+        omission_correction_badge(source.corrected),
     ]
 }
 
@@ -41,42 +44,37 @@ pub fn reimport_button_label(name: &str) -> Option<&'static str> {
     })
 }
 
-fn detail_level_badge(carries: LatencyDetail) -> (&'static str, &'static str, bool) {
-    match carries {
-        LatencyDetail::Samples => ("every request", "The file lists each request.", false),
-        LatencyDetail::Histogram => {
-            ("histogram", "The file has the latencies as a histogram.", false)
+fn detail_level_badge(carries: LatencyDetail) -> SourceBadge {
+    let (text, explanation) = match carries {
+        LatencyDetail::Samples => ("every request", "The file lists each request."),
+        LatencyDetail::Histogram => ("histogram", "The file has the latencies as a histogram."),
+        LatencyDetail::Percentiles => {
+            ("percentiles only", "The file has some percentiles: they can't be added up or split.")
         }
-        LatencyDetail::Percentiles => (
-            "percentiles only",
-            "The file has some percentiles: they can't be added up or split.",
-            true,
-        ),
         LatencyDetail::Means => {
-            ("means only", "The file has counts and means: nothing is known of the spread.", true)
+            ("means only", "The file has counts and means: nothing is known of the spread.")
         }
-    }
+    };
+    SourceBadge { text: text.into(), explanation }
 }
 
-fn omission_correction_badge(corrected: OmissionCorrection) -> (&'static str, &'static str, bool) {
-    match corrected {
+fn omission_correction_badge(corrected: OmissionCorrection) -> SourceBadge {
+    let (text, explanation) = match corrected {
         OmissionCorrection::Corrected => (
             "corrected for omission",
             "Latencies are from when each request was due, so waiting for slow ones counts.",
-            false,
         ),
         OmissionCorrection::Uncorrected => (
             "not corrected",
             "Latencies are from when each request was sent: requests that a slow answer held back \
              are not in them (coordinated omission).",
-            false,
         ),
         OmissionCorrection::Unknown => (
             "correction unknown",
             "The file does not say whether latencies were corrected for coordinated omission.",
-            true,
         ),
-    }
+    };
+    SourceBadge { text: text.into(), explanation }
 }
 
 /// What the tool measures as latency, in one sentence.
@@ -177,7 +175,7 @@ mod tests {
         let view = imported_run(LatencyDetail::Means);
         let texts: Vec<_> = source_badges(view.source.as_ref().unwrap())
             .into_iter()
-            .map(|(text, ..)| text)
+            .map(|badge| badge.text)
             .collect();
         assert_eq!(texts, ["k6 1.1.0, summary", "means only", "times in ms", "not corrected"]);
         assert!(

@@ -123,16 +123,16 @@ pub fn format_segment_ms(us: f64) -> String {
     format_three_digits(us / 1e3)
 }
 
-/// The meaning of the bars' colours, in order of time: index, name and explanation. If both real
+/// One segment for each of the bars' colours, in order of time. If both real
 /// and simulated runs have a part, the name is that of the real run.
-pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<(usize, &'static str, &'static str)> {
+pub fn legend_entries(bars: &[LatencyBreakdownBar]) -> Vec<&LatencySegment> {
     let parts = || bars.iter().flat_map(|bar| &bar.segments);
     (0..BROWSER_SEGMENTS.len())
         .filter_map(|index| {
             let here = || parts().filter(|part| part.index == index);
             let real =
                 here().find(|part| BROWSER_SEGMENTS.get(index).is_some_and(|p| p.0 == part.name));
-            real.or_else(|| here().next()).map(|part| (index, part.name, part.description))
+            real.or_else(|| here().next())
         })
         .collect()
 }
@@ -296,10 +296,10 @@ mod tests {
     fn non_browser_run_has_no_browser_segment() {
         let bar = |has_browser| LatencyBreakdownBar::new("set", &sample_breakdown(), has_browser);
         let legend_names = |list: &[LatencyBreakdownBar]| {
-            legend_entries(list).iter().map(|l| l.1).collect::<Vec<_>>()
+            legend_entries(list).iter().map(|l| l.name).collect::<Vec<_>>()
         };
         assert_eq!(legend_names(&[bar(false)])[..3], ["wait", "redirect", "connection"]);
-        assert!(legend_entries(&[bar(false)]).iter().all(|l| !l.2.contains("browser")));
+        assert!(legend_entries(&[bar(false)]).iter().all(|l| !l.description.contains("browser")));
         assert_eq!(
             legend_names(&[bar(false), bar(true)]),
             legend_names(&[bar(true)]),

@@ -12,6 +12,7 @@ use fwit_quantities::units::{Micros, format_three_digits};
 
 use super::messages::format_planned_duration;
 use crate::number_format::format_percent;
+use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 
 /// Simulation speed of a browser: client-seconds (closed load) or requests (open load) per
 /// wall-clock second. Ten minutes of 50 clients take one second on a fast machine.
@@ -85,7 +86,8 @@ fn estimate_experiment_wall_time_s(experiment: &Experiment) -> f64 {
 /// The facts about a run's measurement. For a simulation, facts about the browser are left out,
 /// because they did not affect it.
 pub fn measurement_facts(run: &RunView) -> Vec<(String, String)> {
-    let is_browser_fact = |label: &str| label.contains("browser") || label.contains("heartbeat");
+    let is_browser_fact =
+        |label: &str| [BROWSER_STALL_FACT, HEARTBEAT_LAG_FACT, CALIBRATION_FACT].contains(&label);
     let all = run.health.facts.iter();
     let relevant =
         all.filter(|(label, _)| !(run.is_simulated() && is_browser_fact(label))).cloned();

@@ -17,6 +17,11 @@ use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
+// The kinds of events of body_stream.js. Any other kind is a failure.
+const EVENT_OPENED: u8 = 0;
+const EVENT_CHUNK: u8 = 1;
+const EVENT_COMPLETE: u8 = 3;
+
 #[wasm_bindgen(module = "/src/browser/body_stream.js")]
 extern "C" {
     type BodyStream;
@@ -76,8 +81,8 @@ impl HttpBodyEventStream {
             let now = Micros::from_millis(performance.now());
             let mut inbox = shared_inbox.borrow_mut();
             match kind {
-                0 => inbox.items.push_back(Ok(StreamItem::Open)),
-                1 => {
+                EVENT_OPENED => inbox.items.push_back(Ok(StreamItem::Open)),
+                EVENT_CHUNK => {
                     let clean = splitter.push_chunk(&text).into_iter().map(|part| match part {
                         SplitterOutput::Message(text) => {
                             Ok(StreamItem::Message(redactor.redact_owned(text), now))
@@ -93,7 +98,7 @@ impl HttpBodyEventStream {
                         inbox.items.push_back(Err(TransportError(reason)));
                     }
                 }
-                3 if poll => match splitter.finish_response() {
+                EVENT_COMPLETE if poll => match splitter.finish_response() {
                     Ok(message) => {
                         let message = message.map(|text| redactor.redact_owned(text));
                         inbox.items.extend(message.map(|m| Ok(StreamItem::Message(m, now))));
@@ -104,7 +109,7 @@ impl HttpBodyEventStream {
                     Err(reason) => inbox.items.push_back(Err(TransportError(reason))),
                 },
                 _ => {
-                    let closed = kind == 3 || text.is_empty();
+                    let closed = kind == EVENT_COMPLETE || text.is_empty();
                     let reason = if closed { "the node closed it".into() } else { text };
                     let reason =
                         format!("the event stream ended: {}", redactor.redact_owned(reason));

@@ -165,7 +165,7 @@ impl CheckpointSender {
         let has_started = !matches!(run.phase.get(), LiveRunPhase::Starting);
         if has_started && !self.has_load_started.replace(true) {
             // The start of the run's second 0, so that a node's log can be compared with the run.
-            let (start, _, _) = run.shared.windows.get();
+            let start = run.shared.windows.get().start;
             self.about.borrow_mut().started_at = rfc3339_ago(now.since(start));
         }
         if !has_started || !(due || self.needs_full_checkpoint.get()) {

@@ -27,7 +27,7 @@ fn metric_ratio_interval(
         ValueUnit::Micros if same_measure => {
             let p = PERCENTILES
                 .into_iter()
-                .find(|p| crate::run::columns::percentile_name(*p) == metric.name)?;
+                .find(|p| crate::run::columns::percentile_name(*p) == metric.id)?;
             *ratios.at.get(interval_quantile_index(p)?)?
         }
         _ => None,
@@ -104,7 +104,7 @@ fn latency_shift_points(intervals: &RunIntervals, run: usize) -> Vec<ShiftPoint>
 fn headline_metrics(c: &RunComparison) -> impl Iterator<Item = &ComparedMetric> {
     c.metrics
         .iter()
-        .filter(|m| m.op.is_none() && matches!(m.name.as_str(), "throughput" | "p50" | "p99"))
+        .filter(|m| m.op.is_none() && matches!(m.id.as_str(), "throughput" | "p50" | "p99"))
 }
 
 /// `B against A: throughput 12% higher (95 % interval +10 % to +14 %), …`
@@ -138,7 +138,7 @@ fn describe_browser_overhead(c: &RunComparison, run: usize) -> Option<String> {
     if native == c.runs.get(run)?.native || !c.plan_differences.is_empty() {
         return None;
     }
-    let p50 = c.metrics.iter().find(|m| m.op.is_none() && m.name == "p50")?;
+    let p50 = c.metrics.iter().find(|m| m.op.is_none() && m.id == "p50")?;
     let (first, change) = ((*p50.values.first()?)?, p50.changes.get(run)?.as_ref()?);
     let overhead_ms = |ratio: f64| (if native { ratio - 1.0 } else { 1.0 - ratio }) * first / 1e3;
     let mut ends = change.interval?.map(overhead_ms);

@@ -36,9 +36,12 @@ struct RankedReport<T> {
 #[derive(Debug, Default)]
 pub(super) struct MergedEvents {
     leadership: Option<RankedReport<LeadershipHistory>>,
-    /// Writes while a leader was known, those among them that went to the leader, and writes while
-    /// none was known.
-    writes: [u64; 3],
+    /// Writes while a leader was known.
+    writes: u64,
+    /// Those among them that went to the leader.
+    writes_to_leader: u64,
+    /// Writes while no leader was known.
+    writes_without_leader: u64,
     /// Times in which no browser had a write acknowledged.
     gaps: Option<Vec<TimeRangeUs>>,
     vitals: Option<RankedReport<ServerMetrics>>,
@@ -64,8 +67,10 @@ impl MergedEvents {
                     .iter()
                     .map(|gap| (absolute_us(gap.from_s), absolute_us(gap.until_s))),
             );
-            let counts = [leadership.writes, leadership.to_leader, leadership.unknown];
-            self.writes.iter_mut().zip(counts).for_each(|(a, b)| *a = a.saturating_add(b));
+            self.writes = self.writes.saturating_add(leadership.writes);
+            self.writes_to_leader = self.writes_to_leader.saturating_add(leadership.to_leader);
+            self.writes_without_leader =
+                self.writes_without_leader.saturating_add(leadership.unknown);
             let rank = (leadership.polls, Reverse(part));
             keep_higher_ranked(
                 &mut self.leadership,
@@ -110,9 +115,15 @@ impl MergedEvents {
             until_s: later(span.until_s),
             ..span
         };
-        let [writes, to_leader, unknown] = self.writes;
         let spans = reported.spans.into_iter().map(span).collect();
-        Some(LeadershipHistory { polls: reported.polls, spans, gaps, writes, to_leader, unknown })
+        Some(LeadershipHistory {
+            polls: reported.polls,
+            spans,
+            gaps,
+            writes: self.writes,
+            to_leader: self.writes_to_leader,
+            unknown: self.writes_without_leader,
+        })
     }
 
     pub(super) fn take_server_metrics(&mut self, run_start_us: i64) -> Option<ServerMetrics> {
@@ -129,18 +140,21 @@ impl MergedEvents {
     /// listed once.
     pub(super) fn take_timeline(&mut self, run_start_us: i64) -> Vec<TimelineEvent> {
         let mut events = std::mem::take(&mut self.events);
-        events.sort_by(|a, b| (&a.1.description, a.0).cmp(&(&b.1.description, b.0)));
-        events.dedup_by(|later, earlier| {
-            let same =
-                (later.1.kind, &later.1.description) == (earlier.1.kind, &earlier.1.description);
-            let repeated =
-                same && later.0.0.saturating_sub(earlier.0.0) < DUPLICATE_EVENT_WINDOW_US;
-            if repeated {
-                earlier.0.1 = earlier.0.1.max(later.0.1);
-            }
-            repeated
+        events.sort_by(|(a_time, a), (b_time, b)| {
+            (&a.description, a_time).cmp(&(&b.description, b_time))
         });
-        events.sort_by(|a, b| (a.0, &a.1.description).cmp(&(b.0, &b.1.description)));
+        events.dedup_by(|((later_from, later_until), later), ((from, until), earlier)| {
+            let is_same = (later.kind, &later.description) == (earlier.kind, &earlier.description);
+            let is_repeated =
+                is_same && later_from.saturating_sub(*from) < DUPLICATE_EVENT_WINDOW_US;
+            if is_repeated {
+                *until = (*until).max(*later_until);
+            }
+            is_repeated
+        });
+        events.sort_by(|(a_time, a), (b_time, b)| {
+            (a_time, &a.description).cmp(&(b_time, &b.description))
+        });
         events.truncate(MAX_TIMELINE_EVENTS);
         let event = |((from, until), event): (TimeRangeUs, TimelineEvent)| TimelineEvent {
             at_s: seconds_since(run_start_us, from),
@@ -160,13 +174,15 @@ impl MergedEvents {
         let mut list = std::mem::take(&mut self.disturbances);
         list.sort_unstable();
         let mut merged: Vec<(DisturbanceKind, TimeRangeUs, BTreeSet<u32>)> = Vec::new();
-        for (kind, span, part) in list {
+        for (kind, (from, until), part) in list {
             match merged.last_mut() {
-                Some(last) if last.0 == kind && span.0 <= last.1.1 => {
-                    last.1.1 = last.1.1.max(span.1);
-                    last.2.insert(part);
+                Some((last_kind, (_, last_until), parts))
+                    if *last_kind == kind && from <= *last_until =>
+                {
+                    *last_until = until.max(*last_until);
+                    parts.insert(part);
                 }
-                _ => merged.push((kind, span, BTreeSet::from([part]))),
+                _ => merged.push((kind, (from, until), BTreeSet::from([part]))),
             }
         }
         let annotation = |(kind, (from, until), parts): (_, TimeRangeUs, BTreeSet<u32>)| {

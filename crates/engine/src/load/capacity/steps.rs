@@ -52,7 +52,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         let search = self.capacity.borrow().clone();
         let Some(search) = search else { return std::future::pending().await };
-        shared.clock.sleep_until(shared.windows.get().1).await;
+        shared.clock.sleep_until(shared.windows.get().measured_from).await;
         self.run_capacity_steps(&search).await;
         // The load reads its rate once per tick.
         shared.load_override.set(Some(DRAIN_RATE));
@@ -62,7 +62,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     /// Tries one rate after another, until no further one would improve the result.
     async fn run_capacity_steps(&self, search: &CapacitySearch) {
         let shared = &self.shared;
-        let (start, _, _) = shared.windows.get();
+        let start = shared.windows.get().start;
         loop {
             let Some(rate) = search.state.borrow().0.next_rate() else { return };
             shared.load_override.set(Some(rate));
@@ -166,7 +166,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let all = ended + unsent;
         // Less than half of the requests ended, so most take longer than the step.
         let stuck = search.limit.op.is_none() && ended < rate * seconds / 2.0;
-        let span = [from, to].map(|s| shared.windows.get().0 + Micros(1_000_000 * s));
+        let span = [from, to].map(|s| shared.windows.get().start + Micros(1_000_000 * s));
         let instrument = shared.disturbances.borrow();
         let pressure_time = instrument.disturbance_duration(
             DisturbanceKind::Pressure,
