@@ -49,14 +49,16 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     };
     progress.finish_and_clear();
     let mut run = LoadedRun::new("the run", file)?;
-    flags.policy.apply_waivers(&mut run.view.checks);
-    let exit =
-        flags.policy.exit_outcome(&run.view.checks).unless_interrupted(interrupt.is_interrupted());
+    flags.policy.apply_waivers(&mut run.view.file.checks);
+    let exit = flags
+        .policy
+        .exit_outcome(&run.view.file.checks)
+        .unless_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view);
-    let name = run_file_name(&run.view.name, &run.view.id);
+    let name = run_file_name(&run.view.file.name, &run.view.file.id);
     let saved = run::save_result(&flags.way.save, &name, &json::to_compact_string(&run.file));
-    let result = run.view.capacity.as_ref();
+    let result = run.view.file.capacity.as_ref();
     if let Some(result) = result {
         sheet.add_blank_line();
         sheet.add_paragraph(TerminalTone::Strong, &capacity::capacity_summary(result));
@@ -65,7 +67,7 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     if flags.json {
         let mut fields = gate::run_json_fields(&run.view, saved.as_deref());
         fields["capacity"] = serde_json::json!(result);
-        gate::print_json(fields, &run.view.checks, exit)?;
+        gate::print_json(fields, &run.view.file.checks, exit)?;
     }
     Ok(exit)
 }

@@ -67,7 +67,7 @@ fn convert_run_to_format(
     choice: &ExportSelection,
 ) -> Result<ExportOutput> {
     let Some(export_format) = export_format else {
-        let name = run_file_name(&run.view.name, &run.view.id);
+        let name = run_file_name(&run.view.file.name, &run.view.file.id);
         return Ok(ExportOutput {
             name,
             mime: "application/json",

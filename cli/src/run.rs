@@ -75,9 +75,9 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     };
     progress.finish_and_clear();
     let mut run = LoadedRun::new("the run", file)?;
-    let name = run_file_name(&run.view.name, &run.view.id);
+    let name = run_file_name(&run.view.file.name, &run.view.file.id);
     let saved = save_result(&flags.way.save, &name, &json::to_compact_string(&run.file));
-    let is_interrupted = interrupt.is_interrupted() && run.view.ended == RunEndReason::Stopped;
+    let is_interrupted = interrupt.is_interrupted() && run.view.file.ended == RunEndReason::Stopped;
     let exit = flags.gate.evaluate_run(&baselines, &mut run).unless_interrupted(is_interrupted);
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view);
@@ -94,7 +94,7 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     if flags.gate.json {
         gate::print_json(
             gate::run_json_fields(&run.view, saved.as_deref()),
-            &run.view.checks,
+            &run.view.file.checks,
             exit,
         )?;
     }
@@ -115,8 +115,8 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     match opened {
         OpenedItem::Plan(plan) => Ok(plan.with_generated_name()),
         // A run can be repeated: its file has the plan.
-        OpenedItem::Run(run) if run.view.source.is_none() => {
-            let plan = validate_plan(&run.view.plan);
+        OpenedItem::Run(run) if run.view.file.source.is_none() => {
+            let plan = validate_plan(&run.view.file.plan);
             plan.map_err(|_| anyhow!("{name} is a run whose plan this version of fwit can't run"))
         }
         OpenedItem::Run(_) => bail!("{name} is another tool's run: there is no plan in it"),
@@ -265,7 +265,7 @@ pub fn check_saved_run(flags: &CheckFlags) -> Result<ExitOutcome> {
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.evaluate_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;
-    let list = fwit_view_model::document::lead::check_list_note(&run.view.checks).context(
+    let list = fwit_view_model::document::lead::check_list_note(&run.view.file.checks).context(
         "there is nothing to check: the run's plan has no thresholds, faults or check of \
          correctness, and no --fail-on is given",
     )?;
@@ -276,7 +276,7 @@ pub fn check_saved_run(flags: &CheckFlags) -> Result<ExitOutcome> {
         terminal::print_stderr_line(sheet.into_text().trim_end());
         gate::print_json(
             gate::run_json_fields(&run.view, Some(&flags.run)),
-            &run.view.checks,
+            &run.view.file.checks,
             exit,
         )?;
     } else {

@@ -57,16 +57,18 @@ impl StatusLine {
 
 impl From<&LiveSnapshot> for StatusLine {
     fn from(live: &LiveSnapshot) -> StatusLine {
-        let percentile = |p| number_format::percentile_cell(&live.total.cluster, p).text;
+        let percentile = |p| number_format::percentile_cell(&live.view.total.cluster, p).text;
         StatusLine {
             phase: live.phase,
-            verify: live.plan.verify,
+            verify: live.view.file.plan.verify,
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
-            rate_per_s: live.total.rate_per_s,
+            rate_per_s: live.view.total.rate_per_s,
             p50_p99_ms: [percentile(Percentile::P50), percentile(Percentile::P99)],
-            errors: live.total.errors(),
+            errors: live.view.total.errors(),
             search: live
+                .view
+                .file
                 .capacity
                 .as_ref()
                 .map(|found| capacity::search_progress_message(found, live.target_load)),

@@ -116,5 +116,5 @@ impl IntervalComputation {
 
 /// Returns a run of the library as a control.
 pub fn control_from_saved_run(run: &OpenedRun) -> ControlRun {
-    ControlRun { run: None, id: run.view.id.clone(), name: run.view.name.clone() }
+    ControlRun { run: None, id: run.view.file.id.clone(), name: run.view.file.name.clone() }
 }

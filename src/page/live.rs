@@ -171,7 +171,9 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
     let phase_label = move || match phase.get() {
         _ if stopping.get() => "stopping",
-        phase => messages::phase_label(phase, engine.live.with_untracked(|l| l.plan.verify)),
+        phase => {
+            messages::phase_label(phase, engine.live.with_untracked(|l| l.view.file.plan.verify))
+        }
     };
     let expected_duration = engine
         .plan
@@ -191,7 +193,9 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
                 .unwrap_or_else(|| expected_duration.clone())
             }
             (None, LiveRunPhase::Starting) => String::new(),
-            (None, LiveRunPhase::Draining) if l.plan.verify => "up to two minutes left".to_string(),
+            (None, LiveRunPhase::Draining) if l.view.file.plan.verify => {
+                "up to two minutes left".to_string()
+            }
             (None, LiveRunPhase::Draining) => "a few seconds left".to_string(),
             _ => format!(
                 "{} left",

@@ -33,7 +33,7 @@ pub fn mount_preview() -> Option<impl Sized> {
     );
     let main = document::clear_element("#start main")?;
     Some(leptos::mount::mount_to(main, move || {
-        let omissions = omitted_data_message(&run.left_out);
+        let omissions = omitted_data_message(&run.file.left_out);
         let document = memo_without_eq(move || lead_only_document(&run, None, state.measure));
         // The only control above the chart.
         let near_reads = |control| {

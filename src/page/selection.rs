@@ -65,7 +65,7 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
     let clear = move |_| looked.clear_selection();
     let names = |list: Vec<String>| if list.len() > 1 { list } else { Vec::new() };
     let all_ops = names(run.view.by_op.iter().filter_map(|r| r.op.clone()).collect());
-    let all_nodes = names(run.view.nodes.iter().map(|n| n.name.clone()).collect());
+    let all_nodes = names(run.view.file.nodes.iter().map(|n| n.name.clone()).collect());
     let cursor_run = run.clone();
     let slowest = move || {
         slowest_requests::describe_slowest_in_second(

@@ -82,7 +82,7 @@ impl BaselineRules {
     /// Adds a warning for each baseline whose plan differs from the run's.
     pub fn warn_about_plan_mismatch(&self, run: &LoadedRun, sheet: &mut TerminalTextBuilder) {
         for baseline in
-            self.runs.iter().filter(|b| !have_same_settings(&b.view.plan, &run.view.plan))
+            self.runs.iter().filter(|b| !have_same_settings(&b.view.file.plan, &run.view.file.plan))
         {
             let name = &baseline.source_name;
             let text = format!("{name} is of another plan: the difference may be the plan's.");

@@ -47,9 +47,9 @@ impl RunGateFlags {
     /// Completes the run's checks with the rules and waivers of the command line.
     pub fn evaluate_run(&self, baselines: &BaselineRules, run: &mut LoadedRun) -> ExitOutcome {
         let rules = baselines.evaluate(run);
-        run.view.checks.extend(rules);
-        self.policy.apply_waivers(&mut run.view.checks);
-        self.policy.exit_outcome(&run.view.checks)
+        run.view.file.checks.extend(rules);
+        self.policy.apply_waivers(&mut run.view.file.checks);
+        self.policy.exit_outcome(&run.view.file.checks)
     }
 
     /// Writes the files that the flags name.
@@ -57,9 +57,9 @@ impl RunGateFlags {
         let view = &run.view;
         if let Some(path) = &self.junit {
             let suite = junit::render_junit_xml(
-                &view.name,
-                view.window.measured_s,
-                &view.checks,
+                &view.file.name,
+                view.file.window.measured_s,
+                &view.file.checks,
                 self.policy,
             );
             files::write_output(path, &suite)?;
@@ -110,12 +110,12 @@ pub fn print_json(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Res
 
 /// The fields of `--json` for a run. `file` is where it was saved.
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
-    let result = match &run.capacity {
+    let result = match &run.file.capacity {
         Some(capacity) => fwit_view_model::run::capacity::capacity_summary(capacity),
         None => fwit_view_model::run::verdict::run_verdict(run).headline,
     };
-    let problem = fwit_view_model::run::checks::describe_worst_problem(run.checks.iter());
-    let (total, events) = (&run.total, &run.subscribers);
+    let problem = fwit_view_model::run::checks::describe_worst_problem(run.file.checks.iter());
+    let (total, events) = (&run.total, &run.file.subscribers);
     let events = (!events.list.is_empty())
         .then(|| json!({ "delivered": events.total_delivered(), "lost": events.total_lost() }));
     json!({

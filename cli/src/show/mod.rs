@@ -55,7 +55,7 @@ pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView) {
     document::write_document(sheet, &built, |sheet| {
         histogram::write_latency_histogram(sheet, view)
     });
-    if let Some(source) = view.source.as_ref().filter(|source| !source.readings.is_empty()) {
+    if let Some(source) = view.file.source.as_ref().filter(|source| !source.readings.is_empty()) {
         let readings = source.readings.join(", ");
         sheet.add_list_item(
             "!",

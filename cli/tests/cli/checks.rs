@@ -73,7 +73,7 @@ type InProcessCommand = fn(&Value, ServerDefect) -> Vec<Check>;
 
 const IN_PROCESS_COMMANDS: &[(&str, InProcessCommand)] = &[
     ("run", |plan, defect| {
-        summary::build_run_view(&run_plan(parse_plan(plan), defect, None)).run.checks
+        summary::build_run_view(&run_plan(parse_plan(plan), defect, None)).file.checks
     }),
     ("saved run", checks_of_saved_run),
     ("link", checks_of_linked_run),
@@ -131,13 +131,13 @@ fn checks_of_saved_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     run::open_run(&serde_json::to_vec(&run_plan(parse_plan(plan), defect, None)).unwrap())
         .unwrap()
         .1
-        .run
+        .file
         .checks
 }
 
 fn checks_of_linked_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     let link = link::encode_run_link(&run_plan(parse_plan(plan), defect, None)).unwrap();
-    summary::build_run_view(&link::decode_run_link(&link).unwrap()).run.checks
+    summary::build_run_view(&link::decode_run_link(&link).unwrap()).file.checks
 }
 
 /// The search must name every check that it skips. Its limit replaces the default error check.
@@ -147,7 +147,7 @@ fn checks_of_capacity_search(plan: &Value, defect: ServerDefect) -> Vec<Check> {
         CapacityOptions { limit: "cluster.p99 < 1s".into(), at_most: Some(100.0), length };
     let file = run_plan(parse_plan(plan), defect, Some(capacity_request));
     let (checks, skipped) =
-        (summary::build_run_view(&file).run.checks, file.capacity.unwrap().skipped_checks);
+        (summary::build_run_view(&file).file.checks, file.capacity.unwrap().skipped_checks);
     let planned = fwit_analysis::checks::planned_checks(&parse_plan(plan)).into_iter();
     let missing = planned.filter(|check| checks.iter().all(|known| known.name != check.name));
     let missing: Vec<Check> = missing.collect();
@@ -365,7 +365,7 @@ fn a_stale_read_at_a_new_leader_fails_only_linearizable_operations() {
         let file =
             run_plan(parse_plan(&plan), ServerDefect::StaleAtSecondLeader(from, from + 1), None);
         assert!(file.verification.as_ref().unwrap().stale_read_count() > 0);
-        let checks = summary::build_run_view(&file).run.checks;
+        let checks = summary::build_run_view(&file).file.checks;
         let fresh = checks.iter().find(|check| check.kind == ReadsAreFresh).unwrap();
         assert_eq!((fresh.status, overall_status(&checks)), (status, status), "{checks:#?}");
     }

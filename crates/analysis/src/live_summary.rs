@@ -45,15 +45,15 @@ impl LiveSummary {
         live: &LiveSnapshot,
         period: Option<ExperimentProgress>,
     ) -> LiveSummary {
-        let [p50_us, p99_us] = p50_and_p99(&live.total.cluster);
+        let [p50_us, p99_us] = p50_and_p99(&live.view.total.cluster);
         LiveSummary {
             id,
             phase: live.phase,
             elapsed_s: live.elapsed_us as f64 / 1e6,
             total_s: live.total_us as f64 / 1e6,
-            answers: live.total.successes(),
-            rate_per_s: live.total.rate_per_s,
-            errors: live.total.errors(),
+            answers: live.view.total.successes(),
+            rate_per_s: live.view.total.rate_per_s,
+            errors: live.view.total.errors(),
             p50_us,
             p99_us,
             in_flight: live.in_flight,
@@ -84,7 +84,7 @@ mod tests {
             LatencySummary { count: 20, at_us: [1, 2, 3, 4, 5], ..LatencySummary::default() };
         let mut live =
             LiveSnapshot { elapsed_us: 1_500_000, in_flight: 3, ..LiveSnapshot::default() };
-        live.total = total;
+        live.view.total = total;
         let summary = LiveSummary::from_snapshot("r1".into(), &live, None);
         assert_eq!((summary.answers, summary.errors, summary.elapsed_s), (20, 2, 1.5));
         assert_eq!((summary.p50_us, summary.p99_us), (Some(1), Some(4)));

@@ -36,7 +36,7 @@ pub fn export_run(
         ExportFormat::HdrLog => hlog::export_hlog(file, selection.measure)?,
         ExportFormat::OpenMetrics => openmetrics::export_openmetrics(file),
     };
-    let name = run_file_name(&view.name, &view.id);
+    let name = run_file_name(&view.file.name, &view.file.id);
     let name = name.strip_suffix(".fwit.json").unwrap_or(&name);
     // The name is made from the run's name and ID, which may contain anything in a hostile file.
     let safe = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };

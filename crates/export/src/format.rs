@@ -128,7 +128,7 @@ impl ExportFormat {
             | ExportFormat::Markdown
             | ExportFormat::SummaryCsv
             | ExportFormat::OpenMetrics => None,
-            ExportFormat::SecondsCsv if run.seconds.is_empty() => Some(match &run.source {
+            ExportFormat::SecondsCsv if run.seconds.is_empty() => Some(match &run.file.source {
                 Some(source) => {
                     format!("{}'s {} does not say when what happened.", source.tool, source.form)
                 }
@@ -136,7 +136,7 @@ impl ExportFormat {
             }),
             ExportFormat::SecondsCsv => None,
             ExportFormat::HdrPercentiles | ExportFormat::HdrLog if run.histograms.is_empty() => {
-                Some(match &run.source {
+                Some(match &run.file.source {
                     Some(source) if counted => format!(
                         "{}'s {} has no distribution of latencies, only figures of it.",
                         source.tool, source.form

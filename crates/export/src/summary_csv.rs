@@ -39,7 +39,7 @@ pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
         Measure::Cluster => true,
         // Older files do not have it.
         Measure::FirstByte => run.total.first_byte.count > 0,
-        _ => run.source.is_none(),
+        _ => run.file.source.is_none(),
     });
     let rows = rows.flat_map(|(scope, row)| {
         measures
@@ -57,9 +57,10 @@ fn percentile_column_name(p: f64) -> String {
 
 fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) -> Vec<String> {
     let summary = row.latency(measure);
-    let started = if has_start_time(&run.started_at) { run.started_at.as_str() } else { "" };
+    let started =
+        if has_start_time(&run.file.started_at) { run.file.started_at.as_str() } else { "" };
     let mut out = vec![
-        csv_writer::escape_formula(&run.id),
+        csv_writer::escape_formula(&run.file.id),
         csv_writer::escape_formula(started),
         scope.to_string(),
     ];
@@ -95,7 +96,7 @@ fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) 
         .join(" "),
     );
     out.extend(later.iter().map(|o| row.outcome_count(*o).to_string()));
-    let events = &run.subscribers;
+    let events = &run.file.subscribers;
     let has_events = row.op.is_none() && row.node.is_none() && !events.list.is_empty();
     let cell = |count: u64| if has_events { count.to_string() } else { String::new() };
     out.extend([events.total_delivered(), events.total_lost()].map(cell));

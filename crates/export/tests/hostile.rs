@@ -250,7 +250,7 @@ fn imported_runs_export_in_supported_formats() {
         ("jmeter/mix.csv.jtl", true, true),
     ] {
         let (file, view) = import_fixture(path);
-        let tool = &view.source.as_ref().unwrap().tool;
+        let tool = &view.file.source.as_ref().unwrap().tool;
         for (format, text) in export_in_all_formats(&file, &view) {
             if let Err(ExportError::MissingData(reason)) = &text {
                 // Files of other tools have only one latency, that of the cluster.

@@ -89,18 +89,19 @@ fn report_figures_match_page() {
 fn verdicts_come_before_numbers() {
     let file = simulated::small_run_file();
     let mut view = summary::build_run_view(&file);
-    view.plan.cluster.protocol = "insi".into();
-    view.environment.clear();
-    view.health.verdict = HealthVerdict::ClientLimited;
-    view.health.limits = vec!["Timers were late.".into()];
-    view.thresholds = vec![ThresholdResult {
+    view.file.plan.cluster.protocol = "insi".into();
+    view.file.environment.clear();
+    view.file.health.verdict = HealthVerdict::ClientLimited;
+    view.file.health.limits = vec!["Timers were late.".into()];
+    view.file.thresholds = vec![ThresholdResult {
         text: "p99 < 5 ms".into(),
         value: Some(9.0),
         value_text: "9.00 ms".into(),
         pass: Some(false),
         stopped: false,
     }];
-    view.checks = view.thresholds.iter().map(fwit_analysis::checks::threshold_check).collect();
+    view.file.checks =
+        view.file.thresholds.iter().map(fwit_analysis::checks::threshold_check).collect();
     view.warnings = vec!["The counts do not add up.".into()];
     let html = export_run(ExportFormat::HtmlReport, &file, &view, &ExportSelection::default())
         .unwrap()

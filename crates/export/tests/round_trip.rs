@@ -102,7 +102,7 @@ fn hlog_export_round_trips_per_second() {
         }
     }
     assert_eq!(back.started_at, "2026-11-21T10:00:02.250Z", "the measured window's beginning");
-    assert_near(back_view.window.measured_s, 20.0, 0.001);
+    assert_near(back_view.file.window.measured_s, 20.0, 0.001);
 }
 
 #[test]

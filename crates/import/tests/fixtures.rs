@@ -121,7 +121,7 @@ fn imported_runs_round_trip_through_json() {
                 .unwrap_or_else(|error| panic!("{}: {error}", fixture.name));
             assert_eq!(again, run, "{}", fixture.name);
             assert_eq!(view.warnings, Vec::<String>::new(), "{}", fixture.name);
-            assert!(view.source.is_some());
+            assert!(view.file.source.is_some());
         }
     }
 }

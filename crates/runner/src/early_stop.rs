@@ -55,11 +55,11 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let aborting_count = thresholds.iter().filter(|t| t.abort).count();
         let planned = to.since(from).0.div_ceil(CHECK_INTERVAL.0);
         let alpha = sequential::bonferroni_alpha_per_look(planned, aborting_count);
-        let has_finished_request = live.total.successes() + live.total.errors() > 0;
+        let has_finished_request = live.view.total.successes() + live.view.total.errors() > 0;
         let is_first_with_data = has_finished_request && !state.had_finished_request;
         state.had_finished_request = has_finished_request;
         state.batches.resize(thresholds.len(), RatioBatches::default());
-        let list = thresholds.iter().zip(&live.thresholds).zip(&mut state.batches);
+        let list = thresholds.iter().zip(&live.view.file.thresholds).zip(&mut state.batches);
         let mut failed = None;
         for ((threshold, result), batches) in list.filter(|((t, _), _)| t.abort) {
             let check = SequentialCheck {
@@ -108,10 +108,14 @@ impl SequentialCheck<'_> {
     ) -> Option<ConfidenceBounds> {
         let empty_row = StatsRow::default();
         let row = match &threshold.op {
-            None => &self.live.total,
-            Some(op) => {
-                self.live.by_op.iter().find(|r| r.op.as_ref() == Some(op)).unwrap_or(&empty_row)
-            }
+            None => &self.live.view.total,
+            Some(op) => self
+                .live
+                .view
+                .by_op
+                .iter()
+                .find(|r| r.op.as_ref() == Some(op))
+                .unwrap_or(&empty_row),
         };
         match threshold.metric {
             ThresholdMetric::Latency(measure, stat) => {

@@ -82,7 +82,7 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
         let snapshot = |live: &dyn Fn(usize) -> LiveSnapshot| {
             on_event(ExperimentEvent::Snapshot(&|| {
                 let live = live(sent.get());
-                sent.set(sent.get() + live.seconds.len());
+                sent.set(sent.get() + live.view.seconds.len());
                 live
             }));
         };

@@ -95,7 +95,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         from_second: usize,
     ) -> RunFile {
         let shared = &self.run.shared;
-        let mut run = self.view_without_seconds(to, self.subscriber_stats()).run;
+        let mut run = self.view_without_seconds(to, self.subscriber_stats()).file;
         let recorder = shared.recorder.borrow();
         recorder.measurements().write_to_run(&mut run);
         // Files list the counts by node first.
@@ -198,10 +198,10 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let now = shared.clock.now();
         // Events that are still in transit would count as lost.
         let mut view = self.view_without_seconds(now, SubscriberResults::default());
-        view.checks = view.thresholds.iter().map(checks::threshold_check).collect();
+        view.file.checks = view.file.thresholds.iter().map(checks::threshold_check).collect();
         let recorder = shared.recorder.borrow();
-        view.errors.truncate(MAX_LIVE_ERROR_GROUPS);
-        view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.errors);
+        view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
+        view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
         let new = self.finished_seconds(&recorder, from_second, now);
         let new = new.map(|second| self.second_record(&recorder, second));
         view.seconds = new
@@ -209,7 +209,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             .collect();
         // The leader found by polling is more recent than what the nodes reported before the start.
         if let Some(leader) = shared.leadership.borrow().current_leader() {
-            let nodes = view.nodes.iter_mut().enumerate();
+            let nodes = view.file.nodes.iter_mut().enumerate();
             nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));
         }
         LiveSnapshot {

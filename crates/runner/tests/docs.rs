@@ -69,7 +69,7 @@ fn reserialize_example(info: &str, body: &str) -> Value {
             let (mut provided, mut written) = (BTreeSet::new(), BTreeSet::new());
             let reserialized = serde_json::to_value(read).unwrap();
             collect_field_names(&serde_json::from_str(body).unwrap(), &mut provided);
-            if view.source.is_some() {
+            if view.file.source.is_some() {
                 // Another tool's run omits fields that the first example has.
                 collect_field_names(&serde_json::from_str(EXAMPLE_RUN).unwrap(), &mut provided);
             }

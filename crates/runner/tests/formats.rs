@@ -34,10 +34,14 @@ fn old_run_versions_open_without_data_loss() {
     let (_, first) = run::open_run(fixture!("run-1.json")).unwrap();
     // The service time of version 1 is the latency at the cluster.
     assert_eq!(first.total.cluster.count, first.total.successes());
-    assert!(first.verification.is_some() && first.thresholds.len() == 2, "{:?}", first.thresholds);
+    assert!(
+        first.file.verification.is_some() && first.file.thresholds.len() == 2,
+        "{:?}",
+        first.file.thresholds
+    );
     let (_, second) = run::open_run(fixture!("run-2.json.gz")).unwrap();
-    assert!(second.total.successes() > 20 && second.verification.is_some());
-    assert_eq!((second.nodes.len(), second.thresholds.len()), (3, 1));
+    assert!(second.total.successes() > 20 && second.file.verification.is_some());
+    assert_eq!((second.file.nodes.len(), second.file.thresholds.len()), (3, 1));
     let linked = decode_run_link(as_utf8(fixture!("link-1.txt")).trim()).unwrap();
     assert_eq!(run::summary::build_run_view(&linked).total.outcomes, second.total.outcomes);
 }
@@ -83,20 +87,20 @@ fn files_of_the_last_release_open_with_their_checks() {
     serialization::parse_plan(as_utf8(fixture!("release-2026-12/plan.json"))).unwrap();
     protocol::parse_protocol("custom", as_utf8(fixture!("release-2026-12/protocol.json"))).unwrap();
     let (_, plain) = run::open_run(fixture!("release-2026-12/run.fwit.json")).unwrap();
-    assert_eq!(overall_status(&plain.checks), CheckStatus::Passed, "{:?}", plain.checks);
+    assert_eq!(overall_status(&plain.file.checks), CheckStatus::Passed, "{:?}", plain.file.checks);
     let (_, verified) =
         run::open_run(fixture!("release-2026-12/run-verify-fault.fwit.json")).unwrap();
     for kind in [CheckKind::ReadsAreFresh, CheckKind::WritesKept] {
-        let check = verified.checks.iter().find(|check| check.kind == kind);
+        let check = verified.file.checks.iter().find(|check| check.kind == kind);
         assert_eq!(
             check.map(|check| check.status),
             Some(CheckStatus::Passed),
             "{:?}",
-            verified.checks
+            verified.file.checks
         );
     }
     let (_, search) = run::open_run(fixture!("release-2026-12/capacity.fwit.json.gz")).unwrap();
-    assert!(search.capacity.as_ref().is_some_and(|capacity| capacity.per_s > 0.0));
+    assert!(search.file.capacity.as_ref().is_some_and(|capacity| capacity.per_s > 0.0));
     for bytes in [
         fixture!("release-2026-12/experiment.fwit.json.gz"),
         fixture!("release-2026-12/ab-load.fwit.json"),
@@ -136,5 +140,5 @@ fn a_start_time_with_a_time_zone_is_converted() {
     let (mut file, _) = run::open_run(fixture!("run-2.json.gz")).unwrap();
     file.started_at = "2026-01-01T12:00:00+05:30".into();
     let (_, view) = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
-    assert_eq!(view.started_at, "2026-01-01T06:30:00.000Z");
+    assert_eq!(view.file.started_at, "2026-01-01T06:30:00.000Z");
 }

@@ -69,7 +69,7 @@ fn file_labels_round_trip_and_are_bounded() {
     assert!(!run_json.contains("labels"));
     let labelled = replace_labels_in_json(&run_json, &labels).unwrap();
     let (file, view) = run::open_run(labelled.as_bytes()).unwrap();
-    assert_eq!((&file.labels, &view.labels), (&labels, &labels));
+    assert_eq!((&file.labels, &view.file.labels), (&labels, &labels));
     // Writing a file and editing its labels give the same text.
     assert_eq!(serde_json::to_string(&file).unwrap(), labelled);
     let error = run::open_run(replace_labels_in_json(&run_json, &too_many).unwrap().as_bytes())
@@ -155,9 +155,9 @@ fn assert_numbers_are_finite(view: &run::view::RunView) {
         assert!(row.rate_per_s.is_finite() && row.rate_per_s >= 0.0, "{}", row.rate_per_s);
         assert!(row.cluster.mean_us.is_finite(), "{}", row.cluster.mean_us);
     }
-    assert!(view.window.measured_s >= 0.0);
+    assert!(view.file.window.measured_s >= 0.0);
     let json = serde_json::to_string(view).unwrap();
-    assert!(!json.contains("inf") || view.name.contains("inf") || json.contains("info"));
+    assert!(!json.contains("inf") || view.file.name.contains("inf") || json.contains("info"));
 }
 
 proptest! {

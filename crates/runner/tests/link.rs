@@ -43,10 +43,10 @@ fn link_preserves_tables_and_verdicts() {
     let rows =
         |v: &fwit_analysis::run::view::RunView| [v.by_op.clone(), v.by_node.clone()].concat();
     rows(&before).iter().zip(&rows(&after)).for_each(|(a, b)| same(a, b));
-    assert_eq!(before.health, after.health);
+    assert_eq!(before.file.health, after.file.health);
     assert_eq!(before.headlines, after.headlines);
-    assert_eq!(before.verification, after.verification);
-    assert_eq!(before.plan, after.plan);
+    assert_eq!(before.file.verification, after.file.verification);
+    assert_eq!(before.file.plan, after.file.plan);
     assert_eq!(
         before.latency_groups.has_multiple_groups(),
         after.latency_groups.has_multiple_groups()

@@ -243,7 +243,7 @@ pub struct RunKey {
 
 impl RunKey {
     pub fn from_run(run: &OpenedRun) -> RunKey {
-        RunKey { id: run.view.id.clone(), content_hash: run.content_hash }
+        RunKey { id: run.view.file.id.clone(), content_hash: run.content_hash }
     }
 }
 

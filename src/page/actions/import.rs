@@ -37,7 +37,7 @@ pub struct ImportOutcome {
 }
 
 fn has_alternative_interpretations(run: &OpenedRun) -> bool {
-    run.view.source.as_ref().is_some_and(|source| !source.readings.is_empty())
+    run.view.file.source.as_ref().is_some_and(|source| !source.readings.is_empty())
 }
 
 impl PageActions {
@@ -124,7 +124,7 @@ impl PageActions {
                         if !title.trim().is_empty()
                             && let Some(json) = replace_name_in_json(&run.json, &title)
                         {
-                            run.view.name = title;
+                            run.view.file.name = title;
                             run.json = json;
                         }
                         Ok(LibraryItem::Run(Arc::new(run)))

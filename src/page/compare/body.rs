@@ -33,7 +33,7 @@ pub(super) fn ComparisonBody(
         measure.set(common);
     }
     // Runs of other tools have only one kind of latency.
-    let all_by_fwit = runs.iter().all(|run| run.view.source.is_none());
+    let all_by_fwit = runs.iter().all(|run| run.view.file.source.is_none());
     let labels = Memo::new(move |_| {
         looks.with(|looks| looks.iter().map(|look| look.name.clone()).collect::<Vec<_>>())
     });
@@ -61,7 +61,7 @@ pub(super) fn ComparisonBody(
         comparison
     });
     let measures = available_measures(&runs.iter().map(|run| &run.view.total).collect::<Vec<_>>());
-    let ids = runs.iter().map(|run| run.view.id.clone()).collect();
+    let ids = runs.iter().map(|run| run.view.file.id.clone()).collect();
     let trend = Route::Trend(TrendQuery { ids, ..TrendQuery::default() }).to_string();
     let (original_runs, route) = (runs.clone(), expect_context::<CurrentRoute>());
     let document = memo_without_eq(move || {

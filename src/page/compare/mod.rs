@@ -113,7 +113,8 @@ fn TooManyRunsMessage(ids: Vec<String>) -> impl IntoView {
 
 /// Returns the name, colour and line style of each run.
 fn run_styles(compared_runs: &ComparedRuns, runs: &OpenedRuns) -> Vec<RunStyle> {
-    let name = |id: &String| runs.iter().find(|run| run.view.id == *id).map(|r| &*r.view.name);
+    let name =
+        |id: &String| runs.iter().find(|run| run.view.file.id == *id).map(|r| &*r.view.file.name);
     let ids = compared_runs.ids();
     compared_runs.styles_with_run_names(&ids.iter().filter_map(name).collect::<Vec<_>>())
 }
@@ -127,7 +128,8 @@ fn ComparisonLayout(
 ) -> impl IntoView {
     // The runs' names, colours and line styles. Their order changes only once all runs are open.
     let looks = Memo::new(move |before: Option<&Vec<RunStyle>>| {
-        let open_ids = runs.with(|runs| runs.iter().map(|r| r.view.id.clone()).collect::<Vec<_>>());
+        let open_ids =
+            runs.with(|runs| runs.iter().map(|r| r.view.file.id.clone()).collect::<Vec<_>>());
         match before {
             Some(before) if compared_runs.with(|compared_runs| compared_runs.ids() != open_ids) => {
                 before.clone()

@@ -31,7 +31,7 @@ pub(super) fn operation_pairing_menus(runs: &OpenedRuns) -> AnyView {
     });
     let menu = |(index, (op, partners)): (usize, (&str, Vec<&str>))| {
         let run = runs.iter().find(|run| run.view.op_names().contains(&op));
-        let label = format!("“{op}” of {}", run.map_or("", |run| &run.view.name));
+        let label = format!("“{op}” of {}", run.map_or("", |run| &run.view.file.name));
         let (id, op) = (format!("pair-{index}"), StoredValue::new(op.to_string()));
         let chosen =
             move || route.compared_runs().pairs.remove(&op.get_value()).unwrap_or_default();

@@ -85,15 +85,15 @@ fn ComparedRunRow(
     };
     let run = move || {
         let id = side.get()?.id;
-        let run = runs.with(|runs| runs.iter().find(|run| run.view.id == id).cloned())?;
+        let run = runs.with(|runs| runs.iter().find(|run| run.view.file.id == id).cloned())?;
         let view = &run.view;
         Some(view! {
-            <a href=format!("#/run/{}", view.id) title=view.name.clone()>
-                {view.name.clone()}
+            <a href=format!("#/run/{}", view.file.id) title=view.file.name.clone()>
+                {view.file.name.clone()}
             </a>
             <span class="row hint">
                 {view.is_simulated().then(|| view! { <SimulatedBadge /> })}
-                {has_start_time(&view.started_at).then(|| format_local_time(&view.started_at))}
+                {has_start_time(&view.file.started_at).then(|| format_local_time(&view.file.started_at))}
             </span>
         })
     };

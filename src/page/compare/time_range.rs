@@ -85,7 +85,7 @@ async fn slice_and_pair_runs(
     let (analysis, mut parts) = (library.analysis_client(), whole.to_vec());
     for (index, run) in parts.iter_mut().enumerate() {
         if let Some((from, to)) = seconds {
-            let first = run.view.window.warmup_s.ceil() as u32;
+            let first = run.view.file.window.warmup_s.ceil() as u32;
             let selection = RunSelection {
                 seconds: Some((first + from, first + to)),
                 ..RunSelection::default()

@@ -41,8 +41,8 @@ pub fn RunningExperimentView() -> impl IntoView {
         <h2>"This period"</h2>
         {render_plain_blocks(move || engine.live.with(|live| {
             let total_s = live.total_us as f64 / 1e6;
-            let chart = charts::live_latency_chart(&engine.history.read(), TimelineMarks::from_run(live), total_s);
-            vec![key_metric_tiles(live), charts_block(220.0, ChartSync::None, vec![chart])]
+            let chart = charts::live_latency_chart(&engine.history.read(), TimelineMarks::from_run(&live.view), total_s);
+            vec![key_metric_tiles(&live.view), charts_block(220.0, ChartSync::None, vec![chart])]
         }))}
         <p class="more-link"><a class="button" href="#/run">"See this period live"</a></p>
     }

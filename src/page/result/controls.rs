@@ -45,14 +45,14 @@ pub fn render_control(
 ) -> AnyView {
     let view = &run.view;
     match control {
-        PageControl::NearReads => validate_plan(&view.plan)
+        PageControl::NearReads => validate_plan(&view.file.plan)
             .ok()
             .map(|plan| view! { <NearReadsExperimentButton plan /> })
             .into_any(),
         PageControl::Remedies => render_remedies(view),
         PageControl::ImporterChoice => {
-            let readings = view.source.as_ref().map(|source| source.readings.clone());
-            view! { <ReimportButtons id=view.id.clone() readings=readings.unwrap_or_default() /> }
+            let readings = view.file.source.as_ref().map(|source| source.readings.clone());
+            view! { <ReimportButtons id=view.file.id.clone() readings=readings.unwrap_or_default() /> }
                 .into_any()
         }
         PageControl::Measure => {
@@ -71,10 +71,10 @@ pub fn render_control(
 fn render_remedies(run: &RunView) -> AnyView {
     // Fewer clients don't help if the nodes fail.
     let is_limited =
-        !run.health.limits.is_empty() && run.total.error_share() <= MAX_ERROR_SHARE_FOR_ADVICE;
-    let plan = validate_plan(&run.plan)
+        !run.file.health.limits.is_empty() && run.total.error_share() <= MAX_ERROR_SHARE_FOR_ADVICE;
+    let plan = validate_plan(&run.file.plan)
         .ok()
-        .filter(|_| is_limited && run.has_browser() && run.browsers.is_empty());
+        .filter(|_| is_limited && run.has_browser() && run.file.browsers.is_empty());
     view! {
         <ManualLink page="warnings.html" text="What each warning means, and what to do" />
         {plan.map(|plan| view! { <RerunButtons plan /> })}
@@ -84,7 +84,7 @@ fn render_remedies(run: &RunView) -> AnyView {
 
 fn save_contradiction_button(run: &RunView, i: usize) -> Option<AnyView> {
     let notices = expect_context::<NoticeQueue>();
-    let found = run.verification.as_ref()?.linearizable.as_ref()?.contradictions.get(i)?;
+    let found = run.file.verification.as_ref()?.linearizable.as_ref()?.contradictions.get(i)?;
     let (name, json) =
         (format!("contradiction-{}.json", found.key), fwit_plan::json::to_pretty_string(found));
     let save = move |_| {

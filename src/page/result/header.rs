@@ -31,8 +31,8 @@ pub fn ResultHeader(
     renamed: Callback<Arc<OpenedRun>>,
     document: Memo<Document>,
 ) -> impl IntoView {
-    let plan = validate_plan(&run.view.plan).ok().filter(|_| run.view.source.is_none());
-    let id = use_context::<UnsavedRunMarker>().is_none().then(|| run.view.id.clone());
+    let plan = validate_plan(&run.view.file.plan).ok().filter(|_| run.view.file.source.is_none());
+    let id = use_context::<UnsavedRunMarker>().is_none().then(|| run.view.file.id.clone());
     view! {
         <header class="view-head">
             <div class="view-head-row">
@@ -65,7 +65,7 @@ pub(super) fn sticky_experiment_click_handler(
 #[component]
 fn RecoveredRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
-    let id = run.view.id.clone();
+    let id = run.view.file.id.clone();
     let stored_id = StoredValue::new(id.clone());
     let expiry = Memo::new(move |_| library.expiry_time(&id));
     let keep = move |_| {
@@ -103,12 +103,12 @@ pub(super) fn EditableRunName(
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let (editing, is_in_library) =
         (RwSignal::new(false), use_context::<UnsavedRunMarker>().is_none());
-    let name = if run.view.name.is_empty() {
+    let name = if run.view.file.name.is_empty() {
         "Run without a name".to_string()
     } else {
-        run.view.name.clone()
+        run.view.file.name.clone()
     };
-    let (old_name, id) = (run.view.name.clone(), run.view.id.clone());
+    let (old_name, id) = (run.view.file.name.clone(), run.view.file.id.clone());
     let done = Callback::new(move |new: Option<String>| {
         editing.set(false);
         let Some(name) = new else { return };
@@ -157,14 +157,15 @@ fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
     let previous = Memo::new(move |_| {
         let view = &run.view;
         let last = library.cards.with(|cards| {
-            let same =
-                |card: &&LibraryCard| card.kind == LibraryCardKind::Run && card.name == view.name;
+            let same = |card: &&LibraryCard| {
+                card.kind == LibraryCardKind::Run && card.name == view.file.name
+            };
             let previous = cards.iter().flatten().filter(same);
-            let previous = previous.filter(|card| card.started_at < view.started_at);
+            let previous = previous.filter(|card| card.started_at < view.file.started_at);
             previous.max_by(|a, b| a.started_at.cmp(&b.started_at)).cloned()
         });
         let last = last.filter(|card| has_start_time(&card.started_at))?;
-        let route = Route::Compare(vec![last.id.clone(), view.id.clone()].into());
+        let route = Route::Compare(vec![last.id.clone(), view.file.id.clone()].into());
         Some((route.to_string(), format_local_time(&last.started_at)))
     });
     move || {
@@ -186,16 +187,18 @@ pub(super) fn RunActionButtons(
 ) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
-    let shown_id = run.view.id.clone();
+    let shown_id = run.view.file.id.clone();
     let for_download = run.clone();
     let save = move |_| {
-        let name = run_file_name(&for_download.view.name, &for_download.view.id);
+        let name = run_file_name(&for_download.view.file.name, &for_download.view.file.id);
         let run = for_download.clone();
         leptos::task::spawn_local(async move {
             // The saved file has the current tags and note. If the run was deleted, the opened file
             // is saved instead.
-            let json =
-                library.latest_file_text(&run.view.id).await.unwrap_or_else(|_| run.json.clone());
+            let json = library
+                .latest_file_text(&run.view.file.id)
+                .await
+                .unwrap_or_else(|_| run.json.clone());
             notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
         });
     };
@@ -218,8 +221,8 @@ pub(super) fn RunActionButtons(
                 .collect::<Vec<_>>()
         })
     });
-    let (id, for_export) = (run.view.id.clone(), run.clone());
-    let own_start = run.view.started_at.clone();
+    let (id, for_export) = (run.view.file.id.clone(), run.clone());
+    let own_start = run.view.file.started_at.clone();
     // The older run is the baseline.
     let compare = move |other: String| {
         let found = others.with_untracked(|all| all.iter().find(|(id, ..)| *id == other).cloned());
@@ -228,8 +231,8 @@ pub(super) fn RunActionButtons(
         navigate_to(&Route::Compare(pair.to_vec().into()));
     };
     let (is_in_library, for_link) = (use_context::<UnsavedRunMarker>().is_none(), run.clone());
-    let (engine, run_id) = (expect_context::<EngineClient>(), run.view.id.clone());
-    let capacity_result = run.view.capacity.clone();
+    let (engine, run_id) = (expect_context::<EngineClient>(), run.view.file.id.clone());
+    let capacity_result = run.view.file.capacity.clone();
     let run_again = plan.clone().map(|plan| {
         let capacity =
             capacity_result.map(|found| CapacityOptions::from_previous_search(&found, &plan));

@@ -24,18 +24,18 @@ pub(super) struct UnsavedRunMarker;
 /// Shows that the run came from a link, which data the link omits, and a button to save the run.
 #[component]
 pub(super) fn LinkedRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
-    if run.view.left_out.is_empty() {
+    if run.view.file.left_out.is_empty() {
         return ().into_any();
     }
     let (library, route) = (expect_context::<RunLibrary>(), expect_context::<CurrentRoute>());
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let is_unsaved = use_context::<UnsavedRunMarker>().is_some();
-    let omissions = omitted_data_message(&run.view.left_out);
-    let id = run.view.id.clone();
+    let omissions = omitted_data_message(&run.view.file.left_out);
+    let id = run.view.file.id.clone();
     let is_in_library = Memo::new(move |_| {
         library.cards.with(|cards| cards.iter().flatten().any(|card| card.id == id))
     });
-    let (library_address, saved) = (Route::Result(run.view.id.clone()), run.clone());
+    let (library_address, saved) = (Route::Result(run.view.file.id.clone()), run.clone());
     let filters = expect_context::<ResultFilters>();
     let save = move |_| {
         let json = saved.json.clone().into_bytes();

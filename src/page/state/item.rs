@@ -31,7 +31,7 @@ impl TryFrom<OpenedItem> for LibraryItem {
 impl LibraryItem {
     pub fn id(&self) -> &str {
         match self {
-            LibraryItem::Run(run) => &run.view.id,
+            LibraryItem::Run(run) => &run.view.file.id,
             LibraryItem::Experiment(experiment) => &experiment.view.id,
         }
     }
@@ -47,7 +47,7 @@ impl LibraryItem {
     /// Returns its tags and note.
     pub fn labels(&self) -> &UserLabels {
         match self {
-            LibraryItem::Run(run) => &run.view.labels,
+            LibraryItem::Run(run) => &run.view.file.labels,
             LibraryItem::Experiment(experiment) => &experiment.view.labels,
         }
     }
@@ -65,7 +65,7 @@ impl LibraryItem {
     /// Returns the route that shows the item.
     pub fn route(&self) -> Route {
         match self {
-            LibraryItem::Run(run) => Route::Result(run.view.id.clone()),
+            LibraryItem::Run(run) => Route::Result(run.view.file.id.clone()),
             LibraryItem::Experiment(experiment) => {
                 Route::Experiment(Some(experiment.view.id.clone()))
             }
@@ -82,7 +82,7 @@ impl LibraryItem {
         match self {
             LibraryItem::Run(run) => {
                 let mut view = run.view.clone();
-                (view.name, view.labels) = (name, labels);
+                (view.file.name, view.file.labels) = (name, labels);
                 LibraryItem::Run(Arc::new(OpenedRun::new(json, view)))
             }
             LibraryItem::Experiment(experiment) => {
@@ -97,7 +97,7 @@ impl LibraryItem {
         match self {
             LibraryItem::Run(run) => {
                 let mut view = run.view.clone();
-                view.id = id.to_string();
+                view.file.id = id.to_string();
                 LibraryItem::Run(Arc::new(OpenedRun::new(json, view)))
             }
             LibraryItem::Experiment(experiment) => {

@@ -353,13 +353,13 @@ impl RunLibrary {
     pub async fn find_control_run(self, runs: &[Arc<OpenedRun>]) -> Option<Arc<OpenedRun>> {
         let first = &runs.first()?.view;
         self.ensure_cards_loaded().await;
-        let key = settings_hash(&first.plan);
-        let others: Vec<&str> = runs.iter().map(|r| r.view.id.as_str()).collect();
+        let key = settings_hash(&first.file.plan);
+        let others: Vec<&str> = runs.iter().map(|r| r.view.file.id.as_str()).collect();
         let id = self.cards.with_untracked(|cards| {
-            nearest_run_with_setting(cards.as_deref()?, key, &others, &first.started_at)
+            nearest_run_with_setting(cards.as_deref()?, key, &others, &first.file.started_at)
         })?;
         let run = self.open_run(&id).await.ok()?;
-        have_same_settings(&first.plan, &run.view.plan).then_some(run)
+        have_same_settings(&first.file.plan, &run.view.file.plan).then_some(run)
     }
 
     /// Returns the text of an item's file, with the latest changes of other tabs.

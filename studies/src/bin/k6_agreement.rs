@@ -76,7 +76,7 @@ fn twenty_client_plan(
 fn print_run_summary(name: &str, output: &K6RunOutput) -> Result<()> {
     let view = summary::build_run_view(&output.run);
     let total = &view.total;
-    ensure!(total.errors() == 0, "{name}: requests failed: {:?}", view.errors);
+    ensure!(total.errors() == 0, "{name}: requests failed: {:?}", view.file.errors);
     println!(
         "{name}: {} requests, {} of them redirected, {:.0}/s; k6 sent {}",
         total.issued, total.redirected, total.rate_per_s, output.http_requests

@@ -123,7 +123,7 @@ fn benchmark_plan(base: &str, seconds: u64) -> Value {
 }
 
 fn result_from_view(view: &RunView) -> Result<ToolResult> {
-    ensure!(view.total.errors() == 0, "requests failed: {:?}", view.errors);
+    ensure!(view.total.errors() == 0, "requests failed: {:?}", view.file.errors);
     let ms = |percentile: Percentile| view.total.service.at_us[percentile] as f64 / 1e3;
     Ok(ToolResult {
         p50: ms(Percentile::P50),

@@ -260,7 +260,7 @@ fn metrics_from_run(run: &RunView) -> PeriodOutput {
     ];
     PeriodOutput {
         values: values.into_iter().flatten().collect(),
-        tool: Some(run.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone())),
+        tool: Some(run.file.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone())),
         failed_share: (run.total.issued > 0).then(|| run.total.error_share()),
         ..PeriodOutput::default()
     }

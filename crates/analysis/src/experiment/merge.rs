@@ -108,11 +108,11 @@ pub(crate) mod tests {
         let view = crate::run::summary::build_run_view(&merged);
         assert_eq!(view.total.successes(), 6_000);
         assert_eq!(view.total.service.count, 6_000);
-        assert_eq!(view.window.measured_s, 30.0);
+        assert_eq!(view.file.window.measured_s, 30.0);
         assert_eq!(view.total.rate_per_s, 200.0);
         assert_eq!((view.total.redirected, view.clients.len()), (6, 3));
         assert_eq!(view.clients[2].name, "pair 3, entity-0");
-        assert!((view.concurrency.effective - 1.5).abs() < 1e-9);
+        assert!((view.file.concurrency.effective - 1.5).abs() < 1e-9);
         assert!(view.warnings.is_empty(), "{:?}", view.warnings);
         assert!(merge_periods(&[], "none").is_none());
     }

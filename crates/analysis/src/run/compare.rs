@@ -181,22 +181,22 @@ pub fn build_run_comparison(
                 .filter(|l| !l.trim().is_empty())
                 .cloned()
                 .unwrap_or_else(|| run_letter(i)),
-            id: run.id.clone(),
-            name: run.name.clone(),
-            started_at: run.started_at.clone(),
-            measured_s: run.window.measured_s,
-            time_source: match &run.source {
+            id: run.file.id.clone(),
+            name: run.file.name.clone(),
+            started_at: run.file.started_at.clone(),
+            measured_s: run.file.window.measured_s,
+            time_source: match &run.file.source {
                 Some(source) => source.tool.clone(),
                 None if run.is_simulated() => "simulated".into(),
-                None => run.time_sources.label(),
+                None => run.file.time_sources.label(),
             },
             simulated: run.is_simulated(),
-            foreign: run.source.is_some(),
+            foreign: run.file.source.is_some(),
             native: run.is_native(),
         })
         .collect();
     let measure = if have_different_clocks(runs) { Measure::Response } else { measure };
-    let has_imported = runs.iter().any(|run| run.source.is_some());
+    let has_imported = runs.iter().any(|run| run.file.source.is_some());
     let mut metrics = whole_run_metrics(runs, measure, has_imported);
     for op in all_operation_names(runs) {
         let is_same_op = |row: &&StatsRow| row.op.as_deref() == Some(&op);
@@ -228,11 +228,12 @@ pub fn build_run_comparison(
 /// The next run that has the same setting as the first.
 fn find_control_run(runs: &[&RunView]) -> Option<ControlRun> {
     let (first, others) = runs.split_first()?;
-    let index = others.iter().position(|run| have_same_settings(&first.plan, &run.plan))?;
+    let index =
+        others.iter().position(|run| have_same_settings(&first.file.plan, &run.file.plan))?;
     others.get(index).map(|run| ControlRun {
         run: Some(index + 1),
-        id: run.id.clone(),
-        name: run.name.clone(),
+        id: run.file.id.clone(),
+        name: run.file.name.clone(),
     })
 }
 
@@ -245,7 +246,7 @@ fn whole_run_metrics(
     let columns = RUN_COLUMNS.into_iter().filter(|c| *c != StatColumn::Mean || has_imported);
     let mut list: Vec<_> =
         columns.map(|column| compare_column(None, column, &rows, measure)).collect();
-    let effective = runs.iter().map(|r| Some(r.concurrency.effective)).collect();
+    let effective = runs.iter().map(|r| Some(r.file.concurrency.effective)).collect();
     list.push(build_compared_metric(
         None,
         MetricName { id: "concurrency", name: "effective concurrency" },
@@ -254,10 +255,12 @@ fn whole_run_metrics(
         effective,
         vec![true; runs.len()],
     ));
-    let waiting =
-        runs.iter().map(|r| r.source.is_none().then_some(r.concurrency.waiting)).collect();
-    let in_browsers = runs.iter().any(|r| r.source.is_none() && r.has_browser());
-    if runs.iter().any(|run| run.source.is_none()) {
+    let waiting = runs
+        .iter()
+        .map(|r| r.file.source.is_none().then_some(r.file.concurrency.waiting))
+        .collect();
+    let in_browsers = runs.iter().any(|r| r.file.source.is_none() && r.has_browser());
+    if runs.iter().any(|run| run.file.source.is_none()) {
         list.push(build_compared_metric(
             None,
             MetricName {
@@ -277,13 +280,16 @@ fn whole_run_metrics(
 /// Delivered and lost events, if a run has subscribers.
 fn event_metrics(runs: &[&RunView]) -> Vec<ComparedMetric> {
     let has_events = |run: &RunView| {
-        run.source.is_none() && run.subscribers.published > 0 && !run.subscribers.list.is_empty()
+        run.file.source.is_none()
+            && run.file.subscribers.published > 0
+            && !run.file.subscribers.list.is_empty()
     };
     if !runs.iter().any(|run| has_events(run)) {
         return Vec::new();
     }
     let count = |id, name, better, count: fn(&SubscriberResults) -> u64| {
-        let values = runs.iter().map(|run| has_events(run).then(|| count(&run.subscribers) as f64));
+        let values =
+            runs.iter().map(|run| has_events(run).then(|| count(&run.file.subscribers) as f64));
         let name = MetricName { id, name };
         build_compared_metric(
             None,

@@ -61,7 +61,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
     let seconds = seconds.collect();
     let times: Vec<SparseHistogram> = sums.into_iter().map(|sum| sum.cluster).collect();
     RunView {
-        run: RunFile {
+        file: RunFile {
             checks: crate::checks::evaluate_checks(file),
             ..file.without_measurements()
         },

@@ -32,9 +32,9 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
         ThresholdInput {
             total: &run.total,
             by_op: &run.by_op,
-            events: &run.subscribers,
-            health: run.health.verdict,
-            measured_s: run.window.measured_s,
+            events: &run.file.subscribers,
+            health: run.file.health.verdict,
+            measured_s: run.file.window.measured_s,
         }
     }
 }

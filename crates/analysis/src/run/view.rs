@@ -4,7 +4,6 @@
 //! tests them. Every latency is in microseconds. The HDR histograms stay in the run file.
 
 use std::fmt;
-use std::ops::{Deref, DerefMut};
 
 use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -326,7 +325,7 @@ pub struct ClientOpStats {
 pub struct RunView {
     /// The run without its counts, latencies, seconds and clients, which are summed up below.
     #[serde(with = "fwit_plan::json::as_json_string")]
-    pub run: RunFile,
+    pub file: RunFile,
     /// Operations of the protocol with a weight, and their kind.
     pub ops: Vec<(String, OperationKind)>,
     /// Cluster latencies of reads and of writes; kinds without samples are omitted.
@@ -371,25 +370,11 @@ pub struct RunView {
     pub warnings: Vec<String>,
 }
 
-impl Deref for RunView {
-    type Target = RunFile;
-
-    fn deref(&self) -> &RunFile {
-        &self.run
-    }
-}
-
-impl DerefMut for RunView {
-    fn deref_mut(&mut self) -> &mut RunFile {
-        &mut self.run
-    }
-}
-
 impl RunView {
     /// The view of a run without measurements.
-    pub fn new(run: RunFile) -> RunView {
+    pub fn new(file: RunFile) -> RunView {
         RunView {
-            run,
+            file,
             ops: Vec::new(),
             by_kind: Vec::new(),
             total: StatsRow::default(),
@@ -419,23 +404,23 @@ impl RunView {
 
     /// Whether leader stickiness was on.
     pub fn is_sticky(&self) -> bool {
-        !self.plan.disable_leader_stickiness
+        !self.file.plan.disable_leader_stickiness
     }
 
     /// Whether it ran on a simulated cluster, without sending requests.
     pub fn is_simulated(&self) -> bool {
-        self.plan.cluster.protocol == SIMULATED_PROTOCOL
+        self.file.plan.cluster.protocol == SIMULATED_PROTOCOL
     }
 
     /// Whether its latencies include those of failed requests, as in files of most other tools.
     pub fn latencies_include_failures(&self) -> bool {
         let has_only_successes = self.total.cluster.count == self.total.successes();
-        self.source.is_some() && self.total.errors() > 0 && !has_only_successes
+        self.file.source.is_some() && self.total.errors() > 0 && !has_only_successes
     }
 
     /// Whether the load was sent without a browser.
     pub fn is_native(&self) -> bool {
-        self.environment.get("client").is_some_and(|client| client == "native")
+        self.file.environment.get("client").is_some_and(|client| client == "native")
     }
 
     /// Whether a browser sent the load, so that the latencies include the browser's delays.
@@ -487,19 +472,5 @@ impl Default for LiveSnapshot {
             pending_user_actions: Vec::new(),
             target_load: 0.0,
         }
-    }
-}
-
-impl Deref for LiveSnapshot {
-    type Target = RunView;
-
-    fn deref(&self) -> &RunView {
-        &self.view
-    }
-}
-
-impl DerefMut for LiveSnapshot {
-    fn deref_mut(&mut self) -> &mut RunView {
-        &mut self.view
     }
 }

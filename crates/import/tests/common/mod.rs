@@ -74,7 +74,7 @@ impl ExpectedFigures {
         same("errors", self.errors, total.errors());
         same("timed", self.timed, total.cluster.count);
         near("rate", self.rate_per_s, total.rate_per_s);
-        near("duration", self.duration_s, view.window.measured_s);
+        near("duration", self.duration_s, view.file.window.measured_s);
         near("mean", self.mean_ms, total.cluster.mean_us / 1e3);
         near("max", self.max_ms, total.cluster.max_us as f64 / 1e3);
         let at = [self.p50_ms, self.p90_ms, self.p95_ms, self.p99_ms, self.p999_ms];

@@ -44,7 +44,7 @@ fn run_capacity_search(plan: Plan, query: &CapacityOptions) -> CapacityResult {
     let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
     let (again, view) = fwit_analysis::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again.capacity, file.capacity);
-    view.run.capacity.unwrap()
+    view.file.capacity.unwrap()
 }
 
 fn capacity_query(limit: &str, seconds: f64) -> CapacityOptions {

@@ -59,7 +59,7 @@ fn rounded_timeline(view: &RunView) -> Vec<(f64, f64, TimelineEventKind, &str)> 
         let e: &fwit_analysis::run::view::TimelineEvent = e;
         (round(e.at_s), round(e.until_s), e.kind, e.description.as_str())
     };
-    view.timeline.iter().map(event).collect()
+    view.file.timeline.iter().map(event).collect()
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn paused_leader_resumes_and_write_outage_is_reported() {
         [(8.0, 11.0, TimelineEventKind::Fault, "pause n1 for 3.00 s")]
     );
     assert!(cluster.state.paused.borrow().is_empty());
-    let leadership = view.run.leadership.unwrap();
+    let leadership = view.file.leadership.unwrap();
     let spans: Vec<_> = leadership.spans.iter().map(|s| s.node.as_deref()).collect();
     assert_eq!(spans, [Some("n1"), None, Some("n1")], "{leadership:?}");
     assert_eq!(leadership.gaps.len(), 1);
@@ -118,7 +118,7 @@ fn busy_leader_is_not_considered_unresponsive() {
     plan.load.timeout = Micros::from_secs(30.0);
     plan.load.duration = Micros::from_secs(60.0);
     let (_, view) = run_on_fake_cluster(plan, &cluster, None);
-    let leadership = view.run.leadership.unwrap();
+    let leadership = view.file.leadership.unwrap();
     let spans: Vec<_> = leadership.spans.iter().map(|s| s.node.as_deref()).collect();
     assert_eq!(spans, [Some("n1")], "{leadership:?}");
 }
@@ -139,7 +139,7 @@ fn reports_instantaneous_and_rejected_faults() {
     let (_, view) =
         run_on_fake_cluster(plan_with_fault("at 5s: step-down"), &FakeCluster::new(5.0), None);
     assert_eq!(rounded_timeline(&view), [(5.0, 5.0, TimelineEventKind::Fault, "step-down n1")]);
-    assert_eq!(view.run.leadership.unwrap().elections()[0].to.as_deref(), Some("n2"));
+    assert_eq!(view.file.leadership.unwrap().elections()[0].to.as_deref(), Some("n2"));
     let (_, view) =
         run_on_fake_cluster(plan_with_fault("at 5s: crash n3"), &FakeCluster::new(5.0), None);
     assert_eq!(rounded_timeline(&view)[0].3, "crash n3: refused with HTTP 404: no");
@@ -156,7 +156,7 @@ fn random_faults_are_reproducible_by_seed() {
     };
     let (first, second) = (run().1, run().1);
     assert_eq!(rounded_timeline(&first), rounded_timeline(&second));
-    let times = first.timeline.len();
+    let times = first.file.timeline.len();
     assert!((4..=18).contains(&times), "{times}");
 }
 

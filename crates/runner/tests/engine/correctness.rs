@@ -27,7 +27,7 @@ fn verifying_plan(clients: u32) -> Plan {
 fn verify_against_store(plan: Plan, store: FakeStore) -> (VerificationResult, FakeStore) {
     let cluster = FakeCluster::new(5.0);
     cluster.state.store.replace(Some(store));
-    let found = run_on_fake_cluster(plan, &cluster, None).1.run.verification.unwrap();
+    let found = run_on_fake_cluster(plan, &cluster, None).1.file.verification.unwrap();
     (found, cluster.state.store.take().unwrap())
 }
 
@@ -128,7 +128,7 @@ fn timed_out_write_may_or_may_not_be_applied() {
     let mut plan = verifying_plan(10);
     plan.load.timeout = Micros::from_millis(100.0);
     let (file, view) = run_on_fake_cluster(plan, &cluster, None);
-    let found = view.run.verification.unwrap();
+    let found = view.file.verification.unwrap();
     assert!(view.total.errors() > 20 && file.totals["set"].timeout > 5);
     assert_eq!(
         (found.lost_write_count(), found.stale_read_count(), found.counters.extra),

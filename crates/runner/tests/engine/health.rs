@@ -21,19 +21,19 @@ fn five_client_plan() -> Plan {
 fn reports_healthy_run_and_connection_limited_run() {
     let (_, view) = run_on_fake_cluster(five_client_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(
-        (view.health.verdict, view.health.timing_warnings.len()),
+        (view.file.health.verdict, view.file.health.timing_warnings.len()),
         (HealthVerdict::Healthy, 0),
         "{:?}",
-        view.health
+        view.file.health
     );
-    assert!(view.health.annotations.is_empty() && view.health.hints.is_empty());
+    assert!(view.file.health.annotations.is_empty() && view.file.health.hints.is_empty());
     let (_, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(20.0), None);
-    assert_eq!(view.health.verdict, HealthVerdict::ClientLimited);
+    assert_eq!(view.file.health.verdict, HealthVerdict::ClientLimited);
     assert_eq!(
-        (view.health.limits.len(), view.health.timing_warnings.len()),
+        (view.file.health.limits.len(), view.file.health.timing_warnings.len()),
         (1, 0),
         "{:?}",
-        view.health
+        view.file.health
     );
 }
 
@@ -43,9 +43,9 @@ fn warns_about_late_timers_but_not_one_late_heartbeat() {
     let (_, view) =
         run_with_coarse_clock(five_client_plan(), &FakeCluster::new(20.0), 40_000, (0, 0));
     assert!(
-        view.health.timing_warnings.iter().any(|s| s.contains("machine was busy")),
+        view.file.health.timing_warnings.iter().any(|s| s.contains("machine was busy")),
         "{:?}",
-        view.health.timing_warnings
+        view.file.health.timing_warnings
     );
     let (_, view) = run_with_coarse_clock(
         five_client_plan(),
@@ -53,8 +53,8 @@ fn warns_about_late_timers_but_not_one_late_heartbeat() {
         1_000,
         (9_000_000, 9_150_000),
     );
-    assert_eq!(view.health.timing_warnings, Vec::<String>::new());
-    let late = &view.health.annotations;
+    assert_eq!(view.file.health.timing_warnings, Vec::<String>::new());
+    let late = &view.file.health.annotations;
     assert!(
         late.len() == 1
             && late[0].kind == DisturbanceKind::Late
@@ -145,7 +145,7 @@ fn hints_that_warm_up_was_too_short() {
     // For the first ten seconds, all requests wait for the end of the stall.
     cluster.state.stall_window.set((Micros(500_000), Micros(10_000_000)));
     let (_, view) = run_on_fake_cluster(long, &cluster, None);
-    let hint = &view.health.hints[0];
+    let hint = &view.file.health.hints[0];
     let first =
         hint.strip_prefix("The first ").and_then(|h| h.split(' ').next()?.parse::<u32>().ok());
     assert!(first.is_some_and(|s| (10..=25).contains(&s)), "{hint}");

@@ -82,7 +82,7 @@ pub fn run_with_coarse_clock(
         .clock
         .block_on(run.execute(|run| {
             let live = RunReport::new(run).live_snapshot(sent.get());
-            sent.set(sent.get() + live.seconds.len());
+            sent.set(sent.get() + live.view.seconds.len());
         }))
         .unwrap()
         .unwrap();
@@ -133,13 +133,13 @@ fn stages_add_and_remove_clients_between_requests() {
         "no request is cut when the load falls"
     );
     assert!(
-        (view.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.02,
+        (view.file.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.02,
         "{:?}",
-        view.concurrency
+        view.file.concurrency
     );
     assert!(view.seconds.iter().skip(6).all(|s| (s.littles_law_ratio.unwrap() - 1.0).abs() < 0.1));
     assert_eq!((file.window.warmup_s, file.window.measured_s), (4.0, 26.0));
-    assert!(view.health.hints.is_empty(), "a load that changes is no warm-up");
+    assert!(view.file.health.hints.is_empty(), "a load that changes is no warm-up");
 }
 
 #[test]
@@ -150,7 +150,12 @@ fn an_open_ramp_keeps_its_schedule() {
     assert!((f64::from(view.seconds[9].answers) - 200.0).abs() < 60.0);
     let due = file.concurrency.due.unwrap() as f64;
     assert!((due - 1_700.0).abs() < 130.0, "{due}");
-    assert_eq!(view.health.verdict, HealthVerdict::Healthy, "{:?}", view.health.timing_warnings);
+    assert_eq!(
+        view.file.health.verdict,
+        HealthVerdict::Healthy,
+        "{:?}",
+        view.file.health.timing_warnings
+    );
 }
 
 #[test]
@@ -165,17 +170,17 @@ fn only_aborting_thresholds_stop_the_run() {
     let (file, view) =
         run_with(&["service.p50 < 50ms", "get.service.p50 < 10ms", "errors < 1%", "rate > 80/s"]);
     assert_eq!(file.ended, RunEndReason::Completed);
-    let passed: Vec<_> = view.thresholds.iter().map(|t| (t.pass, t.stopped)).collect();
+    let passed: Vec<_> = view.file.thresholds.iter().map(|t| (t.pass, t.stopped)).collect();
     assert_eq!(
         passed,
         [(Some(true), false), (Some(false), false), (Some(true), false), (Some(true), false)]
     );
-    assert!((view.thresholds[0].value.unwrap() - 30.0).abs() < 0.1);
+    assert!((view.file.thresholds[0].value.unwrap() - 30.0).abs() < 0.1);
 
     let (file, view) = run_with(&["service.p50 < 50ms", "abort: service.p50 < 10ms"]);
-    assert_eq!((file.ended, view.thresholds[1].stopped), (RunEndReason::Stopped, true));
+    assert_eq!((file.ended, view.file.thresholds[1].stopped), (RunEndReason::Stopped, true));
     assert!(file.window.measured_s < 6.0, "{:?}", file.window);
-    let message = &view.thresholds[1].value_text;
+    let message = &view.file.thresholds[1].value_text;
     assert!(
         message.contains("p50 at least 30.") && message.ends_with("the limit 10.0 ms"),
         "{message}"
@@ -183,17 +188,21 @@ fn only_aborting_thresholds_stop_the_run() {
 
     // A threshold that is not certainly exceeded does not end the run, whatever its final value is.
     let (file, view) = run_with(&["abort: rate > 99/s", "abort: errors < 1%"]);
-    assert_eq!(file.ended, RunEndReason::Completed, "{:?}", view.thresholds);
+    assert_eq!(file.ended, RunEndReason::Completed, "{:?}", view.file.thresholds);
     let (file, view) = run_with(&["abort: rate > 200/s"]);
-    assert_eq!((file.ended, view.thresholds[0].stopped), (RunEndReason::Stopped, true));
-    assert!(view.thresholds[0].value_text.contains("rate at most 1"), "{:?}", view.thresholds);
+    assert_eq!((file.ended, view.file.thresholds[0].stopped), (RunEndReason::Stopped, true));
+    assert!(
+        view.file.thresholds[0].value_text.contains("rate at most 1"),
+        "{:?}",
+        view.file.thresholds
+    );
 }
 
 #[test]
 fn high_open_rate_keeps_schedule_with_4_ms_timers() {
     let cluster = FakeCluster::new(5.0);
     let (file, view) = run_with_coarse_clock(open_model_plan(1_000.0), &cluster, 4_000, (0, 0));
-    assert!((view.concurrency.offered_per_s.unwrap() - 1_000.0).abs() < 40.0);
+    assert!((view.file.concurrency.offered_per_s.unwrap() - 1_000.0).abs() < 40.0);
     assert_eq!(
         view.total.issued + file.warmup_totals.values().map(|c| c.issued).sum::<u64>(),
         file.concurrency.due.unwrap()
@@ -202,7 +211,7 @@ fn high_open_rate_keeps_schedule_with_4_ms_timers() {
     // than 4.
     let wait = view.total.wait;
     assert!(wait.max_us <= 4_010 && (wait.mean_us - 2_000.0).abs() < 200.0, "{wait:?}");
-    assert!(view.health.timing_warnings.is_empty(), "{:?}", view.health.timing_warnings);
+    assert!(view.file.health.timing_warnings.is_empty(), "{:?}", view.file.health.timing_warnings);
 }
 
 #[test]
@@ -210,10 +219,10 @@ fn warns_when_offered_rate_is_not_reached() {
     let mut plan = open_model_plan(500.0);
     plan.cluster.nodes.iter_mut().for_each(|n| n.extra_addresses.clear());
     let (_, view) = run_on_fake_cluster(plan, &FakeCluster::new(50.0), None);
-    let warning = &view.health.timing_warnings[0];
+    let warning = &view.file.health.timing_warnings[0];
     assert!(warning.starts_with("Offered 49") || warning.starts_with("Offered 50"), "{warning}");
     assert!(warning.contains("reached 1") && warning.contains("connections"), "{warning}");
-    assert_ne!(view.health.verdict, HealthVerdict::Healthy);
+    assert_ne!(view.file.health.verdict, HealthVerdict::Healthy);
 }
 
 #[test]
@@ -228,10 +237,10 @@ fn arrivals_at_full_queue_are_dropped_and_counted() {
     // Requests that were neither issued nor dropped were still waiting when the load ended.
     assert_eq!(due - dropped - issued, 40);
     assert!(dropped > 2_000, "{dropped}");
-    assert!(view.concurrency.waiting < 41.0, "{:?}", view.concurrency);
+    assert!(view.file.concurrency.waiting < 41.0, "{:?}", view.file.concurrency);
     // With six at a time and 50 ms each, a queue of 40 takes a third of a second.
     assert!(view.total.wait.max_us < 450_000, "{:?}", view.total.wait);
-    let warning = &view.health.timing_warnings[0];
+    let warning = &view.file.health.timing_warnings[0];
     assert!(warning.contains("were dropped when they were due: 40 waited"), "{warning}");
     // With a queue that is long enough, nothing is dropped, and the file omits the field.
     plan.load.queue_max = 100_000;
@@ -249,15 +258,20 @@ fn open_load_catches_up_after_engine_stall() {
         file.totals.values().chain(file.warmup_totals.values()).map(|c| c.issued).sum();
     assert_eq!(Some(issued), file.concurrency.due, "what was due in the stall is sent after it");
     assert!(view.total.response.at_us[Percentile::P99] > 1_700_000, "{:?}", view.total.response);
-    let stalls: Vec<_> =
-        view.health.annotations.iter().filter(|a| a.kind == DisturbanceKind::StoodStill).collect();
+    let stalls: Vec<_> = view
+        .file
+        .health
+        .annotations
+        .iter()
+        .filter(|a| a.kind == DisturbanceKind::StoodStill)
+        .collect();
     assert!(
         stalls.len() == 1 && (stalls[0].until_s - stalls[0].at_s - 2.0).abs() < 0.05,
         "{stalls:?}"
     );
     assert!(
-        view.health.timing_warnings.iter().any(|s| s.contains("was frozen")),
+        view.file.health.timing_warnings.iter().any(|s| s.contains("was frozen")),
         "{:?}",
-        view.health.timing_warnings
+        view.file.health.timing_warnings
     );
 }

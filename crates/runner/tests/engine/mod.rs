@@ -68,7 +68,7 @@ fn try_run_with_api_key(
     let (sent, early_stop) = (Cell::new(0), RefCell::new(EarlyStopState::default()));
     let work = run.execute(|run| {
         let live = RunReport::new(run).live_snapshot(sent.get());
-        sent.set(sent.get() + live.seconds.len());
+        sent.set(sent.get() + live.view.seconds.len());
         RunReport::new(run).enforce_abort_thresholds(&live, &mut early_stop.borrow_mut());
     });
     let stopper = async {
@@ -99,7 +99,7 @@ fn try_run_with_api_key(
         assert_eq!(count, view.total.successes(), "{measure:?}");
     }
     // Every request that was due in the window has a response time, a bound, or failed.
-    let littles_law = view.concurrency.littles_law_ratio;
+    let littles_law = view.file.concurrency.littles_law_ratio;
     assert!(littles_law.is_none_or(|ratio| (ratio - 1.0).abs() < 0.02), "{littles_law:?}");
     Ok((file, view))
 }
@@ -125,15 +125,15 @@ fn sticky_clients_stay_on_leader_after_first_redirect() {
     assert_eq!((file.ended, view.total.errors()), (RunEndReason::Completed, 0));
     // The leader has one address, and thus six connections, for which the plan's fifty clients
     // wait.
-    assert!((5.9..6.01).contains(&view.concurrency.effective), "{:?}", view.concurrency);
-    assert!(view.concurrency.waiting > 25.0 && !view.health.limits.is_empty());
+    assert!((5.9..6.01).contains(&view.file.concurrency.effective), "{:?}", view.file.concurrency);
+    assert!(view.file.concurrency.waiting > 25.0 && !view.file.health.limits.is_empty());
     assert_eq!(cluster.state.max_in_flight.get(), 6);
     // The service time is the cluster's 5 ms, independent of the queue. The response time includes
     // the wait.
     let (service, response) = (view.total.service, view.total.response);
     assert!(service.at_us.iter().all(|v| v.abs_diff(5_000) <= 5), "{service:?}");
     assert!(response.at_us[Percentile::P50] > 25_000, "{response:?}");
-    assert!((view.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.02);
+    assert!((view.file.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.02);
 }
 
 #[test]
@@ -212,13 +212,14 @@ fn clients_fail_over_to_new_leader_and_errors_are_classified() {
     );
     assert!(view.total.outcome_count(RequestOutcome::Network) > 0);
     assert!(
-        view.errors
+        view.file
+            .errors
             .iter()
             .all(|e| matches!(e.outcome, RequestOutcome::Network | RequestOutcome::Unavailable)),
         "{:?}",
-        view.errors
+        view.file.errors
     );
-    assert!(view.errors.iter().any(|e| e.text == "Failed to fetch" && !e.samples.is_empty()));
+    assert!(view.file.errors.iter().any(|e| e.text == "Failed to fetch" && !e.samples.is_empty()));
     let after = view.seconds.iter().filter(|s| s.t_s >= 13 && s.t_s < 20);
     assert!(after.clone().count() == 7 && after.clone().all(|s| s.errors == 0 && s.answers > 500));
 }
@@ -255,15 +256,18 @@ fn slow_responses_time_out_and_late_timings_are_matched() {
     let (_, view) = run_on_fake_cluster(slow, &cluster, None);
     assert_eq!(view.total.successes(), 0);
     assert!(view.total.outcome_count(RequestOutcome::Timeout) > 500);
-    assert_eq!(view.errors[0].text, "no answer within the timeout");
+    assert_eq!(view.file.errors[0].text, "no answer within the timeout");
 
     let (_, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(20.0), None);
-    assert_eq!(view.time_sources.page_clock, 0, "late wire times are not lost");
+    assert_eq!(view.file.time_sources.page_clock, 0, "late wire times are not lost");
     let cluster = FakeCluster::new(20.0);
     cluster.state.no_timing.set(true);
     let (_, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
-    assert_eq!((view.time_sources.wire, view.time_sources.label().as_str()), (0, "page clock"));
-    assert!(view.health.timing_warnings.iter().any(|s| s.contains("page's clock")));
+    assert_eq!(
+        (view.file.time_sources.wire, view.file.time_sources.label().as_str()),
+        (0, "page clock")
+    );
+    assert!(view.file.health.timing_warnings.iter().any(|s| s.contains("page's clock")));
 }
 
 #[test]
@@ -279,7 +283,7 @@ fn published_events_are_accounted_for() {
     }
     assert!(
         file.subscribers.published > 1_000
-            && view.subscribers.delivery.at_us[Percentile::P50] > 5_000
+            && view.file.subscribers.delivery.at_us[Percentile::P50] > 5_000
     );
 
     let cluster = FakeCluster::new(5.0);
@@ -390,16 +394,20 @@ fn read_back_does_not_count_keys_found_on_retry_as_lost() {
         .iter_mut()
         .for_each(|(op, weight)| *weight = u32::from(op == "set" || op == "blob_set"));
     let (file, view) = run_on_fake_cluster(sets.clone(), &FakeCluster::new(5.0), None);
-    let whole = view.run.verification.unwrap();
+    let whole = view.file.verification.unwrap();
     let blobs = file.totals["blob_set"].ok + file.warmup_totals["blob_set"].ok;
     assert_eq!((whole.missing, whole.unchecked, whole.present), (0, 0, blobs + 1_000));
 
     let cluster = FakeCluster::new(5.0);
     cluster.state.not_found_every.set(100);
-    let lossy = run_on_fake_cluster(sets, &cluster, None).1.run.verification.unwrap();
+    let lossy = run_on_fake_cluster(sets, &cluster, None).1.file.verification.unwrap();
     assert!(lossy.late >= whole.present / 100 && lossy.missing == 0, "{lossy:?}");
     assert!(
-        run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None).1.verification.is_none()
+        run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None)
+            .1
+            .file
+            .verification
+            .is_none()
     );
 }
 
@@ -412,7 +420,7 @@ fn stop_interrupts_read_back_and_keeps_partial_results() {
     // The load ends at 22 s; reading back some 700 keys six at a time would take twelve seconds
     // more.
     let (file, view) = run_on_fake_cluster(sets, &cluster, Some(Micros(23_000_000)));
-    let read = view.run.verification.unwrap();
+    let read = view.file.verification.unwrap();
     assert_eq!(file.ended, RunEndReason::Completed);
     assert!(read.present > 60 && read.unchecked > 100 && read.missing == 0, "{read:?}");
     assert!(cluster.clock.now() < Micros(27_000_000), "{}", cluster.clock.now());

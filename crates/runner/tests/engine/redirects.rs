@@ -80,7 +80,7 @@ fn follows_redirect_to_find_leader_missing_from_status() {
     let cluster = FakeCluster::new(5.0);
     cluster.state.omits_leader.set(true);
     let (file, view) = run_on_fake_cluster(non_sticky_plan(), &cluster, None);
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     assert!(view.total.redirected > 1_000);
     assert!(file.parts.iter().filter(|p| p.redirected).all(|p| p.sums.answers > 0));
 }
@@ -90,9 +90,9 @@ fn redirect_loop_is_detected_and_reported() {
     let cluster = FakeCluster::new(5.0);
     cluster.state.redirects_in_loop.set(true);
     let (file, view) = run_on_fake_cluster(non_sticky_plan(), &cluster, None);
-    assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.errors);
-    let reported = |text: &str| view.errors.iter().any(|e| e.text.contains(text));
-    assert!(reported("n1 redirects, although it says that it leads"), "{:?}", view.errors);
+    assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.file.errors);
+    let reported = |text: &str| view.file.errors.iter().any(|e| e.text.contains(text));
+    assert!(reported("n1 redirects, although it says that it leads"), "{:?}", view.file.errors);
     let hits: u64 = cluster.state.redirects.get();
     let issued: u64 = total_issued(&file);
     assert!(hits <= 6 * issued, "{hits} redirects for {issued} requests");
@@ -104,8 +104,12 @@ fn circular_leader_reports_fail_after_five_hops() {
     cluster.state.reports_next_as_leader.set(true);
     let plan = Plan { mix: vec![("set".into(), 1)], ..non_sticky_plan() };
     let (file, view) = run_on_fake_cluster(plan, &cluster, None);
-    assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.errors);
-    assert!(view.errors.iter().any(|e| e.text.contains("sent on 5 times")), "{:?}", view.errors);
+    assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.file.errors);
+    assert!(
+        view.file.errors.iter().any(|e| e.text.contains("sent on 5 times")),
+        "{:?}",
+        view.file.errors
+    );
     let (hits, issued) = (cluster.state.redirects.get(), total_issued(&file));
     assert!(hits <= 6 * issued, "{hits} redirects for {issued} requests");
 }
@@ -119,7 +123,7 @@ fn connection_wait_does_not_count_toward_timeout() {
     let (_, view) = run_on_fake_cluster(plan, &cluster, None);
     let mean = view.total.parts.unwrap();
     assert!(mean.wait_us > 300_000.0, "{mean:?}");
-    assert_eq!(view.total.outcome_count(RequestOutcome::Timeout), 0, "{:?}", view.errors);
+    assert_eq!(view.total.outcome_count(RequestOutcome::Timeout), 0, "{:?}", view.file.errors);
 }
 
 #[test]
@@ -130,8 +134,8 @@ fn rediscovers_leader_after_it_dies() {
     let late = view.seconds.iter().filter(|s| (9..22).contains(&s.t_s));
     // n1 stays down. Clients whose node it is fail; all others are served by the new leader, n2.
     assert!(late.clone().all(|s| s.answers > 200), "{:?}", late.collect::<Vec<_>>());
-    let misled = view.errors.iter().filter(|e| e.node != "n1" && e.last_us > 9_000_000);
-    assert_eq!(misled.count(), 0, "{:?}", view.errors);
+    let misled = view.file.errors.iter().filter(|e| e.node != "n1" && e.last_us > 9_000_000);
+    assert_eq!(misled.count(), 0, "{:?}", view.file.errors);
 }
 
 #[test]
@@ -141,12 +145,12 @@ fn follows_leader_header_without_status_request() {
     let mut not_sticky = quick_plan();
     not_sticky.disable_leader_stickiness = true;
     let (_, view) = run_on_fake_cluster(not_sticky, &cluster, None);
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     assert!(view.total.redirected > 100);
     assert!(cluster.state.redirects.get() >= view.total.redirected);
     // All three nodes are asked at the start and at the end, but not in between, except for the
     // regular polls once a second.
-    let polled = 3 * view.leadership.as_ref().unwrap().polls;
+    let polled = 3 * view.file.leadership.as_ref().unwrap().polls;
     assert_eq!(cluster.state.pings.get() - polled, 6);
 }
 
@@ -160,8 +164,8 @@ fn skips_leader_discovery_if_protocol_has_none() {
     plain.cluster.protocol = std::sync::Arc::new(plain_protocol);
     let (_, view) = run_on_fake_cluster(plain, &cluster, None);
     // Writes that a follower redirects fail then, with the reason.
-    let error = view.errors.iter().find(|e| e.text.contains("names no leader"));
-    assert!(error.is_some() && view.total.successes() > 0, "{:?}", view.errors);
+    let error = view.file.errors.iter().find(|e| e.text.contains("names no leader"));
+    assert!(error.is_some() && view.total.successes() > 0, "{:?}", view.file.errors);
     assert_eq!(cluster.state.pings.get(), 0, "it is asked for `/`");
 }
 

@@ -155,7 +155,7 @@ fn run_and_verify(plan: Plan, cluster: &LeaderlessCluster) -> (RunView, Verifica
         serde_json::to_vec(&RunReport::new(&run).to_run_file(ended, &RunMetadata::default()))
             .unwrap();
     let (_, view) = run::open_run(&json).unwrap();
-    let checks = view.verification.clone().unwrap();
+    let checks = view.file.verification.clone().unwrap();
     (view, checks)
 }
 
@@ -164,7 +164,7 @@ fn compares_values_without_a_configured_value_location() {
     let cluster = LeaderlessCluster::default();
     let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.not_compared, found.unchecked), (50, 0, 0), "{found:?}");
-    assert_eq!(overall_status(&view.checks), CheckStatus::Passed, "{:?}", view.checks);
+    assert_eq!(overall_status(&view.file.checks), CheckStatus::Passed, "{:?}", view.file.checks);
     let cluster = LeaderlessCluster::default();
     cluster.state.overwritten.set(true);
     let (_, found) = run_and_verify(items_protocol_plan(), &cluster);
@@ -173,7 +173,7 @@ fn compares_values_without_a_configured_value_location() {
     cluster.state.omits_value.set(true);
     let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.not_compared), (50, 50), "{found:?}");
-    let check = |kind| view.checks.iter().find(|check| check.kind == kind).unwrap();
+    let check = |kind| view.file.checks.iter().find(|check| check.kind == kind).unwrap();
     let kept = check(CheckKind::WritesKept);
     assert!(
         kept.status == CheckStatus::Passed && kept.detail.contains("only checked for existence")
@@ -188,9 +188,9 @@ fn lagging_nodes_pass_and_diverged_nodes_fail() {
     let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.unchecked), (50, 0), "{found:?}");
     assert!(
-        found.late > 0 && overall_status(&view.checks) == CheckStatus::Passed,
+        found.late > 0 && overall_status(&view.file.checks) == CheckStatus::Passed,
         "{:?}",
-        view.checks
+        view.file.checks
     );
 
     let cluster = LeaderlessCluster::default();
@@ -205,7 +205,7 @@ fn lagging_nodes_pass_and_diverged_nodes_fail() {
     let differ = |key: &&String| (1..3).any(|node| last(node, key) != last(0, key));
     let truth = stores[0].keys().filter(differ).count() as u64;
     assert_eq!(found.differs + found.outdated + found.missing, truth, "{found:?}");
-    assert!(truth > 0 && overall_status(&view.checks) == CheckStatus::Failed);
+    assert!(truth > 0 && overall_status(&view.file.checks) == CheckStatus::Failed);
 }
 
 #[test]
@@ -222,11 +222,11 @@ fn clients_leave_a_dead_node_and_return_to_it() {
     let (failed, view, found) = run(true);
     let at_home = view.clients.iter().filter(|e| e.home == "n1").count() as u64;
     // Each client notices it once. Then only its status is requested.
-    assert_eq!(view.total.errors(), at_home, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), at_home, "{:?}", view.file.errors);
     assert!(failed <= at_home + 7, "{failed}");
     assert!(view.clients.iter().all(|e| e.latched.is_none()), "all are back at their nodes");
     let paused = |(label, _): &(String, String)| label.contains("after failed connections");
-    assert!(view.health.facts.iter().any(paused), "{:?}", view.health);
+    assert!(view.file.health.facts.iter().any(paused), "{:?}", view.file.health);
     assert_eq!((found.present, found.unchecked), (50, 0), "{found:?}");
     let (failed, view, _) = run(false);
     assert!(failed > 100 * at_home && view.total.errors() > 100 * at_home, "{failed}");
@@ -249,10 +249,10 @@ fn refused_writes_that_took_effect_are_found_except_in_browsers() {
         let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
         assert_eq!(found.refused_value_count() == 0, browser, "{found:?}");
         assert_eq!(
-            overall_status(&view.checks) != CheckStatus::Failed,
+            overall_status(&view.file.checks) != CheckStatus::Failed,
             browser,
             "{:?}",
-            view.checks
+            view.file.checks
         );
     }
 }

@@ -33,8 +33,10 @@ fn selecting_everything_matches_the_whole_run() {
 
     // With selected seconds, the numbers are the same to two digits, if nothing happened at the
     // edges.
-    let (from, to) =
-        (view.window.warmup_s as u32, (view.window.warmup_s + view.window.measured_s) as u32);
+    let (from, to) = (
+        view.file.window.warmup_s as u32,
+        (view.file.window.warmup_s + view.file.window.measured_s) as u32,
+    );
     let window = time_range_view(&file, from, to);
     let (found, expected) = (window.total.completed, all.total.completed);
     assert!(found.abs_diff(expected) * 100 < expected, "{found} {expected}");
@@ -42,7 +44,7 @@ fn selecting_everything_matches_the_whole_run() {
         let apart = (*rough as f64 - exact as f64).abs() / exact as f64;
         assert!(apart <= 0.02, "{rough} {exact}");
     }
-    assert!((window.window.measured_s - view.window.measured_s).abs() < 1e-9);
+    assert!((window.file.window.measured_s - view.file.window.measured_s).abs() < 1e-9);
     // A file has counts and means of nodes by second.
     assert_eq!((window.by_node.len(), window.by_op.len()), (all.by_node.len(), all.by_op.len()));
     let of_nodes: u64 = window.by_node.iter().map(|row| row.completed).sum();
@@ -63,9 +65,9 @@ fn a_part_is_a_run_that_can_be_saved_and_compared() {
     let of_file = extract_selection(&file, &time_range_selection(3, 9));
     let text = fwit_plan::json::to_compact_string(&of_file);
     let (again, part_view) = fwit_analysis::run::open_run(text.as_bytes()).unwrap();
-    assert_eq!((&again, part_view.id.as_str()), (&of_file, view.id.as_str()));
+    assert_eq!((&again, part_view.file.id.as_str()), (&of_file, view.file.id.as_str()));
     assert_eq!(
-        (part_view.window.warmup_s, part_view.window.measured_s, part_view.seconds.len()),
+        (part_view.file.window.warmup_s, part_view.file.window.measured_s, part_view.seconds.len()),
         (0.0, 6.0, 6)
     );
     assert_eq!(part_view.total, time_range_view(&file, 3, 9).total);

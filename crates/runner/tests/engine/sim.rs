@@ -87,7 +87,7 @@ fn two_read_groups_without_stickiness_and_one_with_it() {
     // The measured times match the parameters: mainly the network delay.
     let get = view.by_op.iter().find(|r| r.op.as_deref() == Some("get")).unwrap();
     assert!((80_000..95_000).contains(&get.service.at_us[Percentile::P50]), "{:?}", get.service);
-    assert_eq!((view.total.errors(), view.time_sources.page_clock), (0, 0));
+    assert_eq!((view.total.errors(), view.file.time_sources.page_clock), (0, 0));
 }
 
 #[test]
@@ -124,8 +124,8 @@ fn in_flight_requests_equal_clients_without_think_time() {
     plan.load.clients = 300;
     plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
     let (_, view) = run_simulation(plan);
-    assert!(view.concurrency.effective > 295.0, "{:?}", view.concurrency);
-    assert!((view.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.05);
+    assert!(view.file.concurrency.effective > 295.0, "{:?}", view.file.concurrency);
+    assert!((view.file.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.05);
 }
 
 #[test]
@@ -157,12 +157,12 @@ fn after_a_crash_there_is_a_new_leader_and_the_run_goes_on() {
         assert!(during.errors > 50 && during.answers < before.answers, "{during:?}");
         assert!(after.answers > before.answers / 2, "{after:?}");
         assert!(
-            view.nodes.iter().any(|n| n.leads == Some(true) && n.name != "n1"),
+            view.file.nodes.iter().any(|n| n.leads == Some(true) && n.name != "n1"),
             "{:?}",
-            view.nodes
+            view.file.nodes
         );
         // The subscriber at the crashed node missed the events sent meanwhile, and reconnected.
-        let [gone, stayed] = &view.subscribers.list[..] else { panic!("two subscribers") };
+        let [gone, stayed] = &view.file.subscribers.list[..] else { panic!("two subscribers") };
         assert!(
             gone.disconnects > 0 && gone.lost > 100 && gone.received > 2 * gone.lost,
             "{gone:?}"
@@ -186,7 +186,8 @@ fn a_write_without_a_majority_is_refused() {
     let share = f64::from(answers) / f64::from(answers + errors);
     assert!((share - 2.0 / 9.0).abs() < 0.02, "{share}");
     assert!(
-        view.errors
+        view.file
+            .errors
             .iter()
             .all(|e| e.text.contains("no current leader") || e.text.contains("lost the"))
     );
@@ -206,16 +207,16 @@ fn rate_limit_responds_429_with_retry_after() {
 #[test]
 fn events_are_delivered_or_counted_as_lost() {
     let (_, whole) = run_simulation(simulated_plan(preset_cluster("busy leader"), true, 30.0));
-    let published = whole.subscribers.published;
+    let published = whole.file.subscribers.published;
     assert!(published > 1_000);
-    for s in &whole.subscribers.list {
+    for s in &whole.file.subscribers.list {
         assert_eq!((s.lost, s.duplicates, s.disconnects), (0, 0, 0), "{s:?}");
     }
     let mut lossy = preset_cluster("busy leader");
     (lossy.events.loss, lossy.events.duplication) = (0.05, 0.02);
     let (_, view) = run_simulation(simulated_plan(lossy, true, 30.0));
-    for s in &view.subscribers.list {
-        let share = s.lost as f64 / view.subscribers.published as f64;
+    for s in &view.file.subscribers.list {
+        let share = s.lost as f64 / view.file.subscribers.published as f64;
         assert!((0.03..0.07).contains(&share) && s.duplicates > 5, "{s:?}");
     }
 }
@@ -301,7 +302,7 @@ fn cluster_state_persists_across_runs() {
     let leader = transport.current_leader().unwrap();
     let (file, third) = run_on_transport(&transport, simulated_plan(sim, true, 20.0), "p3");
     assert!(leader != 0 && transport.clock().now() > Micros::from_secs(66.0));
-    assert!(third.nodes[leader].leads == Some(true) && file.nodes.len() == 3);
+    assert!(third.file.nodes[leader].leads == Some(true) && file.nodes.len() == 3);
 }
 
 #[test]

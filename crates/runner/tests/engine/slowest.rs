@@ -19,7 +19,9 @@ fn names_operation_and_node_of_slow_writes() {
         assert!(found.iter().any(|text| text.ends_with(&expected)), "{seed}: {found:?}");
         for request in file.slowest.iter().filter(|r| r.op == "set").take(5) {
             assert!(request.took_us >= 200_000 && request.parts_us[3] >= 200_000, "{request:?}");
-            assert!(request.node == view.nodes[slow].name && request.key.starts_with("stress-key"));
+            assert!(
+                request.node == view.file.nodes[slow].name && request.key.starts_with("stress-key")
+            );
         }
         // Each second has its slowest request.
         let worst =

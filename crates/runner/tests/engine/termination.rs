@@ -61,8 +61,8 @@ fn final_hang_appears_in_headline_and_percentiles() {
                 && summary.censored.unwrap().answers_at_us[Percentile::P999] < 200_000
         );
     }
-    assert_eq!(view.health.timing_warnings, Vec::<String>::new(), "the instrument is healthy");
-    assert!((view.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.01);
+    assert_eq!(view.file.health.timing_warnings, Vec::<String>::new(), "the instrument is healthy");
+    assert!((view.file.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.01);
 }
 
 #[test]
@@ -92,9 +92,11 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
     let view = fwit_analysis::run::summary::build_run_view(
         &RunReport::new(&run).to_run_file(ended, &RunMetadata::default()),
     );
-    let ratio = view.concurrency.littles_law_ratio.unwrap();
+    let ratio = view.file.concurrency.littles_law_ratio.unwrap();
     assert!((ratio - 18.0 / 24.0).abs() < 0.03, "{ratio}");
-    assert!(view.health.timing_warnings.iter().any(|s| s.contains("Little's law does not hold")));
+    assert!(
+        view.file.health.timing_warnings.iter().any(|s| s.contains("Little's law does not hold"))
+    );
 }
 
 /// Browsers that share a plan start at the same time.
@@ -133,7 +135,7 @@ fn headline_reports_that_every_request_failed() {
 fn a_run_without_a_measured_request_has_no_verdict() {
     let cluster = FakeCluster::new(5.0);
     let (_, view) = run_on_fake_cluster(read_only_plan(12), &cluster, Some(Micros::from_secs(1.0)));
-    assert_eq!(view.health.verdict, HealthVerdict::NotJudged);
+    assert_eq!(view.file.health.verdict, HealthVerdict::NotJudged);
     assert_eq!(view.headlines, ["No request was measured."]);
 }
 

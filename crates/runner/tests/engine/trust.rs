@@ -59,12 +59,16 @@ fn untrusted_leader_elected_mid_run_fails_requests_and_warns() {
         let (file, view) = run_with_api_key(plan, &cluster).unwrap();
         assert_only_plan_nodes_contacted(&cluster);
         let failed = view.total.outcome_count(RequestOutcome::NotLeader);
-        assert!(failed > 100, "{:?}", view.errors);
-        let other: Vec<_> =
-            view.errors.iter().filter(|e| !e.text.ends_with(UNTRUSTED_LEADER_MESSAGE)).collect();
+        assert!(failed > 100, "{:?}", view.file.errors);
+        let other: Vec<_> = view
+            .file
+            .errors
+            .iter()
+            .filter(|e| !e.text.ends_with(UNTRUSTED_LEADER_MESSAGE))
+            .collect();
         assert!(other.is_empty(), "sticky {sticky}, mute {omits_leader}: {other:?}");
         assert!(file.nodes.iter().all(|n| !n.discovered));
-        let warnings = &view.health.timing_warnings;
+        let warnings = &view.file.health.timing_warnings;
         let expected_warning = format!(
             "Nodes name a leader at {EXTERNAL_ORIGIN}, which the plan does not name: the API key was \
              not sent there ({failed} requests failed as not leader)."
@@ -80,11 +84,11 @@ fn trusted_external_leader_receives_load() {
         cluster.state.omits_leader.set(omits_leader);
         let (file, view) =
             run_with_api_key(with_external_origin_trusted(quick_plan()), &cluster).unwrap();
-        assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+        assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
         assert!(cluster.state.bases.borrow()[EXTERNAL_LEADER_URL] > 500, "with its base path");
         let last = file.nodes.last().unwrap();
         assert_eq!((last.url.as_str(), last.discovered), (EXTERNAL_LEADER_URL, true));
-        assert!(!view.health.timing_warnings.iter().any(|s| s.contains("does not name")));
+        assert!(!view.file.health.timing_warnings.iter().any(|s| s.contains("does not name")));
     }
 }
 
@@ -104,14 +108,14 @@ fn untrusted_leader_using_a_nodes_name_gets_no_requests() {
     cluster.state.omits_leader.set(true);
     let (_, view) = run_with_api_key(quick_plan(), &cluster).unwrap();
     assert_only_plan_nodes_contacted(&cluster);
-    assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.errors);
+    assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.file.errors);
 }
 
 #[test]
 fn without_a_key_a_leader_may_be_anywhere() {
     let cluster = cluster_with_external_leader(0.0, "");
     let (_, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     assert!(cluster.state.bases.borrow()[EXTERNAL_LEADER_URL] > 500);
 }
 

@@ -104,16 +104,16 @@ fn a_merged_run_is_an_ordinary_one_in_any_order() {
     let (read, view) = fwit_analysis::run::open_run(&json).unwrap();
     assert_eq!(read, file);
     assert!(view.warnings.is_empty() && view.headlines.is_empty(), "{:?}", view.headlines);
-    assert_eq!((view.total.issued, view.subscribers.published), (issued, published));
+    assert_eq!((view.total.issued, view.file.subscribers.published), (issued, published));
     assert_eq!((view.clients.len(), view.clients[23].name.as_str()), (24, "entity-23"));
-    let started: Vec<f64> = view.browsers.iter().map(|b| b.started_s).collect();
+    let started: Vec<f64> = view.file.browsers.iter().map(|b| b.started_s).collect();
     assert_eq!(started, [0.0, 0.0, 1.2]);
-    assert_eq!(view.browsers.iter().map(|b| b.first_client).collect::<Vec<_>>(), [0, 8, 16]);
-    assert_eq!(view.browsers.iter().map(|b| b.issued).sum::<u64>(), issued);
+    assert_eq!(view.file.browsers.iter().map(|b| b.first_client).collect::<Vec<_>>(), [0, 8, 16]);
+    assert_eq!(view.file.browsers.iter().map(|b| b.issued).sum::<u64>(), issued);
     assert_eq!(view.seconds.last().unwrap().t_s, last + 1, "a second later than the others");
-    assert_eq!(view.subscribers.list.len(), 3);
-    assert_eq!(view.subscribers.list[1].node, plan_to_split().cluster.nodes[1].name);
-    assert!(view.subscribers.delivery.count > 0);
+    assert_eq!(view.file.subscribers.list.len(), 3);
+    assert_eq!(view.file.subscribers.list[1].node, plan_to_split().cluster.nodes[1].name);
+    assert!(view.file.subscribers.delivery.count > 0);
     assert_eq!(file.plan.load.clients, 24);
     assert_eq!(file.started_at, "2026-11-21T10:00:00.250Z");
     assert!(file.health.hints.iter().any(|h| h.contains("1.2 s apart")), "{:?}", file.health.hints);
@@ -143,7 +143,7 @@ fn crashed_browser_is_reported_and_its_data_merged() {
     let file = merge.into_merged_run("merged").unwrap();
     let view = build_run_view(&file);
     assert_eq!(file.ended, RunEndReason::Completed);
-    assert_eq!((view.total.issued, view.window.measured_s), (first + broken_issued, 10.0));
+    assert_eq!((view.total.issued, view.file.window.measured_s), (first + broken_issued, 10.0));
     assert!(
         file.totals.values().chain(file.warmup_totals.values()).all(|c| c.outcomes_sum_to_issued())
     );
@@ -154,7 +154,7 @@ fn crashed_browser_is_reported_and_its_data_merged() {
     );
     let hints = &file.health.hints;
     assert!(hints.iter().any(|h| h.contains("What browser 2 and 1 more wrote was not read back")));
-    assert_eq!((view.browsers[2].ended, view.browsers[2].issued), (None, 0));
+    assert_eq!((view.file.browsers[2].ended, view.file.browsers[2].issued), (None, 0));
 }
 
 /// The numbers of wrong and of correct keys that each browser's checks find, on a common cluster

@@ -96,7 +96,7 @@ pub fn run_percentile_chart(
     grouping: CurveGrouping,
 ) -> Result<OptionalChart, ChartError> {
     let all = curves_for_measure(run, measure).iter().filter(|c| c.count > 0);
-    let title = title_with_measure("Latency by percentile", run.source.is_some(), measure);
+    let title = title_with_measure("Latency by percentile", run.file.source.is_some(), measure);
     if grouping == CurveGrouping::Operation {
         let selected_curves = all.filter(|c| c.node.is_none());
         return build_percentile_chart(
@@ -133,7 +133,7 @@ pub fn selection_percentile_chart(
     let selected_curves = curves().filter(|c| !one_operation || c.op.is_some());
     let title = title_with_measure(
         "Latency by percentile, of the selection",
-        run.source.is_some(),
+        run.file.source.is_some(),
         measure,
     );
     build_percentile_chart(
@@ -193,7 +193,7 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
         }
     };
     let chart = Heatmap::new("Latency over time", x, y, grid, heat.counts.clone())?
-        .with_y_range_starting_at(run.window.warmup_s)
+        .with_y_range_starting_at(run.file.window.warmup_s)
         .with_line(line((0, "p50", DashPattern::Solid)))
         .with_line(line((1, "p99", DashPattern::Dashed)));
     Ok(some_chart(chart.with_annotations(TimelineMarks::from_run(run).to_chart_marks())))
@@ -266,7 +266,7 @@ pub fn comparison_percentile_chart(
     if curves.is_empty() {
         return Ok(None);
     }
-    let has_imported_run = runs.iter().any(|run| run.source.is_some());
+    let has_imported_run = runs.iter().any(|run| run.file.source.is_some());
     let title = title_with_measure("Latency by percentile", has_imported_run, measure);
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(signs)))
@@ -294,7 +294,7 @@ pub fn comparison_time_series_chart(
         }
     };
     let measured = |run: &RunView| -> BTreeMap<u32, Option<f64>> {
-        let first = run.window.warmup_s.ceil() as u32;
+        let first = run.file.window.warmup_s.ceil() as u32;
         let seconds = complete_seconds(run).iter().filter(|s| s.t_s >= first);
         seconds.map(|s| (s.t_s - first, value(s))).collect()
     };
@@ -309,7 +309,7 @@ pub fn comparison_time_series_chart(
         }
         TimeSeriesMetric::Latency(i, measure) => {
             let name = if i == 0 { "p50" } else { "p99" };
-            let has_imported_run = runs.iter().any(|run| run.source.is_some());
+            let has_imported_run = runs.iter().any(|run| run.file.source.is_some());
             let title = title_with_measure(&format!("{name} over time"), has_imported_run, measure);
             (title, ChartAxis::linear("latency", AxisQuantity::Micros))
         }

@@ -92,7 +92,7 @@ pub fn client_strip_chart_with_selection(
 
 /// Returns a label for each node, and the index of each client's node.
 fn group_clients_by_node(run: &RunView) -> (Vec<String>, Vec<usize>) {
-    let mut nodes: Vec<&String> = run.nodes.iter().map(|n| &n.name).collect();
+    let mut nodes: Vec<&String> = run.file.nodes.iter().map(|n| &n.name).collect();
     for client in &run.clients {
         if !nodes.contains(&client_node(client)) {
             nodes.push(client_node(client));

@@ -34,11 +34,11 @@ pub struct TimelineMarks<'a> {
 impl<'a> TimelineMarks<'a> {
     pub fn from_run(run: &'a RunView) -> TimelineMarks<'a> {
         TimelineMarks {
-            warmup_s: run.window.warmup_s,
-            annotations: &run.health.annotations,
-            timeline: &run.timeline,
-            leadership: run.leadership.as_ref(),
-            is_imported: run.source.is_some(),
+            warmup_s: run.file.window.warmup_s,
+            annotations: &run.file.health.annotations,
+            timeline: &run.file.timeline,
+            leadership: run.file.leadership.as_ref(),
+            is_imported: run.file.source.is_some(),
         }
     }
 
@@ -104,7 +104,7 @@ pub(crate) fn new_time_series_chart(
 
 /// The complete seconds of a run. An incomplete last one would look like a drop.
 pub fn complete_seconds(run: &RunView) -> &[SecondView] {
-    let end = run.window.warmup_s + run.window.measured_s + 0.05;
+    let end = run.file.window.warmup_s + run.file.window.measured_s + 0.05;
     let n = run.seconds.partition_point(|s| f64::from(s.t_s) + 1.0 <= end);
     run.seconds.get(..n).unwrap_or_default()
 }
@@ -265,7 +265,7 @@ pub fn p50_by_operation_chart(
     {
         return Ok(None);
     }
-    let title = title_with_measure("p50 by operation", run.source.is_some(), measure);
+    let title = title_with_measure("p50 by operation", run.file.source.is_some(), measure);
     let axis = ChartAxis::linear("latency", AxisQuantity::Micros);
     let seconds = complete_seconds(run);
     let mut chart = new_time_series_chart(&title, axis, seconds, TimelineMarks::from_run(run))?;

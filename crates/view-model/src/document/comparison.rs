@@ -56,10 +56,10 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
         Block::Text(TextStyle::Lead, describe_plan_differences(c)),
     ];
     lead.extend(labels.iter().zip(whole_runs).filter_map(|(label, run)| {
-        let problems = run.checks.iter().filter(|check| check.is_failed_or_unchecked());
+        let problems = run.file.checks.iter().filter(|check| check.is_failed_or_unchecked());
         let status = problems.clone().map(|check| check.status).max()?;
-        let line = checks::failed_check_headline(&run.checks)
-            .unwrap_or_else(|| checks::summarize_checks(&run.checks));
+        let line = checks::failed_check_headline(&run.file.checks)
+            .unwrap_or_else(|| checks::summarize_checks(&run.file.checks));
         let reasons =
             problems.map(|check| Block::Check(check.status, checks::describe_check(check)));
         Some(note_block(status.into(), format!("“{label}”: {line}"), reasons.collect()))
@@ -68,7 +68,7 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
         verdict::inaccurate_timing_message(runs, &labels)
             .map(|line| note_block(ColorTone::Warn, line, Vec::new())),
     );
-    let tool = |run: &RunView| run.source.as_ref().map(|source| source.tool.clone());
+    let tool = |run: &RunView| run.file.source.as_ref().map(|source| source.tool.clone());
     if runs.windows(2).any(|pair| tool(pair[0]) != tool(pair[1])) {
         let line = "Different tools made these runs. Their loads and their definitions of latency may differ.";
         lead.push(note_block(ColorTone::Warn, line, Vec::new()));
@@ -178,8 +178,10 @@ fn describe_plan_differences(c: &RunComparison) -> String {
 fn overview_table(ComparisonInput { comparison: c, runs, styles, .. }: ComparisonInput) -> Block {
     let mut heads = vec![text_column("run")];
     let name = |(i, (style, run)): (usize, (&RunStyle, &&RunView))| {
-        let about =
-            [(style.name != run.name).then_some(run.name.as_str()), (i == 0).then_some("baseline")];
+        let about = [
+            (style.name != run.file.name).then_some(run.file.name.as_str()),
+            (i == 0).then_some("baseline"),
+        ];
         let about = about.into_iter().flatten().collect::<Vec<_>>().join(" · ");
         let change = (!about.is_empty()).then_some((ColorTone::Faint, about));
         table_row![TableCell {

@@ -18,7 +18,7 @@ use crate::run::{browser_table, contradiction, event_descriptions, server_metric
 use crate::tone::ColorTone;
 
 pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
-    let sentences = run.leadership.iter().flat_map(event_descriptions::describe_leadership);
+    let sentences = run.file.leadership.iter().flat_map(event_descriptions::describe_leadership);
     let sentences = sentences
         .chain(event_descriptions::describe_redirect_cost(run))
         .chain(server_metrics::describe_memory_trends(run));
@@ -55,7 +55,7 @@ pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
 }
 
 pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
-    let Some(results) = &run.verification else { return Vec::new() };
+    let Some(results) = &run.file.verification else { return Vec::new() };
     let mut blocks = Vec::new();
     let contradictions = results.linearizable.iter().flat_map(|l| &l.contradictions);
     let mut contradiction_blocks = contradictions.enumerate().map(|(i, c)| {
@@ -88,7 +88,7 @@ pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
     if results.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unjudged > 0) {
         blocks.push(checked_reads_table(&results.reads));
     }
-    let status = overall_status(run.checks.iter().filter(|check| check.kind.is_correctness()));
+    let status = overall_status(run.file.checks.iter().filter(|check| check.kind.is_correctness()));
     if status == CheckStatus::Passed && run.event_impacts.is_empty() {
         blocks.push(hint_block("No node failed in this run. Clusters lose data mostly during faults, so check with one too."));
     }
@@ -155,16 +155,16 @@ fn findings_table(label: &str, findings: &[&VerificationFinding]) -> Block {
 pub(super) fn subscriber_blocks(run: &RunView) -> Vec<Block> {
     let mut blocks = Vec::new();
     // Files of other tools can't show whether events were lost.
-    if run.source.is_none() && !run.subscribers.list.is_empty() {
+    if run.file.source.is_none() && !run.file.subscribers.list.is_empty() {
         blocks.extend(
             subscribers::event_delivery_summary(run)
                 .map(|(tone, line)| note_block(tone, line, Vec::new())),
         );
         blocks.extend(
-            subscribers::describe_event_delivery(&run.subscribers).into_iter().map(text_block),
+            subscribers::describe_event_delivery(&run.file.subscribers).into_iter().map(text_block),
         );
     }
-    let rows = run.subscribers.list.iter().map(|s| {
+    let rows = run.file.subscribers.list.iter().map(|s| {
         table_row![
             &s.node,
             format_integer(s.received),

@@ -19,19 +19,19 @@ const MAX_LISTED_CHECKS: usize = 70;
 pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
     let mut blocks: Vec<Block> =
         run.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())).collect();
-    blocks.extend(check_list_note(&run.checks));
-    let skipped = run.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
+    blocks.extend(check_list_note(&run.file.checks));
+    let skipped = run.file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
     let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
     if !skipped.is_empty() {
         let line = format!("A capacity search skips these checks: {}.", skipped.join(", "));
         blocks.push(note_block(ColorTone::Plain, line, Vec::new()));
     }
     // With `verify`, the list of checks has the events.
-    let is_checked = run.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered);
+    let is_checked = run.file.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered);
     if let Some((tone, line)) = subscribers::event_delivery_summary(run).filter(|_| !is_checked) {
         blocks.push(note_block(tone, line, Vec::new()));
     }
-    blocks.extend(run.source.is_none().then(|| health_note(run)));
+    blocks.extend(run.file.source.is_none().then(|| health_note(run)));
     blocks
 }
 
@@ -74,9 +74,12 @@ impl From<CheckStatus> for ColorTone {
 }
 
 fn health_note(run: &RunView) -> Block {
-    let health = &run.health;
-    let has_problem =
-        run.checks.iter().any(|c| c.is_failed_or_unchecked() && c.kind != CheckKind::Threshold);
+    let health = &run.file.health;
+    let has_problem = run
+        .file
+        .checks
+        .iter()
+        .any(|c| c.is_failed_or_unchecked() && c.kind != CheckKind::Threshold);
     let tone = match health.verdict {
         // A more important warning is above it.
         _ if !run.headlines.is_empty() || has_problem => ColorTone::Plain,

@@ -26,8 +26,10 @@ pub fn live_document(
     total_s: f64,
     open_tab: ResultTab,
 ) -> Document {
-    let marks = TimelineMarks::from_run(live);
+    let marks = TimelineMarks::from_run(&live.view);
     let search = live
+        .view
+        .file
         .capacity
         .as_ref()
         .map(|found| capacity::search_progress_message(found, live.target_load));
@@ -43,10 +45,11 @@ pub fn live_document(
         Block::Control(PageControl::Load),
     ];
     if matches!(live.phase, LiveRunPhase::Measuring | LiveRunPhase::Draining) {
-        blocks.extend(lead::status_notes(live));
+        blocks.extend(lead::status_notes(&live.view));
     } else {
-        blocks
-            .extend(live.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())));
+        blocks.extend(
+            live.view.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())),
+        );
         blocks.push(note_block(
             ColorTone::Plain,
             "The warm-up is not part of the result.",
@@ -54,17 +57,17 @@ pub fn live_document(
         ));
     }
     blocks.extend(lead::node_status_blocks(
-        live,
-        (live.elapsed_us as f64) < 1e3 * live.plan.load.timeout_ms,
+        &live.view,
+        (live.elapsed_us as f64) < 1e3 * live.view.file.plan.load.timeout_ms,
     ));
     let table =
-        |by, rows| requests::latency_table(live, &[by], rows, Measure::Cluster).into_block();
-    let mut nodes = vec![table("node", &live.by_node)];
-    let sticky_clients = live.latched.iter().filter(|(_, n)| *n > 0 && live.is_sticky());
+        |by, rows| requests::latency_table(&live.view, &[by], rows, Measure::Cluster).into_block();
+    let mut nodes = vec![table("node", &live.view.by_node)];
+    let sticky_clients = live.latched.iter().filter(|(_, n)| *n > 0 && live.view.is_sticky());
     nodes.extend(
         sticky_clients.map(|(node, n)| hint_block(format!("Clients that stick to {node}: {n}."))),
     );
-    let errors = match live.errors.iter().collect::<Vec<_>>() {
+    let errors = match live.view.file.errors.iter().collect::<Vec<_>>() {
         groups if groups.is_empty() => hint_block("None so far."),
         groups => requests::error_messages_table(&groups),
     };
@@ -81,18 +84,18 @@ pub fn live_document(
             list.map(|chart| chart(seconds, marks)).into(),
         ));
     }
-    Document::new(&live.name, Vec::new(), "", blocks).with_sections(vec![
+    Document::new(&live.view.file.name, Vec::new(), "", blocks).with_sections(vec![
         new_section(
             ResultTab::Operations,
             "operations",
             "Operations",
-            vec![table("operation", &live.by_op)],
+            vec![table("operation", &live.view.by_op)],
         ),
         new_section(
             ResultTab::Operations,
             "parts",
             "Where the time goes",
-            run::latency_breakdown_blocks(live),
+            run::latency_breakdown_blocks(&live.view),
         ),
         new_section(ResultTab::Nodes, "nodes", "Nodes", nodes),
         new_section(ResultTab::Errors, "errors", "Errors", vec![errors]),
@@ -104,13 +107,13 @@ pub fn live_document(
 /// The key metrics cover the whole run so far, so the last second is added to show an outage
 /// immediately.
 fn live_metric_tiles(live: &LiveSnapshot, last: Option<&SecondView>) -> Block {
-    let mut block = lead::key_metric_tiles(live);
+    let mut block = lead::key_metric_tiles(&live.view);
     if let (Block::Tiles(tiles), Some(last)) =
         (&mut block, last.filter(|_| live.phase != LiveRunPhase::Draining))
         && let Some(throughput) = tiles.first_mut()
     {
         let pending = u64::from(live.in_flight + live.waiting);
-        if last.answers == 0 && pending > 0 && live.total.rate_per_s >= OUTAGE_MIN_RATE_PER_S {
+        if last.answers == 0 && pending > 0 && live.view.total.rate_per_s >= OUTAGE_MIN_RATE_PER_S {
             throughput.note = format!("now none: {} open", format_count(pending, "request"));
             throughput.tone = ColorTone::Bad;
         } else {
@@ -121,9 +124,14 @@ fn live_metric_tiles(live: &LiveSnapshot, last: Option<&SecondView>) -> Block {
 }
 
 fn event_blocks(live: &LiveSnapshot) -> Vec<Block> {
-    let leaders =
-        live.leadership.iter().flat_map(event_descriptions::describe_leadership).map(text_block);
-    let latest = live.timeline.iter().rev().take(MAX_LISTED_EVENTS);
+    let leaders = live
+        .view
+        .file
+        .leadership
+        .iter()
+        .flat_map(event_descriptions::describe_leadership)
+        .map(text_block);
+    let latest = live.view.file.timeline.iter().rev().take(MAX_LISTED_EVENTS);
     let latest = latest
         .map(|event| (event_descriptions::format_elapsed(event.at_s), event.description.clone()));
     let received = format!("Subscribers received {}.", format_count(live.events_received, "event"));

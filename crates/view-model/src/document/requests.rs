@@ -102,7 +102,7 @@ fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> O
 pub(super) fn by_operation_blocks(whole: &RunView, filters: RunFilters) -> Vec<Block> {
     let run = filters.selection.map_or(whole, |part| &part.run);
     let measure = filters.measure.unwrap_or(Measure::Cluster);
-    let by_fwit = whole.source.is_none();
+    let by_fwit = whole.file.source.is_none();
     let mut table = latency_table(run, &["operation"], &run.by_op, measure);
     if filters.selection.is_some_and(|part| part.selection.seconds.is_some()) {
         // Redirects are not recorded per second, so drop their column, which is the last.
@@ -129,7 +129,7 @@ pub(super) fn by_operation_blocks(whole: &RunView, filters: RunFilters) -> Vec<B
 }
 
 pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
-    if run.source.is_some() && run.nodes.len() < 2 {
+    if run.file.source.is_some() && run.file.nodes.len() < 2 {
         return Vec::new();
     }
     let (rows, others) = partition_requested_nodes(&run.by_node);
@@ -167,7 +167,7 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
     };
     let ops = [None].into_iter().chain(run.by_op.iter().map(|row| row.op.as_deref()));
     let is_traced =
-        run.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some());
+        run.file.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some());
     let mut blocks: Vec<Block> = run.slow_request_patterns.iter().map(text_block).collect();
     blocks.extend(is_traced.then_some(Block::Control(PageControl::TraceViewer)));
     blocks.push(Block::Alternatives("Requests of", ops.map(table).collect()));
@@ -184,7 +184,11 @@ pub(super) fn traffic_blocks(run: &RunView) -> Vec<Block> {
             }
         };
         let sizes = |n| {
-            table_row![format_bytes(n), per(n, run.window.measured_s), per(n, row.completed as f64)]
+            table_row![
+                format_bytes(n),
+                per(n, run.file.window.measured_s),
+                per(n, row.completed as f64)
+            ]
         };
         let name = table_row![row.op.as_deref().unwrap_or("all")];
         Some([name, sizes(row.bytes?.sent), sizes(row.bytes?.received)].concat())
@@ -206,8 +210,8 @@ pub(super) fn traffic_blocks(run: &RunView) -> Vec<Block> {
 }
 
 pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
-    if run.errors.is_empty() {
-        let warmup = run.seconds.iter().filter(|s| f64::from(s.t_s) < run.window.warmup_s);
+    if run.file.errors.is_empty() {
+        let warmup = run.seconds.iter().filter(|s| f64::from(s.t_s) < run.file.window.warmup_s);
         return vec![match warmup.map(|second| u64::from(second.errors)).sum() {
             _ if run.total.errors() > 0 => {
                 hint_block("The file does not say what the errors were.")
@@ -220,7 +224,7 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
         }];
     }
     let selection = filters.selection.map(|part| part.selection.clone()).unwrap_or_default();
-    let groups = request_errors::error_groups_in_selection(&run.errors, &selection);
+    let groups = request_errors::error_groups_in_selection(&run.file.errors, &selection);
     let is_timed = run.seconds.iter().any(|second| second.errors > 0);
     let chart = is_timed.then(|| request_errors::run_errors_chart(run, &selection.ops));
     let mut blocks = vec![charts_block(200.0, ChartSync::Time, chart.into_iter().collect())];
@@ -231,7 +235,7 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
             "These errors occurred in the selected seconds. Counts are of the whole run.",
         ));
     }
-    blocks.extend(request_errors::advice_for_errors(&run.errors).into_iter().map(text_block));
+    blocks.extend(request_errors::advice_for_errors(&run.file.errors).into_iter().map(text_block));
     blocks.push(error_messages_table(&groups));
     blocks
 }

@@ -34,8 +34,9 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         .into_iter()
         .any(|by| small_multiples::has_small_multiples(run, by));
     let multiples = has_multiples.then_some(Block::Control(PageControl::SmallMultiples));
-    let facts = simulated::measurement_facts(run).into_iter().chain(run.environment.clone());
-    let facts = Block::Facts([("id".into(), run.id.clone())].into_iter().chain(facts).collect());
+    let facts = simulated::measurement_facts(run).into_iter().chain(run.file.environment.clone());
+    let facts =
+        Block::Facts([("id".into(), run.file.id.clone())].into_iter().chain(facts).collect());
     let missing = import_source::unavailable_views(run)
         .into_iter()
         .map(|(view, reason)| (view.into(), reason));
@@ -106,7 +107,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         new_section(ResultTab::Clients, "entities", "Clients", client_blocks(run, filters))
             .ignoring_selection(),
         new_section(ResultTab::Errors, "errors", "Errors", requests::error_blocks(run, filters))
-            .with_brief(!run.errors.is_empty()),
+            .with_brief(!run.file.errors.is_empty()),
         new_section(ResultTab::Events, "events", "Leader and events", events::episode_blocks(run))
             .with_brief(!run.event_impacts.is_empty()),
         new_section(
@@ -145,18 +146,18 @@ pub fn lead_only_document(
     measure: Measure,
 ) -> Document {
     let lead = lead_blocks(run, part, measure);
-    Document::new(&run.name, messages::run_facts(run), &run.started_at, lead)
+    Document::new(&run.file.name, messages::run_facts(run), &run.file.started_at, lead)
 }
 
 /// The first sentence of the document.
 pub fn run_headline(run: &RunView) -> String {
-    checks::failed_check_headline(&run.checks).unwrap_or_else(|| run_verdict(run).headline)
+    checks::failed_check_headline(&run.file.checks).unwrap_or_else(|| run_verdict(run).headline)
 }
 
 fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) -> Vec<Block> {
     let verdict = run_verdict(run);
-    let checked = run.verification.as_ref();
-    let problem = checks::failed_check_headline(&run.checks);
+    let checked = run.file.verification.as_ref();
+    let problem = checks::failed_check_headline(&run.file.checks);
     let has_no_problem = problem.is_none();
     let (first, second) = match problem {
         Some(problem_text) => {
@@ -176,7 +177,7 @@ fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) ->
             .then_some(Block::Control(PageControl::NearReads)),
     );
     blocks.extend(lead::status_notes(run));
-    let import_warnings = run.source.iter().flat_map(|source| &source.warnings);
+    let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
     blocks.extend(combined_note_block(
         ColorTone::Warn,
         &import_warnings.chain(&run.warnings).cloned().collect::<Vec<_>>(),
@@ -184,7 +185,7 @@ fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) ->
     blocks.push(Block::Control(PageControl::ImporterChoice));
     blocks.extend(lead::node_status_blocks(run, false));
     let at_capacity =
-        run.capacity.as_ref().filter(|_| part.is_none()).and_then(lead::capacity_metric_tiles);
+        run.file.capacity.as_ref().filter(|_| part.is_none()).and_then(lead::capacity_metric_tiles);
     blocks.push(
         at_capacity.unwrap_or_else(|| lead::key_metric_tiles(part.map_or(run, |part| &part.run))),
     );
@@ -196,7 +197,7 @@ fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) ->
 /// Picks the best available chart. Imported runs and shared links may lack per-second histograms,
 /// or per-second data altogether.
 fn main_chart_block(run: &RunView, measure: Measure) -> Block {
-    let over_time = if let Some(found) = &run.capacity {
+    let over_time = if let Some(found) = &run.file.capacity {
         return chart_block(300.0, capacity::latency_by_rate_chart(found));
     } else if run.seconds.is_empty() {
         return chart_block(
@@ -219,7 +220,7 @@ fn main_chart_block(run: &RunView, measure: Measure) -> Block {
 
 pub(super) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block> {
     match &run.total.parts {
-        _ if run.source.is_some() || run.total.successes() == 0 => Vec::new(),
+        _ if run.file.source.is_some() || run.total.successes() == 0 => Vec::new(),
         None => vec![hint_block("The file does not have the parts of these response times.")],
         Some(total) => vec![
             text_block(
@@ -257,15 +258,15 @@ fn connections_table(run: &RunView) -> Block {
             node.addresses.get(1..).unwrap_or_default().join(" "),
         ]
     };
-    let rows = run.nodes.iter().map(node).collect();
+    let rows = run.file.nodes.iter().map(node).collect();
     DocumentTable::new("Addresses of the nodes", [&heads[..], &more].concat(), rows).into_block()
 }
 
 fn server_metrics_block(run: &RunView) -> Block {
-    let known = run.vitals.iter().flat_map(server_metrics::reported_server_metrics);
+    let known = run.file.vitals.iter().flat_map(server_metrics::reported_server_metrics);
     let charts = known.map(|vital| {
         server_metrics::server_metric_chart(
-            run.vitals.as_ref(),
+            run.file.vitals.as_ref(),
             TimelineMarks::from_run(run),
             vital,
         )
@@ -294,7 +295,7 @@ fn client_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
 fn distribution_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
     let mut curves = vec![charts::run_percentile_chart(run, measure, CurveGrouping::Operation)];
     curves.extend(
-        (run.nodes.len() > 1)
+        (run.file.nodes.len() > 1)
             .then(|| charts::run_percentile_chart(run, measure, CurveGrouping::Node)),
     );
     let histogram = |op: Option<&str>| {
@@ -317,12 +318,12 @@ fn time_series_block(run: &RunView, measure: Measure) -> Block {
     let has_concurrency = seconds.iter().any(|second| second.in_flight > 0.0);
     list.extend(has_concurrency.then(|| charts::concurrency_chart(seconds, marks)));
     list.push(charts::littles_law_chart(seconds, marks));
-    list.extend(run.capacity.is_some().then(|| charts::latency_heatmap(run)));
+    list.extend(run.file.capacity.is_some().then(|| charts::latency_heatmap(run)));
     charts_block(260.0, ChartSync::Time, list)
 }
 
 fn import_source_blocks(run: &RunView) -> Vec<Block> {
-    let Some(file) = &run.source else { return Vec::new() };
+    let Some(file) = &run.file.source else { return Vec::new() };
     let facts = import_source::source_badges(file)
         .into_iter()
         .map(|badge| (badge.text, badge.explanation.into()));
@@ -333,9 +334,9 @@ fn import_source_blocks(run: &RunView) -> Vec<Block> {
 }
 
 fn plan_blocks(run: &RunView) -> Vec<Block> {
-    if run.source.is_some() {
+    if run.file.source.is_some() {
         return Vec::new();
     }
-    let sentence = validate_plan(&run.plan).map(|plan| messages::describe_plan(&plan));
-    vec![text_block(sentence.unwrap_or_default()), plan_json_block(&run.plan)]
+    let sentence = validate_plan(&run.file.plan).map(|plan| messages::describe_plan(&plan));
+    vec![text_block(sentence.unwrap_or_default()), plan_json_block(&run.file.plan)]
 }

@@ -112,19 +112,20 @@ impl LibraryCard {
     /// `bytes` is the size of the run's file.
     pub fn from_run(view: &RunView, bytes: u64) -> LibraryCard {
         let cluster = &view.total.cluster;
-        let problems = view.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
+        let problems =
+            view.file.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
             about: String::new(),
             answer: crate::document::run::run_headline(view),
             version: CARD_VERSION,
-            id: view.id.clone(),
-            name: view.name.clone(),
-            started_at: view.started_at.clone(),
-            ended: view.ended,
-            measured_s: view.window.measured_s,
-            clients: view.concurrency.clients,
-            nodes: u32::try_from(view.nodes.len()).unwrap_or(u32::MAX),
+            id: view.file.id.clone(),
+            name: view.file.name.clone(),
+            started_at: view.file.started_at.clone(),
+            ended: view.file.ended,
+            measured_s: view.file.window.measured_s,
+            clients: view.file.concurrency.clients,
+            nodes: u32::try_from(view.file.nodes.len()).unwrap_or(u32::MAX),
             sticky: view.is_sticky(),
             simulated: view.is_simulated(),
             rate_per_s: view.total.rate_per_s,
@@ -135,18 +136,18 @@ impl LibraryCard {
             errors: view.total.errors(),
             error_share: view.total.error_share(),
             warning_count: u32::try_from(
-                view.health.timing_warnings.len() + view.headlines.len().max(problems),
+                view.file.health.timing_warnings.len() + view.headlines.len().max(problems),
             )
             .unwrap_or(u32::MAX),
             bytes,
-            tool: view.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
-            setting: settings_hash(&view.plan),
-            plan: fwit_plan::json::to_compact_string(&view.plan.with_defaults()),
+            tool: view.file.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
+            setting: settings_hash(&view.file.plan),
+            plan: fwit_plan::json::to_compact_string(&view.file.plan.with_defaults()),
             expires_at: String::new(),
-            labels: view.labels.clone(),
-            search_text: plan_search_text(&view.plan),
+            labels: view.file.labels.clone(),
+            search_text: plan_search_text(&view.file.plan),
         };
-        match view.capacity.as_ref().and_then(crate::run::capacity::representative_step) {
+        match view.file.capacity.as_ref().and_then(crate::run::capacity::representative_step) {
             Some(step) => LibraryCard {
                 rate_per_s: step.answers_per_s,
                 p50_us: Some(step.p50_us),
@@ -392,7 +393,8 @@ mod tests {
             |rate_per_s, p99_us| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
         let steps = vec![step(95.0, 7), step(200.0, 900)];
         let mut run = sample_run_view("r", 1.0);
-        run.capacity = Some(CapacityResult { per_s: 100.0, steps, ..CapacityResult::default() });
+        run.file.capacity =
+            Some(CapacityResult { per_s: 100.0, steps, ..CapacityResult::default() });
         assert_eq!(LibraryCard::from_run(&run, 1).p99_us, Some(7));
     }
 }

@@ -101,10 +101,10 @@ impl PublishedRun {
     /// The entry for a run. `bytes`: size of its file.
     pub fn from_run(view: &RunView, file: &str, bytes: u64) -> PublishedRun {
         PublishedRun {
-            name: view.name.clone(),
+            name: view.file.name.clone(),
             file: file.to_string(),
             bytes,
-            started_at: view.started_at.clone(),
+            started_at: view.file.started_at.clone(),
             about: describe_run(view),
             experiment: false,
         }
@@ -142,19 +142,20 @@ fn describe_run(view: &RunView) -> String {
     if view.is_simulated() {
         parts.push("simulated".to_string());
     }
-    if view.concurrency.clients > 0 {
+    if view.file.concurrency.clients > 0 {
         parts.push(format!(
             "{} clients",
-            number_format::format_integer(view.concurrency.clients.into())
+            number_format::format_integer(view.file.concurrency.clients.into())
         ));
     }
-    if !view.nodes.is_empty() {
-        parts.push(format!("{} nodes", view.nodes.len()));
+    if !view.file.nodes.is_empty() {
+        parts.push(format!("{} nodes", view.file.nodes.len()));
     }
-    parts
-        .push(messages::format_planned_duration(Micros::from_secs(view.window.measured_s.round())));
+    parts.push(messages::format_planned_duration(Micros::from_secs(
+        view.file.window.measured_s.round(),
+    )));
     parts.push(format!("{} requests", number_format::format_integer(view.total.successes())));
-    if let Some(tool) = &view.source {
+    if let Some(tool) = &view.file.source {
         parts.push(format!("from {}", tool.tool));
     }
     parts.join(", ")

@@ -18,7 +18,7 @@ pub fn describe_link_contents(run: &RunView) -> Vec<String> {
             .to_string(),
     ];
     let urls: Vec<&str> =
-        run.nodes.iter().map(|n| n.url.as_str()).filter(|u| !u.is_empty()).collect();
+        run.file.nodes.iter().map(|n| n.url.as_str()).filter(|u| !u.is_empty()).collect();
     if !urls.is_empty() && !run.is_simulated() {
         let more = match urls.len().saturating_sub(MAX_LISTED_NODES) {
             0 => String::new(),
@@ -27,10 +27,10 @@ pub fn describe_link_contents(run: &RunView) -> Vec<String> {
         let shown: Vec<&str> = urls.into_iter().take(MAX_LISTED_NODES).collect();
         lines.push(format!("Its plan names your nodes’ addresses: {}{more}.", shown.join(", ")));
     }
-    if !run.labels.is_empty() {
+    if !run.file.labels.is_empty() {
         lines.push("The run’s tags and note are in it, too.".into());
     }
-    if !run.errors.is_empty() {
+    if !run.file.errors.is_empty() {
         lines.push("So is what nodes answered where requests failed.".into());
     }
     lines
@@ -66,11 +66,11 @@ mod tests {
         assert_eq!(describe_link_contents(&run).len(), 1);
         let node =
             |i: u8| NodeRecord { url: format!("http://10.0.0.{i}"), ..NodeRecord::default() };
-        run.nodes = (1..=6).map(node).collect();
-        run.labels.note = "for Ann".into();
+        run.file.nodes = (1..=6).map(node).collect();
+        run.file.labels.note = "for Ann".into();
         let lines = describe_link_contents(&run).join(" ");
         assert!(lines.contains("http://10.0.0.4 and 2 more") && lines.contains("note"), "{lines}");
-        run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+        run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
         assert!(!describe_link_contents(&run).join(" ").contains("10.0.0"));
     }
 

@@ -23,7 +23,7 @@ pub struct LiveUpdate {
 
 impl SnapshotBuffer {
     pub fn push_snapshot(&mut self, mut snapshot: LiveSnapshot) {
-        self.seconds.append(&mut snapshot.seconds);
+        self.seconds.append(&mut snapshot.view.seconds);
         self.latest = Some(snapshot);
     }
 
@@ -54,7 +54,7 @@ mod tests {
         let seconds =
             seconds.iter().map(|&t_s| SecondView { t_s, ..SecondView::default() }).collect();
         let mut live = LiveSnapshot { elapsed_us, ..LiveSnapshot::default() };
-        live.seconds = seconds;
+        live.view.seconds = seconds;
         live
     }
 
@@ -67,7 +67,7 @@ mod tests {
         inbox.push_snapshot(sample_snapshot(3, &[1, 2]));
         let update = inbox.take_update().unwrap();
         assert_eq!(update.live.elapsed_us, 3);
-        assert!(update.live.seconds.is_empty());
+        assert!(update.live.view.seconds.is_empty());
         assert_eq!(update.seconds.iter().map(|s| s.t_s).collect::<Vec<_>>(), [0, 1, 2]);
         assert_eq!(inbox.take_update(), None);
     }

@@ -79,8 +79,8 @@ impl BrowserOverhead {
 
 /// The browser overhead in a run's latencies. `None` if it is unknown or the cluster was simulated.
 pub fn run_browser_overhead(run: &RunView) -> Option<BrowserOverhead> {
-    let calibration = run.health.calibration.as_ref().filter(|_| !run.is_simulated())?;
-    let sources = run.time_sources;
+    let calibration = run.file.health.calibration.as_ref().filter(|_| !run.is_simulated())?;
+    let sources = run.file.time_sources;
     Some(BrowserOverhead::from_calibration(calibration, sources.page_clock > sources.wire))
 }
 
@@ -143,32 +143,32 @@ mod tests {
         let mut run = sample_run_view("a", 1.0);
         let unknown = describe_browser_overhead(&run).unwrap();
         assert!(unknown.contains("is unknown") && run_browser_overhead(&run).is_none());
-        run.health.calibration = Some(sample_calibration());
+        run.file.health.calibration = Some(sample_calibration());
         assert_eq!(
             describe_browser_overhead(&run).unwrap(),
             "This browser adds about 900 µs to a request, measured at six in flight against its \
              own server."
         );
-        run.time_sources = TimeSourceCounts { wire: 1, page_clock: 1_999 };
+        run.file.time_sources = TimeSourceCounts { wire: 1, page_clock: 1_999 };
         let text = describe_browser_overhead(&run).unwrap();
         assert!(text.contains("about 4.00 ms") && text.ends_with("by the page's clock."), "{text}");
         // Older files only have the overhead of a single request.
         let old =
             BrowserCalibration { service_p50_us: None, page_p50_us: None, ..sample_calibration() };
-        run.health.calibration = Some(old);
+        run.file.health.calibration = Some(old);
         assert!(
             describe_browser_overhead(&run)
                 .unwrap()
                 .contains("610 µs to a request, measured one at a time")
         );
-        run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+        run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
         assert_eq!((describe_browser_overhead(&run), run_browser_overhead(&run)), (None, None));
     }
 
     #[test]
     fn marks_percentiles_below_ten_times_overhead() {
         let mut run = sample_run_view("a", 1.0);
-        run.health.calibration = Some(sample_calibration());
+        run.file.health.calibration = Some(sample_calibration());
         let overhead = run_browser_overhead(&run).unwrap();
         // 4, 8, 9, 20 and 50 ms, against 9 ms.
         let marks = |measure| {

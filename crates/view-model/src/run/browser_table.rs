@@ -33,7 +33,7 @@ pub struct BrowserRow {
 
 /// Notes about all browsers. Empty if the run used only one browser.
 pub fn browser_table_notes(view: &RunView) -> Vec<String> {
-    let browsers = &view.browsers;
+    let browsers = &view.file.browsers;
     let Some(within) = browsers.iter().map(|b| b.clock_within_s).max_by(f64::total_cmp) else {
         return Vec::new();
     };
@@ -47,7 +47,7 @@ pub fn browser_table_notes(view: &RunView) -> Vec<String> {
         let ms = format_three_digits(within * 1e3);
         sentences.push(format!("Their clocks were compared, to {ms} ms."));
     }
-    if !view.subscribers.list.is_empty() {
+    if !view.file.subscribers.list.is_empty() {
         sentences.push("Each subscriber hears the events of its own browser.".into());
     }
     if browsers.len() > MAX_ROWS {
@@ -61,7 +61,7 @@ pub fn browser_table_notes(view: &RunView) -> Vec<String> {
 /// The table's rows. If there are too many, unfinished browsers come first, then those with
 /// warnings.
 pub fn browser_rows(view: &RunView) -> Vec<BrowserRow> {
-    let mut list: Vec<&BrowserResult> = view.browsers.iter().collect();
+    let mut list: Vec<&BrowserResult> = view.file.browsers.iter().collect();
     if list.len() > MAX_ROWS {
         list.sort_by_key(|b| (b.is_complete(), b.health.verdict == HealthVerdict::Healthy));
     }
@@ -142,7 +142,7 @@ mod tests {
         };
         let mut dead = sample_browser(4, Some(RunEndReason::Recovered));
         dead.trouble = Some("it was killed".into());
-        view.browsers = vec![
+        view.file.browsers = vec![
             sample_browser(1, Some(RunEndReason::Completed)),
             sample_browser(2, None),
             late,
@@ -165,7 +165,7 @@ mod tests {
     #[test]
     fn truncated_table_lists_problem_browsers_first() {
         let mut view = sample_run_view("a", 1.0);
-        view.browsers = (1..=200)
+        view.file.browsers = (1..=200)
             .map(|n| sample_browser(n, (n != 150).then_some(RunEndReason::Completed)))
             .collect();
         let rows = browser_rows(&view);

@@ -32,7 +32,7 @@ pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
             members.for_each(|(i, _)| add_to_group(group.name.clone(), i));
         }
     }
-    for node in &run.nodes {
+    for node in &run.file.nodes {
         let members = run.clients.iter().enumerate().filter(|(_, e)| *client_node(e) == node.name);
         members.for_each(|(i, _)| add_to_group(format!("at {}", node.name), i));
     }
@@ -148,7 +148,7 @@ mod tests {
         };
         run.clients =
             vec![client("n1", None, 4e3), client("n2", None, 8e3), client("n2", Some("n1"), 4e3)];
-        run.nodes = ["n1", "n2"]
+        run.file.nodes = ["n1", "n2"]
             .map(|name| NodeRecord { name: name.into(), ..NodeRecord::default() })
             .to_vec();
         let groups = selectable_client_groups(&run);

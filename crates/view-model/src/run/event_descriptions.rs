@@ -16,7 +16,7 @@ const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
 /// elections count as faults.
 pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
     let of_kind = |kind| {
-        let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.window.warmup_s);
+        let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.file.window.warmup_s);
         measured.filter(|e| e.kind == kind).collect::<Vec<_>>()
     };
     let faults = [Some(TimelineEventKind::Fault), None]
@@ -24,7 +24,7 @@ pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
         .map(of_kind)
         .find(|list| !list.is_empty())?;
     let no_writes_s = |e: &EventImpact| {
-        let gaps = run.leadership.iter().flat_map(|leadership| &leadership.gaps);
+        let gaps = run.file.leadership.iter().flat_map(|leadership| &leadership.gaps);
         let near = gaps.filter(|gap| {
             gap.until_s >= e.at_s && gap.from_s <= e.until_s + MAX_FAULT_EFFECT_DELAY_S
         });

@@ -84,7 +84,7 @@ pub fn describe_latency_definition(source: &ImportSource) -> String {
 
 /// Views that the file has no data for, each with the reason.
 pub fn unavailable_views(view: &RunView) -> Vec<(&'static str, String)> {
-    let Some(source) = &view.source else { return Vec::new() };
+    let Some(source) = &view.file.source else { return Vec::new() };
     let file = "This file";
     let mut list = vec![(
         "Where the time goes",
@@ -144,7 +144,7 @@ mod tests {
             readings: Vec::new(),
         };
         let mut run = sample_run_view("a", 1.0);
-        run.source = Some(source);
+        run.file.source = Some(source);
         run
     }
 
@@ -173,7 +173,7 @@ mod tests {
     #[test]
     fn badges_name_tool_unit_and_correction() {
         let view = imported_run(LatencyDetail::Means);
-        let texts: Vec<_> = source_badges(view.source.as_ref().unwrap())
+        let texts: Vec<_> = source_badges(view.file.source.as_ref().unwrap())
             .into_iter()
             .map(|badge| badge.text)
             .collect();

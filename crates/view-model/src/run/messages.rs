@@ -223,17 +223,17 @@ pub fn health_label_and_reason(
 /// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.
 pub fn run_facts(run: &RunView) -> Vec<String> {
     let mut facts = Vec::new();
-    if let Some(source) = &run.source {
+    if let Some(source) = &run.file.source {
         let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
         return vec![tool.trim().into(), source.form.clone(), format!("from “{}”", source.file)];
     }
-    if run.capacity.is_some() {
+    if run.file.capacity.is_some() {
         facts.push("capacity search".into());
-    } else if run.concurrency.clients > 0 {
-        facts.push(pluralize(run.concurrency.clients, "client", "clients"));
+    } else if run.file.concurrency.clients > 0 {
+        facts.push(pluralize(run.file.concurrency.clients, "client", "clients"));
     }
-    facts.push(pluralize(run.nodes.len() as u32, "node", "nodes"));
-    facts.push(format_planned_duration(Micros::from_secs(run.window.measured_s)));
+    facts.push(pluralize(run.file.nodes.len() as u32, "node", "nodes"));
+    facts.push(format_planned_duration(Micros::from_secs(run.file.window.measured_s)));
     facts.push(if run.is_sticky() { "leader-sticky" } else { "not sticky" }.to_string());
     if run.is_simulated() {
         facts.push("simulated".to_string());
@@ -241,8 +241,8 @@ pub fn run_facts(run: &RunView) -> Vec<String> {
     if run.is_native() {
         facts.push("native client".to_string());
     }
-    if run.ended != RunEndReason::Completed {
-        facts.push(end_reason_label(run.ended).to_string());
+    if run.file.ended != RunEndReason::Completed {
+        facts.push(end_reason_label(run.file.ended).to_string());
     }
     facts
 }
@@ -295,11 +295,12 @@ pub fn describe_marked_disturbances(annotations: &[DisturbanceSpan]) -> Option<S
 pub fn accessible_progress_message(live: &LiveSnapshot) -> String {
     let done =
         (10 * live.elapsed_us.min(live.total_us)).checked_div(live.total_us).unwrap_or(0) * 10;
-    let errors = match live.total.errors() {
+    let errors = match live.view.total.errors() {
         0 => "no errors".to_string(),
         n => format!("{n} errors"),
     };
-    let phase = crate::page::plan_form::capitalize(phase_label(live.phase, live.plan.verify));
+    let phase =
+        crate::page::plan_form::capitalize(phase_label(live.phase, live.view.file.plan.verify));
     format!("{phase}, {done} percent done, {errors}.")
 }
 
@@ -328,13 +329,13 @@ pub fn describe_run_totals(view: &RunView) -> String {
         ),
     };
     // Files of other tools may lack the duration of a run.
-    let rate = if view.window.measured_s > 0.0 {
+    let rate = if view.file.window.measured_s > 0.0 {
         let rate = format_three_digits(view.total.rate_per_s);
-        format!(" in {}: {rate} a second", Micros::from_secs(view.window.measured_s))
+        format!(" in {}: {rate} a second", Micros::from_secs(view.file.window.measured_s))
     } else {
         String::new()
     };
-    let prefix = if view.capacity.is_some() { "All rates together: " } else { "" };
+    let prefix = if view.file.capacity.is_some() { "All rates together: " } else { "" };
     let successes_text = match view.total.successes() {
         1 => "1 answer".to_string(),
         n => format!("{} answers", crate::number_format::format_integer(n)),
@@ -361,7 +362,7 @@ mod tests {
             describe_run_totals(&view)
         );
         // Files of other tools may have the latencies of all requests.
-        view.source = Some(ImportSource {
+        view.file.source = Some(ImportSource {
             tool: "JMeter".into(),
             version: None,
             form: "CSV".into(),

@@ -46,12 +46,12 @@ pub fn notable_slowdown_factor(us: u64, all: impl Iterator<Item = u64>) -> Optio
 /// A warning if a node that received requests has a much higher RTT or latency than another.
 pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
     // Other tools also log samples without an address, such as scripts. These are not a node.
-    let is_node = |node: &&NodeRecord| run.source.is_none() || !node.url.is_empty();
+    let is_node = |node: &&NodeRecord| run.file.source.is_none() || !node.url.is_empty();
     let comparable =
         |node| row_for_node(run, node).filter(|row| row.successes() >= SLOW_NODE_MIN_SUCCESSES);
-    let rows = || run.nodes.iter().filter(is_node).filter_map(comparable);
+    let rows = || run.file.nodes.iter().filter(is_node).filter_map(comparable);
     let row = Some(node).filter(is_node).and_then(comparable)?;
-    let rtts = run.nodes.iter().filter_map(|node| node.rtt_us);
+    let rtts = run.file.nodes.iter().filter_map(|node| node.rtt_us);
     let problem = match node.rtt_us.and_then(|us| notable_slowdown_factor(us, rtts)) {
         Some(times) => format!("is {times} times further away than the nearest node"),
         // Requests to a leader, and redirected ones, are slower for other reasons.
@@ -81,7 +81,7 @@ fn row_for_node<'a>(run: &'a RunView, node: &NodeRecord) -> Option<&'a StatsRow>
 pub fn is_unresponsive(run: &RunView, node: &NodeRecord) -> bool {
     node.status_requests > 0
         && node.rtt_us.is_none()
-        && run.nodes.iter().any(|other| other.rtt_us.is_some())
+        && run.file.nodes.iter().any(|other| other.rtt_us.is_some())
         && row_for_node(run, node).is_none_or(|row| row.successes() == 0)
 }
 
@@ -123,7 +123,7 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
         if row.issued == 0 && tone == ColorTone::Plain && run.total.issued > 0 && run.is_sticky() {
             let has_all =
                 |node| row_for_node(run, node).is_some_and(|row| row.issued == run.total.issued);
-            if run.nodes.iter().any(|other| other.leads == Some(true) && has_all(other)) {
+            if run.file.nodes.iter().any(|other| other.leads == Some(true) && has_all(other)) {
                 requests += ": all clients use the leader";
             }
         }
@@ -147,7 +147,7 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
             ..NodeStatusRow::default()
         }
     };
-    let mut all: Vec<NodeStatusRow> = run.nodes.iter().map(line).collect();
+    let mut all: Vec<NodeStatusRow> = run.file.nodes.iter().map(line).collect();
     if all.len() > MAX_NODES_SHOWN {
         let rank = |line: &NodeStatusRow| (line.tone == ColorTone::Bad, !line.role.is_empty());
         all.sort_by(|a, b| {
@@ -171,8 +171,8 @@ mod tests {
     #[test]
     fn truncated_list_includes_unresponsive_node() {
         let mut run = sample_run_view("a", 1.0);
-        run.nodes = (0..20).map(|i| node_with_rtt(format!("n{i}"), Some(1_000))).collect();
-        run.nodes[19].rtt_us = None;
+        run.file.nodes = (0..20).map(|i| node_with_rtt(format!("n{i}"), Some(1_000))).collect();
+        run.file.nodes[19].rtt_us = None;
         let (shown, more) = node_status_rows(&run, false);
         assert_eq!((shown.len(), more), (8, 12));
         assert!(
@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn older_files_show_no_rtt() {
         let mut run = sample_run_view("a", 1.0);
-        run.nodes = vec![node_with_rtt("n1".into(), None), node_with_rtt("n2".into(), None)];
+        run.file.nodes = vec![node_with_rtt("n1".into(), None), node_with_rtt("n2".into(), None)];
         let (shown, _) = node_status_rows(&run, false);
         assert!(shown.iter().all(|line| line.state.is_empty() && line.tone == ColorTone::Plain));
     }

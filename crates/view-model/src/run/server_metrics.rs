@@ -89,7 +89,7 @@ pub fn reported_server_metrics(vitals: &ServerMetrics) -> Vec<ServerMetric> {
 
 /// One sentence for each node whose memory grew or shrank steadily.
 pub fn describe_memory_trends(run: &RunView) -> Vec<String> {
-    let growing = run.vitals.as_ref().map(ServerMetrics::memory_trends).unwrap_or_default();
+    let growing = run.file.vitals.as_ref().map(ServerMetrics::memory_trends).unwrap_or_default();
     growing
         .iter()
         .map(|g| {
@@ -115,7 +115,7 @@ mod tests {
         let mut run = sample_run_view("a", 1.0);
         assert!(
             server_metric_chart(
-                run.vitals.as_ref(),
+                run.file.vitals.as_ref(),
                 TimelineMarks::from_run(&run),
                 ServerMetric::Cpu
             )
@@ -137,10 +137,10 @@ mod tests {
             reported_server_metrics(&vitals),
             [ServerMetric::Memory, ServerMetric::OpenFiles]
         );
-        run.vitals = Some(vitals);
+        run.file.vitals = Some(vitals);
         assert!(
             server_metric_chart(
-                run.vitals.as_ref(),
+                run.file.vitals.as_ref(),
                 TimelineMarks::from_run(&run),
                 ServerMetric::Cpu
             )
@@ -148,7 +148,7 @@ mod tests {
             .is_none()
         );
         let drawn = server_metric_chart(
-            run.vitals.as_ref(),
+            run.file.vitals.as_ref(),
             TimelineMarks::from_run(&run),
             ServerMetric::Memory,
         )

@@ -88,7 +88,7 @@ fn estimate_experiment_wall_time_s(experiment: &Experiment) -> f64 {
 pub fn measurement_facts(run: &RunView) -> Vec<(String, String)> {
     let is_browser_fact =
         |label: &str| [BROWSER_STALL_FACT, HEARTBEAT_LAG_FACT, CALIBRATION_FACT].contains(&label);
-    let all = run.health.facts.iter();
+    let all = run.file.health.facts.iter();
     let relevant =
         all.filter(|(label, _)| !(run.is_simulated() && is_browser_fact(label))).cloned();
     concurrency_fact(run).into_iter().chain(relevant).collect()
@@ -96,10 +96,10 @@ pub fn measurement_facts(run: &RunView) -> Vec<(String, String)> {
 
 /// The mean number of requests in flight.
 fn concurrency_fact(run: &RunView) -> Option<(String, String)> {
-    let c = &run.concurrency;
+    let c = &run.file.concurrency;
     let littles_law =
         c.littles_law_ratio.map(|ratio| format!("; Little's law: {}", format_percent(ratio)));
-    let waiting = run.source.is_none().then(|| {
+    let waiting = run.file.source.is_none().then(|| {
         format!(
             " of {} clients; {} waited for a connection",
             c.clients,
@@ -176,11 +176,11 @@ mod tests {
     fn simulation_omits_browser_facts() {
         let mut run = fwit_analysis::run::sample::sample_run_view("a", 1.0);
         for label in ["stall in the browser", "lateness of the engine's heartbeat", "redirects"] {
-            run.health.facts.push((label.into(), "1".into()));
+            run.file.health.facts.push((label.into(), "1".into()));
         }
-        run.concurrency.effective = 0.0;
+        run.file.concurrency.effective = 0.0;
         assert_eq!(measurement_facts(&run).len(), 3);
-        run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+        run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
         assert_eq!(measurement_facts(&run), [("redirects".to_string(), "1".to_string())]);
     }
 

@@ -28,7 +28,7 @@ pub fn slowest_requests<'a>(
     limit: usize,
 ) -> Vec<&'a SlowRequest> {
     let mut list: Vec<&SlowRequest> =
-        run.slowest.iter().filter(|slow| op.is_none_or(|op| slow.op == op)).collect();
+        run.file.slowest.iter().filter(|slow| op.is_none_or(|op| slow.op == op)).collect();
     list.sort_by_key(|slow| (Reverse(slow.took_us), slow.at_us));
     list.truncate(limit);
     list
@@ -88,10 +88,10 @@ pub fn describe_slowest_in_second(run: &RunView, second: u32) -> Option<String> 
     let (op, node, us) = run.seconds.iter().find(|s| s.t_s == second)?.slowest.as_ref()?;
     let start_s = f64::from(second);
     let overlaps = |from: f64, until: f64| from < start_s + 1.0 && until >= start_s;
-    let elections = run.leadership.iter().flat_map(|leadership| leadership.elections());
+    let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
     let changes = elections.filter(|e| overlaps(e.at_s, e.at_s + e.no_leader_s));
     let changes = changes.map(|e| event_descriptions::describe_election_outcome(&e));
-    let events = run.timeline.iter().filter(|event| overlaps(event.at_s, event.until_s));
+    let events = run.file.timeline.iter().filter(|event| overlaps(event.at_s, event.until_s));
     let events_text: Vec<String> =
         changes.chain(events.map(|event| event.description.clone())).collect();
     let then = match events_text.as_slice() {
@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn sorts_slowest_first_across_operations() {
         let mut run = sample_run_view("a", 1.0);
-        run.slowest = vec![
+        run.file.slowest = vec![
             sample_slow_request("get", 9_000),
             sample_slow_request("get", 7_000),
             sample_slow_request("set", 8_000),
@@ -140,7 +140,7 @@ mod tests {
         assert_eq!(ops, ["get", "set"]);
         assert_eq!(slowest_requests(&run, Some("set"), 20).len(), 1);
         assert_eq!(
-            slow_request_cells(&run.slowest[0]),
+            slow_request_cells(&run.file.slowest[0]),
             [
                 "1:01",
                 "9.00 ms",
@@ -181,7 +181,7 @@ mod tests {
             kind: TimelineEventKind::Fault,
             description: words.into(),
         };
-        run.timeline = vec![event(12.5, "pause n1"), event(20.0, "pause n2")];
+        run.file.timeline = vec![event(12.5, "pause n1"), event(20.0, "pause n2")];
         assert_eq!(
             describe_slowest_in_second(&run, 12).unwrap(),
             "Slowest request at 0:12: “set” to n1, 900 ms. Then: pause n1."

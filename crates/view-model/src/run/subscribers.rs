@@ -9,9 +9,9 @@ use fwit_analysis::run::view::Percentile;
 /// The delivered and the lost events in one line. `None` without subscribers, or if the run
 /// publishes nothing.
 pub fn event_delivery_summary(run: &RunView) -> Option<(ColorTone, String)> {
-    let events = &run.subscribers;
+    let events = &run.file.subscribers;
     let publishes = run.ops.iter().any(|(_, kind)| *kind == OperationKind::Publish);
-    if run.source.is_some() || events.list.is_empty() || !publishes {
+    if run.file.source.is_some() || events.list.is_empty() || !publishes {
         return None;
     }
     let (delivered, lost) = (events.total_delivered(), events.total_lost());

@@ -155,8 +155,8 @@ mod tests {
         use fwit_analysis::run::{sample::sample_run_view, view::Measure};
         let simulated = |name: &str| {
             let mut run = sample_run_view(name, 1.0);
-            run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
-            run.plan = fwit_plan::plan::serialization::to_plan_file(
+            run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+            run.file.plan = fwit_plan::plan::serialization::to_plan_file(
                 &fwit_plan::plan::preset_plan(name).unwrap(),
             );
             run

@@ -45,7 +45,7 @@ pub struct RunVerdict {
 
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
-    if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.capacity.is_none() {
+    if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.file.capacity.is_none() {
         // The latency of the few successful requests is not representative.
         let headline =
             format!("{} of the requests failed.", format_percent(run.total.error_share()));
@@ -58,7 +58,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     if run.total.successes() == 0 {
         return RunVerdict::default();
     }
-    if let Some(found) = &run.capacity {
+    if let Some(found) = &run.file.capacity {
         let (headline, cause) =
             (capacity::capacity_headline(found), capacity::describe_bottleneck(found));
         return RunVerdict { headline, cause, suggests_near_reads: false };
@@ -67,6 +67,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     // The final leader does not explain the latency before an event.
     let leader = || describe_latency_cause(run).filter(|_| shifted.is_none());
     let slow_node = run
+        .file
         .nodes
         .iter()
         .filter(|node| node.leads != Some(true))
@@ -78,12 +79,12 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     let headline =
         describe_failing_nodes(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
     // If a fault was not injected, its apparent effect is coincidence.
-    let is_injected = run.faults.iter().all(|fault| fault.failed == 0);
+    let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
     if let Some(fault) =
         crate::run::event_descriptions::describe_worst_fault(run).filter(|_| is_injected)
     {
         // A new leader explains why the medians before and after differ.
-        let elections = run.leadership.iter().flat_map(|leadership| leadership.elections());
+        let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
         let last = elections.last().map(|last| {
             format!(" {}.", crate::run::event_descriptions::describe_election_outcome(&last))
         });
@@ -167,7 +168,10 @@ pub fn comparison_headline(runs: &[&RunView], labels: &[String]) -> Option<Strin
 pub fn inaccurate_timing_message(runs: &[&RunView], labels: &[String]) -> Option<String> {
     let is_bad = |run: &RunView| {
         !run.is_simulated()
-            && matches!(run.health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
+            && matches!(
+                run.file.health.verdict,
+                HealthVerdict::Doubtful | HealthVerdict::ClientLimited
+            )
     };
     let names = runs.iter().zip(labels).filter(|(run, _)| is_bad(run));
     let names: Vec<String> = names.map(|(_, label)| format!("“{label}”")).collect();
@@ -189,7 +193,7 @@ fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
 /// Names the nodes that did not respond, or else the node with most of the errors.
 fn describe_failing_nodes(run: &RunView) -> Option<String> {
     let silent: Vec<&NodeRecord> =
-        run.nodes.iter().filter(|node| is_unresponsive(run, node)).collect();
+        run.file.nodes.iter().filter(|node| is_unresponsive(run, node)).collect();
     if !silent.is_empty() {
         return Some(format!("{} did not answer.", format_node_names(&silent)));
     }
@@ -241,7 +245,7 @@ fn describe_median_latencies(run: &RunView) -> Option<String> {
 /// [`RunVerdict::suggests_near_reads`].
 fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
     let slowest = run.by_kind.iter().filter_map(|(_, s)| reliable_median_us(s)).max()?;
-    let leader = run.nodes.iter().find(|node| node.leads == Some(true));
+    let leader = run.file.nodes.iter().find(|node| node.leads == Some(true));
     if let Some((leader, leader_rtt_us)) = leader.and_then(|node| Some((node, node.rtt_us?)))
         && leader_rtt_us as f64 > MIN_LEADER_RTT_FRACTION * slowest as f64
     {
@@ -274,6 +278,7 @@ fn describe_distant_leader(
     slowest: u64,
 ) -> (String, bool) {
     let near: Vec<&NodeRecord> = run
+        .file
         .nodes
         .iter()
         .filter(|node| node.rtt_us.is_some_and(|us| 2 * us < leader_rtt_us))
@@ -331,7 +336,7 @@ mod tests {
         let summary = |us| LatencySummary { at_us: [us; 5], ..run.total.cluster };
         run.by_kind =
             vec![(OperationKind::Read, summary(12_000)), (OperationKind::Write, summary(600_000))];
-        run.nodes = vec![
+        run.file.nodes = vec![
             node_with_rtt("n1", Some(400_000), true),
             node_with_rtt("n2", Some(5_000), false),
             node_with_rtt("n3", Some(4_000), false),
@@ -373,9 +378,9 @@ mod tests {
     #[test]
     fn headline_starts_with_failing_node() {
         let mut run = run_with_distant_leader();
-        run.nodes[2] = node_with_rtt("n3", None, false);
+        run.file.nodes[2] = node_with_rtt("n3", None, false);
         assert!(run_verdict(&run).headline.starts_with("n3 did not answer. Reads take"));
-        run.nodes[2] = node_with_rtt("n3", Some(4_000), false);
+        run.file.nodes[2] = node_with_rtt("n3", Some(4_000), false);
         let mut outcomes = [0; RequestOutcome::COUNT];
         outcomes[RequestOutcome::Unavailable.index()] = 90;
         run.total.outcomes[RequestOutcome::Unavailable.index()] = 90;
@@ -403,7 +408,7 @@ mod tests {
     #[test]
     fn names_distant_follower_and_prefers_failures_to_latency() {
         let mut run = run_with_distant_leader();
-        run.nodes =
+        run.file.nodes =
             vec![node_with_rtt("n1", Some(2_000), true), node_with_rtt("n3", Some(250_000), false)];
         run.by_node = ["n1", "n3"]
             .map(|name| StatsRow { node: Some(name.into()), ..run.total.clone() })
@@ -461,7 +466,7 @@ mod tests {
             WriteGap { from_s: 11.9, until_s: 13.1 },
             WriteGap { from_s: 19.0, until_s: 21.0 },
         ];
-        run.leadership = Some(LeadershipHistory { gaps, ..LeadershipHistory::default() });
+        run.file.leadership = Some(LeadershipHistory { gaps, ..LeadershipHistory::default() });
         assert_eq!(
             run_verdict(&run).headline,
             "After “kill n1” at 0:12, no write was acknowledged for 1.20 s, and throughput \

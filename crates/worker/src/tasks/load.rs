@@ -199,7 +199,7 @@ struct SnapshotSender {
 impl SnapshotSender {
     fn send_snapshot(&self, port: &PagePort, run: &LiveRun<WorkerTransport, WorkerClock>) {
         let live = RunReport::new(run).live_snapshot(self.seconds_sent.get());
-        self.seconds_sent.set(self.seconds_sent.get() + live.seconds.len());
+        self.seconds_sent.set(self.seconds_sent.get() + live.view.seconds.len());
         RunReport::new(run).enforce_abort_thresholds(&live, &mut self.early_stop.borrow_mut());
         port.send_message(&FromWorker::Snapshot(Box::new(live)));
     }

@@ -99,7 +99,7 @@ fn measure_engine_rate(
     let (_, view) =
         fwit_analysis::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
     if view.total.errors() > 0 {
-        bail!("requests failed: {:?}", view.errors);
+        bail!("requests failed: {:?}", view.file.errors);
     }
     Ok(view.total.rate_per_s)
 }

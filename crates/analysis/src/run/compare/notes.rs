@@ -119,7 +119,11 @@ pub(super) fn build_comparison_notes(
     }
     for (run, header) in runs.iter().zip(headers) {
         notes.extend(
-            run.health.timing_warnings.iter().map(|warning| format!("{}: {warning}", header.label)),
+            run.file
+                .health
+                .timing_warnings
+                .iter()
+                .map(|warning| format!("{}: {warning}", header.label)),
         );
     }
     notes
@@ -132,7 +136,8 @@ fn legacy_failover_note(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Opt
             + run.total.outcome_count(RequestOutcome::Timeout)
             > 0
     };
-    let is_earlier = |run: &&RunView| run.source.is_none() && run.plan.load.failover.is_none();
+    let is_earlier =
+        |run: &&RunView| run.file.source.is_none() && run.file.plan.load.failover.is_none();
     if !runs.iter().any(failed) {
         return None;
     }
@@ -155,11 +160,12 @@ fn legacy_failover_note(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Opt
 /// Why runs from other tools are hard to compare, one sentence each.
 fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<String> {
     let mut notes = Vec::new();
-    let tool_of = |run: &RunView| run.source.as_ref().map(|s| (s.tool.clone(), s.form.clone()));
-    if runs.iter().all(|run| run.source.is_none()) {
+    let tool_of =
+        |run: &RunView| run.file.source.as_ref().map(|s| (s.tool.clone(), s.form.clone()));
+    if runs.iter().all(|run| run.file.source.is_none()) {
         return notes;
     }
-    let latency = |run: &RunView| match &run.source {
+    let latency = |run: &RunView| match &run.file.source {
         Some(source) => source.latency.clone(),
         None => "what the cluster took, redirects included; answers only".to_string(),
     };
@@ -181,7 +187,7 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
     if differ(&latency) {
         notes.push(format!("What a latency is differs. {}.", list(&latency)));
     }
-    let corrected = |run: &RunView| match run.source.as_ref().map(|s| s.corrected) {
+    let corrected = |run: &RunView| match run.file.source.as_ref().map(|s| s.corrected) {
         Some(OmissionCorrection::Corrected) => "corrected for coordinated omission".to_string(),
         Some(OmissionCorrection::Uncorrected) => "not corrected".to_string(),
         Some(OmissionCorrection::Unknown) => "the file does not say it".to_string(),
@@ -194,7 +200,7 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
             list(&corrected)
         ));
     }
-    let unit = |run: &RunView| run.source.as_ref().map_or("µs".into(), |s| s.unit.clone());
+    let unit = |run: &RunView| run.file.source.as_ref().map_or("µs".into(), |s| s.unit.clone());
     if differ(&unit) {
         notes.push(format!(
             "Times are written with different steps ({}): smaller differences are no difference.",
@@ -202,7 +208,7 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
         ));
     }
     let hops = |run: &RunView| run.total.redirected > 0;
-    if runs.iter().any(|run| run.source.is_some() && hops(run)) {
+    if runs.iter().any(|run| run.file.source.is_some() && hops(run)) {
         notes.push(
             "Some tools count each hop of a redirected request as a request of its own: their \
              rates are higher and their latencies lower by that."
@@ -210,7 +216,7 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
         );
     }
     for (run, header) in runs.iter().zip(headers) {
-        match run.source.as_ref().map(|s| s.carries) {
+        match run.file.source.as_ref().map(|s| s.carries) {
             Some(LatencyDetail::Means) => notes.push(format!(
                 "{}: its file has counts and means only, no percentiles and no spread.",
                 header.label
@@ -229,6 +235,6 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
 /// Whether the runs were timed by different clocks.
 pub(super) fn have_different_clocks(runs: &[&RunView]) -> bool {
     TimeSourceCounts::have_different_clocks(
-        runs.iter().filter_map(|run| run.time_sources.page_clock_fraction()),
+        runs.iter().filter_map(|run| run.file.time_sources.page_clock_fraction()),
     )
 }

@@ -18,12 +18,12 @@ pub struct PlanDifference {
 /// The settings in which the plans differ, except for their names.
 pub(super) fn diff_run_plans(runs: &[&RunView]) -> Vec<PlanDifference> {
     // The plan of another tool's run is not known.
-    if runs.iter().any(|run| run.source.is_some()) {
+    if runs.iter().any(|run| run.file.source.is_some()) {
         return Vec::new();
     }
     let plans: Vec<String> = runs
         .iter()
-        .map(|run| fwit_plan::json::to_compact_string(&run.plan.with_defaults()))
+        .map(|run| fwit_plan::json::to_compact_string(&run.file.plan.with_defaults()))
         .collect();
     diff_plan_json(&plans.iter().map(String::as_str).collect::<Vec<_>>())
 }

@@ -70,7 +70,7 @@ fn lists_each_plan_difference_once() {
     plan.name = "another".into();
     plan.disable_leader_stickiness = true;
     plan.cluster.nodes.truncate(2);
-    b.plan = serialization::to_plan_file(&plan);
+    b.file.plan = serialization::to_plan_file(&plan);
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     let fields: Vec<_> = c.plan_differences.iter().map(|d| d.field.as_str()).collect();
     assert_eq!(
@@ -86,9 +86,9 @@ fn notes_mention_clocks_durations_and_health_warnings() {
     let a = sample_run_view("a", 1.0);
     let mut b = sample_run_view("b", 1.0);
     assert_eq!(build_run_comparison(&[&a, &b], &[], Measure::Cluster).notes.len(), 1);
-    b.time_sources = TimeSourceCounts { wire: 0, page_clock: 5 };
-    b.window.measured_s = 40.0;
-    b.health.timing_warnings.push("the tab froze".into());
+    b.file.time_sources = TimeSourceCounts { wire: 0, page_clock: 5 };
+    b.file.window.measured_s = 40.0;
+    b.file.health.timing_warnings.push("the tab froze".into());
     let c = build_run_comparison(&[&a, &b], &["before".into(), " ".into()], Measure::Cluster);
     assert_eq!((c.runs[0].label.as_str(), c.runs[1].label.as_str()), ("before", "B"));
     assert_eq!(c.notes.len(), 4);
@@ -99,7 +99,7 @@ fn notes_mention_clocks_durations_and_health_warnings() {
 fn distinguishes_simulated_from_real_runs() {
     let simulated = |id| {
         let mut run = sample_run_view(id, 1.0);
-        run.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
+        run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
         run
     };
     let (a, b, real) = (simulated("a"), simulated("b"), sample_run_view("c", 0.5));
@@ -172,7 +172,7 @@ fn run_with_more_errors_is_not_reported_as_better() {
 fn runs_with_different_clocks_are_compared_by_response_time() {
     let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
     assert_eq!(build_run_comparison(&[&a, &b], &[], Measure::Cluster).measure, Measure::Cluster);
-    b.time_sources = TimeSourceCounts { wire: 1_900, page_clock: 100 };
+    b.file.time_sources = TimeSourceCounts { wire: 1_900, page_clock: 100 };
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     assert_eq!(c.measure, Measure::Response);
     assert!(c.notes.iter().any(|n| n.contains("by the same clock")), "{:?}", c.notes);
@@ -204,7 +204,7 @@ fn notes_explain_limits_of_comparing_imported_runs() {
             ..ReportedSummary::default()
         };
         let mut run = sample_run_view(id, 1.0);
-        run.source = Some(source);
+        run.file.source = Some(source);
         run.total.cluster = to_latency_summary(&reported);
         run.by_op.clear();
         run

@@ -109,8 +109,8 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
 fn adds_intervals_and_findings_to_a_comparison() {
     let (a, mut b, mut again) =
         (sample_run_view("a", 1.0), sample_run_view("b", 0.75), sample_run_view("again", 1.01));
-    b.plan.load.clients += 100;
-    again.name = "the same again".into();
+    b.file.plan.load.clients += 100;
+    again.file.name = "the same again".into();
     let views = [&a, &b];
     let mut comparison = build_run_comparison(&views, &[], Measure::Cluster);
     assert_eq!(comparison.control, None, "B has another setting");
@@ -119,7 +119,7 @@ fn adds_intervals_and_findings_to_a_comparison() {
         lognormal_seconds(2, 60, 3e3, 90),
         lognormal_seconds(3, 60, 4.04e3, 90),
     ]);
-    let control = ControlRun { run: None, id: "again".into(), name: again.name.clone() };
+    let control = ControlRun { run: None, id: "again".into(), name: again.file.name.clone() };
     add_intervals_to_comparison(&mut comparison, &c, Some(control));
     let p50 = comparison.metrics.iter().find(|m| m.op.is_none() && m.name == "p50").unwrap();
     let change = p50.changes[1].as_ref().unwrap();
@@ -158,7 +158,7 @@ fn adds_intervals_and_findings_to_a_comparison() {
 #[test]
 fn reports_browser_overhead_for_same_plan_in_browser_and_native() {
     let (page, mut native) = (sample_run_view("a", 1.0), sample_run_view("b", 0.75));
-    native.environment.insert("client".into(), "native".into());
+    native.file.environment.insert("client".into(), "native".into());
     let first_finding = |runs: [&RunView; 2], medians: [f64; 2]| {
         let mut c = build_run_comparison(&runs, &[], Measure::Cluster);
         let seconds = |(seed, median)| lognormal_seconds(seed, 60, median, 90);
@@ -175,7 +175,7 @@ fn reports_browser_overhead_for_same_plan_in_browser_and_native() {
     assert!(first.contains(adds) && other.contains(adds), "{first}\n{other}");
     assert!(!first_finding([&page, &page], [4e3, 3e3]).contains("browser"));
     let mut another = native.clone();
-    another.plan.load.clients += 100;
+    another.file.plan.load.clients += 100;
     assert!(!first_finding([&page, &another], [4e3, 3e3]).contains("browser"));
 }
 
@@ -183,7 +183,7 @@ fn reports_browser_overhead_for_same_plan_in_browser_and_native() {
 fn compared_run_with_first_runs_settings_is_the_control() {
     let (a, mut b, again) =
         (sample_run_view("a", 1.0), sample_run_view("b", 0.75), sample_run_view("again", 1.0));
-    b.plan.load.clients += 100;
+    b.file.plan.load.clients += 100;
     let c = build_run_comparison(&[&a, &b, &again], &[], Measure::Cluster);
     assert_eq!(c.control.map(|c| (c.run, c.id)), Some((Some(2), "again".into())));
 }

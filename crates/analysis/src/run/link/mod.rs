@@ -73,7 +73,7 @@ pub enum LinkError {
 impl RunView {
     /// Whether the run has all data that fwit records. Runs from other tools and from links do not.
     pub fn has_all_data(&self) -> bool {
-        self.source.is_none() && self.left_out.is_empty()
+        self.file.source.is_none() && self.file.left_out.is_empty()
     }
 }
 
