@@ -73,7 +73,8 @@ pub fn ExperimentSetupForm() -> impl IntoView {
         if experiment_or_show_problems(form).is_none() {
             return;
         }
-        find_addresses_before_start(plan_form, engine, notices, move || {
+        leptos::task::spawn_local(async move {
+            find_addresses_before_start(plan_form, engine, notices).await;
             let Some(experiment) = experiment_or_show_problems(form) else { return };
             if let Ok(plan) = plan_form.draft.with_untracked(PlanDraft::to_plan) {
                 plan_form.save_as_last_plan(&plan);

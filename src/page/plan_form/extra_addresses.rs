@@ -8,6 +8,7 @@ use leptos::prelude::*;
 use crate::browser::document;
 use crate::page::components::Icon;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
+use futures_channel::oneshot;
 use fwit_page_forms::address_messages::{describe_address_search, summarize_connections};
 use fwit_page_forms::extra_addresses::AddressSearchTrigger;
 use fwit_plan::plan::PlanDraft;
@@ -16,31 +17,30 @@ use fwit_view_model::page::plan_form::is_loopback_host;
 /// How long a node's address must stay unchanged in the form before the node is probed.
 pub(super) const PROBE_DEBOUNCE: Duration = Duration::from_millis(400);
 
-/// Searches for extra addresses, then calls `on_done` (immediately if no search is needed). The API
-/// key is sent only if the user requested the search.
+/// Searches for extra addresses, and writes them into the form even if the future is dropped. The
+/// API key is sent only if the user requested the search.
 fn find_extra_addresses(
     form: PlanFormState,
     engine: EngineClient,
     trigger: AddressSearchTrigger,
-    on_done: impl FnOnce() + 'static,
-) {
+) -> impl Future {
     form.resize_extra_addresses();
-    let Some(probe_plan) = untrack(|| form.address_search_plan(trigger)) else { return on_done() };
-    let key = form.entered_api_key().filter(|_| trigger == AddressSearchTrigger::UserRequest);
-    let on_probed = move |checks: &[_]| {
-        form.add_found_addresses(trigger, checks);
-        on_done();
-    };
-    engine.search_extra_addresses(&probe_plan, key, Box::new(on_probed));
+    let (done, is_done) = oneshot::channel();
+    // Without a search, `done` is dropped, which also completes the future.
+    if let Some(probe_plan) = untrack(|| form.address_search_plan(trigger)) {
+        let key = form.entered_api_key().filter(|_| trigger == AddressSearchTrigger::UserRequest);
+        let on_probed = move |checks: &[_]| {
+            form.add_found_addresses(trigger, checks);
+            let _ = done.send(());
+        };
+        engine.search_extra_addresses(&probe_plan, key, Box::new(on_probed));
+    }
+    is_done
 }
 
-/// Searches for extra addresses at the user's request, then calls `on_done`.
-pub fn find_addresses_on_request(
-    form: PlanFormState,
-    engine: EngineClient,
-    on_done: impl FnOnce() + 'static,
-) {
-    find_extra_addresses(form, engine, AddressSearchTrigger::UserRequest, on_done);
+/// Searches for extra addresses at the user's request, even if the future is dropped.
+pub fn find_addresses_on_request(form: PlanFormState, engine: EngineClient) -> impl Future {
+    find_extra_addresses(form, engine, AddressSearchTrigger::UserRequest)
 }
 
 /// The extra addresses of each node in the form.
@@ -50,22 +50,20 @@ fn extra_addresses_per_node(form: PlanFormState) -> Vec<String> {
 
 /// Searches for extra addresses before a run. The result is shown as a notice, because the page
 /// leaves the form immediately afterwards.
-pub fn find_addresses_before_start(
+pub async fn find_addresses_before_start(
     form: PlanFormState,
     engine: EngineClient,
     notices: NoticeQueue,
-    on_done: impl FnOnce() + 'static,
 ) {
     let before = extra_addresses_per_node(form);
-    find_extra_addresses(form, engine, AddressSearchTrigger::BeforeRun, move || {
-        let plan = form.draft.with_untracked(PlanDraft::to_plan);
-        if let (Ok(plan), true) = (plan, extra_addresses_per_node(form) != before) {
-            let messages =
-                form.address_cache.with_untracked(|cache| describe_address_search(&plan, cache));
-            notices.show_success(messages.join(" "));
-        }
-        on_done();
-    });
+    find_extra_addresses(form, engine, AddressSearchTrigger::BeforeRun).await;
+    if let Ok(plan) = form.draft.with_untracked(PlanDraft::to_plan)
+        && extra_addresses_per_node(form) != before
+    {
+        let messages =
+            form.address_cache.with_untracked(|cache| describe_address_search(&plan, cache));
+        notices.show_success(messages.join(" "));
+    }
 }
 
 /// Searches for extra addresses whenever the user has entered a node without any, and adapts their
@@ -96,7 +94,7 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
         }
         let on_debounced = move || {
             if may_probe && is_loopback_host(&document::page_host()) {
-                find_extra_addresses(form, engine, AddressSearchTrigger::AddressEntered, || ());
+                drop(find_extra_addresses(form, engine, AddressSearchTrigger::AddressEntered));
             } else {
                 form.resize_extra_addresses();
             }
@@ -125,7 +123,7 @@ pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
             title="Asks the nodes of this machine under names such as l1.localhost, and writes as \
                    many addresses as the clients need"
             disabled=move || busy() || !can_add.get()
-            on:click=move |_| find_addresses_on_request(form, engine, || ())
+            on:click=move |_| drop(find_addresses_on_request(form, engine))
         >
             <Icon name="add" />
             "Find extra addresses"

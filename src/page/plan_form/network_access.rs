@@ -80,44 +80,27 @@ pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
     }
 }
 
-/// Triggers the browser's permission prompt if necessary, waits for the user's decision, and calls
-/// `on_decided` with `true`. If the browser blocks the nodes, shows a notice and calls `on_decided`
-/// with `false`.
-pub fn ensure_network_access(
-    form: PlanFormState,
-    notices: NoticeQueue,
-    on_decided: impl FnOnce(bool) + 'static,
-) {
-    if form.draft.with_untracked(|d| evaluate_reachability(d, ALL_PERMISSIONS_PROMPT))
-        == ReachabilityReport::default()
-    {
-        return on_decided(true);
+/// Triggers the browser's permission prompt if necessary, and waits for the user's decision. If the
+/// browser blocks the nodes, shows a notice and returns `false`.
+pub async fn ensure_network_access(form: PlanFormState, notices: NoticeQueue) -> bool {
+    let evaluate =
+        |permissions| form.draft.with_untracked(|d| evaluate_reachability(d, permissions));
+    if evaluate(ALL_PERMISSIONS_PROMPT) == ReachabilityReport::default() {
+        return true;
     }
-    leptos::task::spawn_local(async move {
-        let current_access = async || {
-            let permissions = query_network_permissions().await;
-            form.draft.try_with_untracked(|d| evaluate_reachability(d, permissions))
-        };
-        let Some(mut access) = current_access().await else { return };
-        if !access.probe_before_start.is_empty() {
-            notices.show_success(
-                "Asking the nodes once. The browser may need your permission for that.",
-            );
-            let nodes: Vec<String> =
-                access.probe_before_start.iter().map(ToString::to_string).collect();
-            let all = join_all(nodes.iter().map(|node| document::is_reachable(node)));
-            select(pin!(all), TimeoutFuture::new(PERMISSION_PROBE_TIMEOUT_MS)).await;
-            let Some(after) = current_access().await else { return };
-            access = after;
-        }
-        match access.blocked.into_iter().next() {
-            Some(reason) => {
-                notices.show_error(reason);
-                on_decided(false);
-            }
-            None => on_decided(true),
-        }
-    });
+    let mut access = evaluate(query_network_permissions().await);
+    if !access.probe_before_start.is_empty() {
+        notices
+            .show_success("Asking the nodes once. The browser may need your permission for that.");
+        let nodes: Vec<String> =
+            access.probe_before_start.iter().map(ToString::to_string).collect();
+        let all = join_all(nodes.iter().map(|node| document::is_reachable(node)));
+        select(pin!(all), TimeoutFuture::new(PERMISSION_PROBE_TIMEOUT_MS)).await;
+        access = evaluate(query_network_permissions().await);
+    }
+    let Some(reason) = access.blocked.into_iter().next() else { return true };
+    notices.show_error(reason);
+    false
 }
 
 /// Assumes that the browser would ask for each permission.

@@ -215,7 +215,7 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let try_key = move |_| {
         drop(node_status::probe_nodes(form, engine, form.entered_api_key(), |_| true));
-        find_addresses_on_request(form, engine, || ());
+        drop(find_addresses_on_request(form, engine));
     };
     let key_error = Memo::new(move |_| form.api_key.with(|key| api_key_problem(key.trim())));
     view! {

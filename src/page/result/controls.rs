@@ -132,7 +132,11 @@ fn RerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
     };
     let with_addresses = move |_| {
         plan.with_value(|plan| form.fill_from_plan(plan));
-        find_addresses_on_request(form, engine, start);
+        let search = find_addresses_on_request(form, engine);
+        leptos::task::spawn_local(async move {
+            search.await;
+            start();
+        });
     };
     let with_fewer_clients = move |_| {
         plan.with_value(|plan| form.fill_from_plan(plan));
