@@ -1,6 +1,5 @@
 //! Access to the document: URL, title, theme, focus, and attributes that scripts read.
 
-use fwit_plan::plan::BaseUrl;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, HtmlElement, Window};
 
@@ -60,21 +59,6 @@ pub fn meta_content(name: &str) -> Option<String> {
 /// Returns whether the page is a secure context: over https, or from this machine.
 pub fn is_secure_context() -> bool {
     window().is_some_and(|w| w.is_secure_context())
-}
-
-/// Returns whether a server responds at `url`, even if CORS does not let the page read the
-/// response.
-pub async fn is_reachable(url: &str) -> bool {
-    let Some(window) = window() else { return false };
-    let init = web_sys::RequestInit::new();
-    init.set_mode(web_sys::RequestMode::NoCors);
-    init.set_cache(web_sys::RequestCache::NoStore);
-    let is_remote_http = BaseUrl::parse(url).is_ok_and(|u| !u.is_secure() && !u.is_loopback());
-    if page_origin().starts_with("https:") && is_remote_http {
-        // This makes Chromium prompt the user instead of blocking the request as mixed content.
-        let _ = js_sys::Reflect::set(&init, &"targetAddressSpace".into(), &"local".into());
-    }
-    wasm_bindgen_futures::JsFuture::from(window.fetch_with_str_and_init(url, &init)).await.is_ok()
 }
 
 /// Removes the element with this id.

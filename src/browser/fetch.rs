@@ -1,8 +1,12 @@
-//! Fetches files by URL.
+//! The page's own HTTP requests. The load is sent by the workers' `FetchTransport` instead.
 
+use fwit_plan::plan::BaseUrl;
+use gloo_net::http::Request;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{Blob, RequestCache, RequestCredentials, RequestInit, Response};
+use web_sys::{Blob, RequestCache, RequestCredentials, RequestInit, RequestMode, Response};
+
+use super::document::page_origin;
 
 /// Fetches a text of at most `max_bytes` bytes. The browser revalidates its cached copy with the
 /// server.
@@ -23,24 +27,36 @@ pub async fn fetch_blob(url: &str) -> Result<Blob, String> {
 }
 
 async fn fetch_with_cache_mode(url: &str, cache: RequestCache) -> Result<Blob, String> {
-    let window = web_sys::window().ok_or("There is no window.")?;
-    let init = RequestInit::new();
-    init.set_cache(cache);
-    init.set_credentials(RequestCredentials::Omit);
-    let response = JsFuture::from(window.fetch_with_str_and_init(url, &init)).await.map_err(|_| {
+    let request = Request::get(url).cache(cache).credentials(RequestCredentials::Omit);
+    let response = request.send().await.map_err(|_| {
         format!(
             "The browser could not fetch it. Is the address right, does its server run, and does \
              it let this page read it (“Access-Control-Allow-Origin: {}”)?",
-            super::document::page_origin()
+            page_origin()
         )
     })?;
-    let response: Response = response.dyn_into().map_err(|_| "That is no answer.")?;
     if !response.ok() {
         return Err(format!("Its server answered {}.", response.status()));
     }
-    let blob = response.blob().map_err(|error| super::describe_js_error(&error))?;
+    // gloo-net would copy the body into memory, where a large file may not fit.
+    let blob = Response::from(response).blob().map_err(|error| super::describe_js_error(&error))?;
     let blob = JsFuture::from(blob)
         .await
         .map_err(|error| format!("It broke off: {}.", super::describe_js_error(&error)))?;
     blob.dyn_into().map_err(|_| "That is no file.".into())
+}
+
+/// Returns whether a server responds at this URL, even if the page may not read the response.
+pub async fn is_reachable(url: &str) -> bool {
+    // gloo-net's builder has no setter for `targetAddressSpace`.
+    let init = RequestInit::new();
+    init.set_mode(RequestMode::NoCors);
+    init.set_cache(RequestCache::NoStore);
+    let is_remote_http = BaseUrl::parse(url).is_ok_and(|u| !u.is_secure() && !u.is_loopback());
+    if page_origin().starts_with("https:") && is_remote_http {
+        // This makes Chromium prompt the user instead of blocking the request as mixed content.
+        let _ = js_sys::Reflect::set(&init, &"targetAddressSpace".into(), &"local".into());
+    }
+    let Ok(request) = web_sys::Request::new_with_str_and_init(url, &init) else { return false };
+    Request::from(request).send().await.is_ok()
 }

@@ -3,9 +3,10 @@
 
 use std::cell::{Cell, RefCell};
 
+use gloo_net::http::Request;
 use gloo_timers::future::TimeoutFuture;
 use js_sys::{Array, Promise, WebAssembly};
-use wasm_bindgen::{JsCast as _, JsValue};
+use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
 use web_sys::{Event, Response, Url};
 
@@ -49,16 +50,22 @@ pub async fn load_start_message() -> Result<Array, JsValue> {
 }
 
 async fn fetch_and_compile() -> Result<JsValue, JsValue> {
-    let request =
-        web_sys::window().ok_or("there is no window")?.fetch_with_str(&asset_url(WASM_FILE)?);
-    let response: Response = JsFuture::from(request.clone()).await?.unchecked_into();
+    let response =
+        Request::get(&asset_url(WASM_FILE)?).send().await.map_err(|error| match error {
+            gloo_net::Error::JsError(error) => error.message,
+            other => other.to_string(),
+        })?;
     if !response.ok() {
         return Err(format!("{WASM_FILE}: the host answered {}", response.status()).into());
     }
     // Browsers compile during the download only if the host sends this type.
-    let compiled = match response.headers().get("content-type")?.as_deref() {
-        Some("application/wasm") => WebAssembly::compile_streaming(&request),
-        _ => WebAssembly::compile(&JsFuture::from(response.array_buffer()?).await?),
+    let is_streamable =
+        response.headers().get("content-type").as_deref() == Some("application/wasm");
+    let response = Response::from(response);
+    let compiled = if is_streamable {
+        WebAssembly::compile_streaming(&Promise::resolve(&JsValue::from(response)))
+    } else {
+        WebAssembly::compile(&JsFuture::from(response.array_buffer()?).await?)
     };
     JsFuture::from(compiled).await
 }

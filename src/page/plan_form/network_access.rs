@@ -7,7 +7,7 @@ use futures_util::future::{join_all, select};
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
-use crate::browser::{document, permissions};
+use crate::browser::{document, fetch, permissions};
 use crate::page::state::{NoticeQueue, PlanFormState};
 use fwit_page_forms::reachability::{
     IpAddressSpace, PermissionState, ReachabilityReport, check_reachability,
@@ -94,7 +94,7 @@ pub async fn ensure_network_access(form: PlanFormState, notices: NoticeQueue) ->
             .show_success("Asking the nodes once. The browser may need your permission for that.");
         let nodes: Vec<String> =
             access.probe_before_start.iter().map(ToString::to_string).collect();
-        let all = join_all(nodes.iter().map(|node| document::is_reachable(node)));
+        let all = join_all(nodes.iter().map(|node| fetch::is_reachable(node)));
         select(pin!(all), TimeoutFuture::new(PERMISSION_PROBE_TIMEOUT_MS)).await;
         access = evaluate(query_network_permissions().await);
     }

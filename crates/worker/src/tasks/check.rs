@@ -5,9 +5,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 
 use futures_util::future::join_all;
-use js_sys::Reflect;
-use wasm_bindgen_futures::JsFuture;
-use web_sys::{DedicatedWorkerGlobalScope, RequestCache, RequestInit, RequestMode};
+use web_sys::{DedicatedWorkerGlobalScope, RequestCache, RequestMode, ResponseType};
 
 use super::PagePort;
 use crate::browser::clock::BrowserClock;
@@ -18,6 +16,7 @@ use fwit_engine::environment::{Clock, TimingAvailability, Transport, TransportRe
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
+use gloo_net::http::Request;
 
 /// Timings of requests to any address, by ticket.
 type TimingsByTicket = RefCell<HashMap<u64, Option<NetworkTiming>>>;
@@ -192,8 +191,7 @@ async fn probe_address(
     }
     if !facts.readable && options.tries_no_cors {
         let status_url = format!("{base}{}", facts.path);
-        let responds =
-            with_timeout(clock, timeout, responds_to_no_cors_request(scope, &status_url)).await;
+        let responds = with_timeout(clock, timeout, responds_to_no_cors_request(&status_url)).await;
         facts.reachable = facts.hidden_redirect || responds == Some(true);
     }
     facts
@@ -217,13 +215,7 @@ async fn wait_for_timing(
 }
 
 /// Returns whether the address responds at all. The page may not read the response to this request.
-async fn responds_to_no_cors_request(scope: &DedicatedWorkerGlobalScope, url: &str) -> bool {
-    let init = RequestInit::new();
-    init.set_mode(RequestMode::NoCors);
-    init.set_cache(RequestCache::NoStore);
-    let Ok(response) = JsFuture::from(scope.fetch_with_str_and_init(url, &init)).await else {
-        return false;
-    };
-    let kind = Reflect::get(&response, &"type".into()).ok().and_then(|t| t.as_string());
-    kind.is_some_and(|kind| kind == "opaque")
+async fn responds_to_no_cors_request(url: &str) -> bool {
+    let request = Request::get(url).mode(RequestMode::NoCors).cache(RequestCache::NoStore);
+    request.send().await.is_ok_and(|response| response.type_() == ResponseType::Opaque)
 }
