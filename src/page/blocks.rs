@@ -97,7 +97,9 @@ fn render_block(block: Memo<Option<Block>>, interaction: DocumentInteraction) ->
         }
         _ => {
             let html = move || {
-                block.with(|block| block.as_ref().map(html::render_leaf_block).unwrap_or_default())
+                block
+                    .with(|block| block.as_ref().map(html::render_leaf_block).unwrap_or_default())
+                    .into_string()
             };
             view! { <div inner_html=html></div> }.into_any()
         }
@@ -111,7 +113,7 @@ fn render_note(note: Memo<StatusNote>, interaction: DocumentInteraction) -> AnyV
             data-verdict=move || note.read().health
             open=move || note.read().shows_reasons()
         >
-            <summary inner_html=move || note.with(html::render_note_line)></summary>
+            <summary inner_html=move || note.with(html::render_note_line).into_string()></summary>
             {render_blocks(Arc::new(move || note.get().reasons), interaction)}
         </details>
     }
@@ -168,7 +170,8 @@ fn render_table(table: Memo<DocumentTable>) -> AnyView {
     let order = RwSignal::new(None::<(usize, bool)>);
     let heads = Memo::new(move |_| table.read().headers.clone());
     let heading = move |(column, head): (usize, ColumnHeader)| {
-        let (class, text) = (html::column_css_class(&head), html::render_column_header(&head));
+        let (class, text) =
+            (html::column_css_class(&head), html::render_column_header(&head).into_string());
         if !head.is_sortable {
             return view! { <th scope="col" class=class inner_html=text></th> }.into_any();
         }
@@ -191,7 +194,7 @@ fn render_table(table: Memo<DocumentTable>) -> AnyView {
         if let Some((column, descending)) = order.get() {
             table.sort_by_column(column, descending);
         }
-        html::render_table_rows(&table, &table.rows)
+        html::render_table_rows(&table, &table.rows).into_string()
     };
     let label = move || table.read().label.clone();
     view! {
@@ -201,7 +204,7 @@ fn render_table(table: Memo<DocumentTable>) -> AnyView {
                     <tr>{move || heads.get().into_iter().enumerate().map(heading).collect_view()}</tr>
                 </thead>
                 <tbody inner_html=rows></tbody>
-                <tfoot inner_html=move || table.with(|t| html::render_table_rows(t, t.total.as_slice()))></tfoot>
+                <tfoot inner_html=move || table.with(|t| html::render_table_rows(t, t.total.as_slice())).into_string()></tfoot>
             </table>
         </div>
     }

@@ -11,9 +11,12 @@ use fwit_chart::{legend_symbol, svg};
 use fwit_plan::json;
 use fwit_plan::secret::redact_secrets_in_json;
 use fwit_run_file::format::RunFile;
-use fwit_view_model::document::html::{self, escape_html, text_element};
+use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
 use fwit_view_model::document::{Block, ChartPanel, Document, DocumentTable};
+use maud::{Markup, PreEscaped, html};
 use std::io::Write as _;
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 const REPORT_CSS: &str = concat!(
     include_str!("../../../style/tokens.css"),
@@ -38,39 +41,63 @@ pub(crate) fn embed_run_in_report(report: &str, run: &RunFile) -> String {
     // Writing to memory does not fail.
     let packed = packed.write_all(run.as_bytes()).and_then(|()| packed.finish());
     let data = BASE64.encode(packed.unwrap_or_default());
-    report.replacen("</body>", &format!("<template id=\"fwit-run\">{data}</template>\n</body>"), 1)
+    let template = html! { template id="fwit-run" { (data) } }.into_string();
+    report.replacen("</body>", &format!("{template}\n</body>"), 1)
 }
 
 pub fn render_html_report(document: &Document) -> String {
-    let mut writer = HtmlRenderer::default();
-    let lead = writer.render_blocks(&document.lead);
-    let (mut contents, mut sections) = (String::new(), String::new());
-    for section in &document.sections {
-        let (id, heading, body) =
-            (section.id, escape_html(section.heading), writer.render_blocks(&section.blocks));
-        if !body.is_empty() {
-            contents += &format!("<a href=\"#{id}\">{heading}</a>\n");
-            sections += &format!(
-                "<section id=\"{id}\" class=\"panel blocks\">\n<h2>{heading}</h2>\n{body}</section>\n"
-            );
+    let mut renderer = HtmlRenderer::default();
+    let lead = renderer.render_blocks(&document.lead);
+    let sections: Vec<_> = document
+        .sections
+        .iter()
+        .map(|section| (section, renderer.render_blocks(&section.blocks)))
+        .filter(|(_, body)| !body.0.is_empty())
+        .collect();
+    // The line feeds keep the file readable as text.
+    let report = html! {
+        (PreEscaped("<!doctype html>\n"))
+        html lang="en" { "\n"
+            (render_head(&document.title)) "\n"
+            body { "\n"
+                main { "\n"
+                    header.view-head {
+                        h1 { (UntrustedText(&document.title)) }
+                        (render_paragraph(Some("hint"), &document.byline()))
+                    } "\n"
+                    div.blocks.first-screen { "\n" (lead) } "\n"
+                    nav.row aria-label="Contents" { "\n"
+                        @for (section, _) in &sections {
+                            a href={ "#" (section.id) } { (section.heading) } "\n"
+                        }
+                    } "\n"
+                    @for (section, body) in &sections {
+                        section id=(section.id) class="panel blocks" { "\n"
+                            h2 { (section.heading) } "\n"
+                            (body)
+                        } "\n"
+                    }
+                    footer.hint { "Written by fwit " (VERSION) "." } "\n"
+                } "\n"
+            } "\n"
+        } "\n"
+    };
+    report.into_string()
+}
+
+fn render_head(title: &str) -> Markup {
+    html! {
+        head { "\n"
+            meta charset="utf-8"; "\n"
+            meta http-equiv="Content-Security-Policy" content=(CONTENT_SECURITY_POLICY); "\n"
+            meta name="viewport" content="width=device-width, initial-scale=1"; "\n"
+            meta name="color-scheme" content="light dark"; "\n"
+            meta name="referrer" content="no-referrer"; "\n"
+            meta name="generator" content={ "fwit " (VERSION) }; "\n"
+            title { (UntrustedText(title)) ": fwit report" } "\n"
+            style { "\n" (PreEscaped(REPORT_CSS)) } "\n"
         }
     }
-    format!(
-        "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-         <meta http-equiv=\"Content-Security-Policy\" content=\"{CONTENT_SECURITY_POLICY}\">\n\
-         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-         <meta name=\"color-scheme\" content=\"light dark\">\n\
-         <meta name=\"referrer\" content=\"no-referrer\">\n\
-         <meta name=\"generator\" content=\"fwit {version}\">\n\
-         <title>{title}: fwit report</title>\n<style>\n{REPORT_CSS}</style>\n</head>\n<body>\n<main>\n\
-         <header class=\"view-head\"><h1>{title}</h1>{byline}</header>\n\
-         <div class=\"blocks first-screen\">\n{lead}</div>\n\
-         <nav class=\"row\" aria-label=\"Contents\">\n{contents}</nav>\n{sections}\
-         <footer class=\"hint\">Written by fwit {version}.</footer>\n</main>\n</body>\n</html>\n",
-        version = env!("CARGO_PKG_VERSION"),
-        title = escape_html(&document.title),
-        byline = text_element("p", "hint", &document.byline()),
-    )
 }
 
 #[derive(Default)]
@@ -80,112 +107,116 @@ struct HtmlRenderer {
 }
 
 impl HtmlRenderer {
-    fn render_blocks(&mut self, blocks: &[Block]) -> String {
-        blocks
-            .iter()
-            .filter(|block| !block.is_empty())
-            .map(|block| self.render_block(block))
-            .collect()
+    fn render_blocks(&mut self, blocks: &[Block]) -> Markup {
+        html! {
+            @for block in blocks.iter().filter(|block| !block.is_empty()) {
+                (self.render_block(block))
+            }
+        }
     }
 
-    fn render_block(&mut self, block: &Block) -> String {
+    fn render_block(&mut self, block: &Block) -> Markup {
         match block {
-            Block::Control(_) => String::new(),
-            Block::Table(content) => render_table(content),
+            Block::Control(_) => Markup::default(),
+            Block::Table(table) => render_table(table),
             Block::Collapsible(summary, blocks) => {
-                render_details("", &escape_html(summary), &self.render_blocks(blocks))
+                render_details(summary, &self.render_blocks(blocks))
             }
             Block::Note(note) => match self.render_blocks(&note.reasons) {
-                reasons if reasons.is_empty() => html::render_leaf_block(block) + "\n",
-                reasons => {
-                    let open = if note.shows_reasons() { " open" } else { "" };
-                    let attributes = format!(" class=\"{}\"{open}", html::note_css_class(note));
-                    render_details(&attributes, &html::render_note_line(note), &reasons)
+                reasons if reasons.0.is_empty() => {
+                    html! { (block_html::render_leaf_block(block)) "\n" }
                 }
+                reasons => html! {
+                    details class=(block_html::note_css_class(note)) open[note.shows_reasons()] {
+                        summary { (block_html::render_note_line(note)) } "\n"
+                        div.blocks { (reasons) }
+                    } "\n"
+                },
             },
             Block::Alternatives(_, options) => {
                 let Some(((_, first), others)) = options.split_first() else {
-                    return String::new();
+                    return Markup::default();
                 };
                 let first = self.render_blocks(first);
                 let names: Vec<&str> = others.iter().map(|(name, _)| name.as_str()).collect();
-                let folds = others.iter().map(|(name, blocks)| {
-                    render_details("", &escape_html(name), &self.render_blocks(blocks))
-                });
-                first
-                    + &render_details(
-                        "",
-                        &escape_html(&format!("The same for {}", names.join(", "))),
-                        &folds.collect::<String>(),
-                    )
-            }
-            Block::Charts(pictures) => {
-                let width = if pictures.len() > 1 {
-                    FULL_CHART_WIDTH_PX / 2.0
-                } else {
-                    FULL_CHART_WIDTH_PX
+                let summary = format!("The same for {}", names.join(", "));
+                let others = html! {
+                    @for (name, blocks) in others {
+                        (render_details(name, &self.render_blocks(blocks)))
+                    }
                 };
-                let figures: String =
-                    pictures.iter().map(|p| self.render_figure(p, width)).collect();
-                format!("<div class=\"charts\">\n{figures}</div>\n")
+                html! { (first) (render_details(&summary, &others)) }
             }
-            _ => html::render_leaf_block(block) + "\n",
+            Block::Charts(panels) => {
+                let width =
+                    if panels.len() > 1 { FULL_CHART_WIDTH_PX / 2.0 } else { FULL_CHART_WIDTH_PX };
+                html! {
+                    div.charts { "\n"
+                        @for panel in panels { (self.render_figure(panel, width)) }
+                    } "\n"
+                }
+            }
+            _ => html! { (block_html::render_leaf_block(block)) "\n" },
         }
     }
 
     /// A chart with its title and legend. Screen readers get the chart's text description.
-    fn render_figure(&mut self, picture: &ChartPanel, width: f64) -> String {
-        let chart = match &picture.chart {
+    fn render_figure(&mut self, panel: &ChartPanel, width: f64) -> Markup {
+        let chart = match &panel.chart {
             Ok(Some(chart)) => chart,
-            Ok(None) => return String::new(),
-            Err(error) => return text_element("p", "wrong", error),
+            Ok(None) => return Markup::default(),
+            Err(error) => return render_paragraph(Some("wrong"), error),
         };
         self.chart_count += 1;
-        let scene = chart
-            .draw(&Viewport::default(), ChartSize::new(width, picture.height), &estimate_text_width)
-            .scene;
-        let keys = chart.legend().into_iter().map(|key| {
-            format!(
-                "<li>{} {}</li>",
-                legend_symbol::render_symbol_svg(key.symbol, key.colour),
-                escape_html(&key.label)
-            )
-        });
-        format!(
-            "<figure><figcaption>{}</figcaption>\n<div class=\"scroll\" tabindex=\"0\">{}</div>\n\
-             <ul class=\"parts-legend\">{}</ul></figure>\n",
-            escape_html(chart.title()),
-            svg::render_inline(&scene, &format!("c{}", self.chart_count), &chart.summary_text()),
-            keys.collect::<String>()
-        )
+        let size = ChartSize::new(width, panel.height);
+        let scene = chart.draw(&Viewport::default(), size, &estimate_text_width).scene;
+        let id_prefix = format!("c{}", self.chart_count);
+        let svg = svg::render_inline(&scene, &id_prefix, &chart.summary_text());
+        html! {
+            figure {
+                figcaption { (UntrustedText(chart.title())) } "\n"
+                div.scroll tabindex="0" { (PreEscaped(svg)) } "\n"
+                ul.parts-legend {
+                    @for key in chart.legend() {
+                        li {
+                            (PreEscaped(legend_symbol::render_symbol_svg(key.symbol, key.colour)))
+                            " " (UntrustedText(&key.label))
+                        }
+                    }
+                }
+            } "\n"
+        }
     }
 }
 
-/// A `<details>` element, or nothing if the body is empty. All arguments are HTML.
-fn render_details(attributes: &str, summary: &str, body: &str) -> String {
-    if body.is_empty() {
-        return String::new();
+/// A `<details>` element, or nothing if the body is empty.
+fn render_details(summary: &str, body: &Markup) -> Markup {
+    html! {
+        @if !body.0.is_empty() {
+            details {
+                summary { (UntrustedText(summary)) } "\n"
+                div.blocks { (body) }
+            } "\n"
+        }
     }
-    format!(
-        "<details{attributes}><summary>{summary}</summary>\n<div class=\"blocks\">{body}</div></details>\n"
-    )
 }
 
-fn render_table(table: &DocumentTable) -> String {
-    let head = |head| {
-        format!(
-            "<th scope=\"col\" class=\"{}\">{}</th>",
-            html::column_css_class(head),
-            html::render_column_header(head)
-        )
-    };
-    format!(
-        "<div class=\"table-scroll\" tabindex=\"0\" role=\"region\" aria-label=\"{}\">\n\
-         <table class=\"table\"><thead><tr>{}</tr></thead>\n<tbody>\n{}</tbody>\n\
-         <tfoot>{}</tfoot></table></div>\n",
-        escape_html(&table.label),
-        table.headers.iter().map(head).collect::<String>(),
-        html::render_table_rows(table, &table.rows),
-        html::render_table_rows(table, table.total.as_slice()),
-    )
+fn render_table(table: &DocumentTable) -> Markup {
+    html! {
+        div.table-scroll tabindex="0" role="region" aria-label=(UntrustedText(&table.label)) { "\n"
+            table.table {
+                thead {
+                    tr {
+                        @for header in &table.headers {
+                            th scope="col" class=(block_html::column_css_class(header)) {
+                                (block_html::render_column_header(header))
+                            }
+                        }
+                    }
+                } "\n"
+                tbody { "\n" (block_html::render_table_rows(table, &table.rows)) } "\n"
+                tfoot { (block_html::render_table_rows(table, table.total.as_slice())) }
+            }
+        } "\n"
+    }
 }
