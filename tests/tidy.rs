@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 /// changes the architecture, which is described in docs/dev/architecture.md.
 const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("quantities", &[]),
+    ("process", &[]),
     ("stats", &["quantities"]),
     ("chart", &[]),
     ("plan", &["quantities"]),
@@ -44,8 +45,8 @@ const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
         ],
     ),
     ("export", &["quantities", "plan", "stats", "run-file", "analysis", "chart", "view-model"]),
-    ("webdriver", &["quantities", "plan", "stats", "run-file", "analysis"]),
-    ("native-transport", &["quantities", "plan", "engine", "analysis", "runner"]),
+    ("webdriver", &["process", "quantities", "plan", "stats", "run-file", "analysis"]),
+    ("native-transport", &["process", "quantities", "plan", "engine", "analysis", "runner"]),
 ];
 
 /// Maximum number of lines in a file. Longer files should be split.

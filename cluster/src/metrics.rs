@@ -224,18 +224,13 @@ struct ProcessUsage {
 
 /// Reads /proc/self/stat and /proc/self/fd, see proc(5). `None` without /proc.
 fn read_process_usage() -> Option<ProcessUsage> {
-    let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
-    // Split after the process name, because it can contain spaces. The field after it is number 3.
-    let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-    let field = |number: usize| fields.get(number - 3)?.parse::<u32>().ok();
-    let ticks = f64::from(field(14)? + field(15)?);
-    let pages = i64::from(field(24)?);
+    let stat = fwit_process::ProcessStat::from_file("/proc/self/stat".as_ref())?;
     let per_second = f64::from(u32::try_from(rustix::param::clock_ticks_per_second()).ok()?);
     let open_files = std::fs::read_dir("/proc/self/fd").ok()?.count();
     Some(ProcessUsage {
-        cpu_s: ticks / per_second,
-        memory: pages * i64::try_from(rustix::param::page_size()).ok()?,
-        threads: i64::from(field(20)?),
+        cpu_s: stat.cpu_ticks as f64 / per_second,
+        memory: i64::from(stat.resident_pages) * i64::try_from(rustix::param::page_size()).ok()?,
+        threads: i64::from(stat.threads),
         open_files: i64::try_from(open_files).ok()?,
     })
 }

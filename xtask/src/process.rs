@@ -13,6 +13,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
+use fwit_process::{GroupSignal, signal_process_group, use_new_process_group};
 
 /// How long a program may take to stop after it was asked to.
 pub const STOP_GRACE_PERIOD: Duration = Duration::from_secs(10);
@@ -46,11 +47,11 @@ pub fn is_stop_requested() -> bool {
 pub fn install_signal_handler() -> Result<()> {
     ctrlc::set_handler(|| {
         let is_repeated = STOP_REQUESTED.swap(true, Ordering::SeqCst);
-        signal_all_groups(is_repeated);
+        signal_all_groups(if is_repeated { GroupSignal::Kill } else { GroupSignal::Terminate });
         if !is_repeated {
             thread::spawn(|| {
                 thread::sleep(STOP_GRACE_PERIOD);
-                signal_all_groups(true);
+                signal_all_groups(GroupSignal::Kill);
             });
         }
     })
@@ -132,7 +133,7 @@ fn run_with_timeout(
         }
         if started.elapsed() > timeout && !timed_out {
             timed_out = true;
-            signal_group(child.id(), true);
+            signal_process_group(child.id(), GroupSignal::Kill);
         }
         if ended_at.is_none() && !matches!(child.try_wait(), Ok(None)) {
             ended_at = Some(Instant::now());
@@ -206,8 +207,7 @@ pub fn capture_stdout(command: &mut Command) -> Option<String> {
 /// Starts a command in its own process group, which is stopped when this process receives a signal.
 /// Wait for it with [`wait_and_unregister`].
 pub fn spawn_in_process_group(command: &mut Command) -> std::io::Result<Child> {
-    #[cfg(unix)]
-    std::os::unix::process::CommandExt::process_group(command, 0);
+    use_new_process_group(command);
     // Hold the lock while spawning, so that a signal sees either no process or a registered one.
     let mut groups = lock_process_groups();
     if is_stop_requested() {
@@ -233,7 +233,7 @@ pub fn wait_or_kill(child: &mut Child, timeout: Duration) -> bool {
     while matches!(child.try_wait(), Ok(None)) {
         if Instant::now() >= deadline {
             exited = false;
-            signal_group(child.id(), true);
+            signal_process_group(child.id(), GroupSignal::Kill);
             break;
         }
         thread::sleep(Duration::from_millis(10));
@@ -276,25 +276,11 @@ fn lock_process_groups() -> MutexGuard<'static, Vec<u32>> {
     PROCESS_GROUPS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn signal_all_groups(kill: bool) {
+fn signal_all_groups(signal: GroupSignal) {
     for group in lock_process_groups().iter() {
-        signal_group(*group, kill);
+        signal_process_group(*group, signal);
     }
 }
-
-#[cfg(unix)]
-fn signal_group(group: u32, kill: bool) {
-    use nix::sys::signal::{Signal, killpg};
-    if let Ok(group) = i32::try_from(group) {
-        let signal = if kill { Signal::SIGKILL } else { Signal::SIGTERM };
-        // The group may have ended just now: nothing to do then.
-        let _ = killpg(nix::unistd::Pid::from_raw(group), signal);
-    }
-}
-
-/// On other systems, the console sends Ctrl-C to the children itself.
-#[cfg(not(unix))]
-fn signal_group(_group: u32, _kill: bool) {}
 
 fn strip_ansi_codes(line: &str) -> String {
     let mut plain = String::with_capacity(line.len());

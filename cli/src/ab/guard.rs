@@ -3,7 +3,6 @@
 
 use std::collections::HashSet;
 use std::io;
-use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
@@ -16,6 +15,7 @@ use rustix::process::{
 };
 
 use crate::flags::GuardFlags;
+use fwit_process::{ProcessStat, list_process_ids, shell_command, use_new_process_group};
 
 /// How long a build may take to exit after SIGTERM before it is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -26,7 +26,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub fn guarded_command(command: &str, data: &std::path::Path) -> Result<Command> {
     let mut guard = Command::new(std::env::current_exe()?);
     guard.arg("guard").arg("--data").arg(data).arg("--").arg(command);
-    guard.process_group(0).stdin(Stdio::piped());
+    use_new_process_group(&mut guard).stdin(Stdio::piped());
     Ok(guard)
 }
 
@@ -40,9 +40,8 @@ pub fn run_guard(flags: &GuardFlags) -> Result<i32> {
     rustix::process::set_child_subreaper(Some(getpid())).context("cannot watch processes")?;
     let _ = fs::remove_dir_all(&flags.data);
     fs::create_dir_all(&flags.data).context("cannot make the folder for data")?;
-    let mut command = Command::new("sh");
-    command.arg("-c").arg(&flags.command).stdin(Stdio::null()).process_group(0);
-    let mut child = command.spawn().context("cannot run sh")?;
+    let mut command = shell_command(&flags.command);
+    let mut child = use_new_process_group(&mut command).spawn().context("cannot run sh")?;
     let group = Pid::from_child(&child);
     let (exit_sender, exit_receiver) = mpsc::channel();
     let stdin_closed_sender = exit_sender.clone();
@@ -95,16 +94,11 @@ fn has_running_processes(group: Pid) -> bool {
 
 /// Children of this process in other groups. Only Linux has `/proc`.
 fn children_outside_group(group: Pid) -> Vec<Pid> {
-    let ids = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let ids = ids.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let own_id = getpid().as_raw_pid();
-    ids.filter(|id| {
-        let stat = fs::read_to_string(format!("/proc/{id}/stat")).unwrap_or_default();
-        // `7 (name) S parent group …`. The name may contain any characters.
-        let fields = stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_whitespace();
-        let ids: Vec<i32> = fields.skip(1).take(2).filter_map(|id| id.parse().ok()).collect();
-        matches!(ids[..], [parent, group_id] if parent == own_id && group_id != group.as_raw_pid())
-    })
-    .filter_map(Pid::from_raw)
-    .collect()
+    let is_match = |stat: ProcessStat| {
+        stat.parent_id == std::process::id() && stat.group_id.cast_signed() != group.as_raw_pid()
+    };
+    list_process_ids()
+        .filter(|id| ProcessStat::from_process_id(*id).is_some_and(is_match))
+        .filter_map(|id| Pid::from_raw(id.cast_signed()))
+        .collect()
 }

@@ -10,6 +10,7 @@ use std::pin::Pin;
 
 use fwit_engine::environment::FaultInjector;
 use fwit_plan::plan::{ClusterConfig, NodeConfig};
+use fwit_process::{ProcessStat, list_process_ids};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Pauses and kills nodes of the builds.
@@ -69,9 +70,7 @@ fn pids_listening_on(port: u16) -> Vec<Pid> {
         let mut links = open.flatten().filter_map(|file| fs::read_link(file.path()).ok());
         links.any(|link| link.to_str().is_some_and(|link| sockets.contains(link)))
     };
-    let all = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let ids = all.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?));
-    ids.filter(listens).collect()
+    list_process_ids().filter_map(|id| Pid::from_raw(id.cast_signed())).filter(listens).collect()
 }
 
 /// If this line of `/proc/net/tcp` is a socket listening on the port, returns it as it appears in
@@ -85,21 +84,12 @@ fn listening_socket_link(line: &str, port: u16) -> Option<String> {
 
 /// Whether a process belongs to a build.
 fn belongs_to_build(id: Pid) -> bool {
-    let guard = || {
-        let (_, group) = parent_and_group_ids(id)?;
-        let (guard, _) = parent_and_group_ids(group)?;
-        Some(parent_and_group_ids(guard)?.0)
+    let guard_parent_id = || {
+        let process = ProcessStat::from_process_id(id.as_raw_pid().cast_unsigned())?;
+        let group_leader = ProcessStat::from_process_id(process.group_id)?;
+        Some(ProcessStat::from_process_id(group_leader.parent_id)?.parent_id)
     };
-    guard() == Pid::from_raw(std::process::id().try_into().unwrap_or_default())
-}
-
-/// Parent and group of a process.
-fn parent_and_group_ids(id: Pid) -> Option<(Pid, Pid)> {
-    let text = fs::read_to_string(format!("/proc/{}/stat", id.as_raw_nonzero())).ok()?;
-    // The program's name is in parentheses, and may contain anything.
-    let mut fields = text.rsplit_once(')')?.1.split_whitespace().skip(1);
-    let mut next = || Pid::from_raw(fields.next()?.parse().ok()?);
-    Some((next()?, next()?))
+    guard_parent_id() == Some(std::process::id())
 }
 
 #[cfg(all(test, target_os = "linux"))]

@@ -3,13 +3,14 @@
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::Child;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::plan::serialization::NodeEntry;
 
 use crate::progress::ProgressReporter;
+use fwit_process::shell_command;
 
 pub const PORTS_PER_BUILD: u16 = 20;
 /// Where to look for free ports: below the ephemeral port range.
@@ -150,9 +151,9 @@ impl VariantBuild {
     pub fn run_build_command(&self, command: &str, progress: &ProgressReporter) -> Result<()> {
         progress.line_printer()(&format!("Building {}", self.name));
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
-        let mut build = Command::new("sh");
-        build.arg("-c").arg(command).current_dir(&self.folder).envs(self.env_vars());
-        let status = build.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).status();
+        let mut build = shell_command(command);
+        build.current_dir(&self.folder).envs(self.env_vars());
+        let status = build.stdout(log.try_clone()?).stderr(log).status();
         let status = status.context("cannot run sh")?;
         ensure!(
             status.success(),

@@ -10,6 +10,7 @@ use tokio::process::Child;
 use tokio::time::timeout;
 
 use crate::terminal;
+use fwit_process::{GroupSignal, signal_process_group, use_new_process_group};
 
 const COMMAND_TIMEOUT: Duration = Duration::from_micros(EXTERNAL_FAULT_TIMEOUT.0);
 /// How much of the end of the output is read.
@@ -27,19 +28,13 @@ impl Drop for ProcessGroupGuard {
 }
 
 pub fn kill_process_group(id: u32) {
-    #[cfg(unix)]
-    if let Some(group) = i32::try_from(id).ok().and_then(rustix::process::Pid::from_raw) {
-        // If the group has exited in the meantime, there is nothing to kill.
-        let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
-    }
+    signal_process_group(id, GroupSignal::Kill);
 }
 
 /// Builds the command with its own process group, so that Ctrl-C does not reach it.
-fn shell_command(text: &str) -> Command {
-    let mut command = Command::new("sh");
-    command.arg("-c").arg(text).stdin(Stdio::null());
-    #[cfg(unix)]
-    std::os::unix::process::CommandExt::process_group(&mut command, 0);
+fn fault_command(text: &str) -> Command {
+    let mut command = fwit_process::shell_command(text);
+    use_new_process_group(&mut command);
     command
 }
 
@@ -61,7 +56,7 @@ impl RunningCommand {
             // Use a file: a pipe would close when fwit exits, which would kill the processes that
             // write to it.
             let output = tempfile::tempfile()?;
-            let mut command = shell_command(text);
+            let mut command = fault_command(text);
             command.stdout(output.try_clone()?).stderr(output.try_clone()?);
             let child = tokio::process::Command::from(command).spawn()?;
             Ok(RunningCommand { group: ProcessGroupGuard(child.id()), child, output })
@@ -92,7 +87,7 @@ impl RunningCommand {
 
 /// Starts a command without waiting for it.
 pub fn spawn_detached(text: &str) {
-    if let Err(error) = shell_command(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
+    if let Err(error) = fault_command(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
         terminal::print_stderr_line(&format!("fwit: a fault stays: {error}"));
     }
 }

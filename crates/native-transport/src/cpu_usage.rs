@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::fs;
 
+use fwit_process::ProcessStat;
+
 /// Reads the CPU times of all cores (`/proc/stat`) and of this process's threads.
 #[derive(Debug, Default)]
 pub struct CpuUsageSampler {
@@ -38,8 +40,8 @@ impl CpuUsageSampler {
     fn busiest_thread_ticks(&mut self) -> u64 {
         let mut max_ticks = 0;
         for entry in fs::read_dir("/proc/self/task").into_iter().flatten().flatten() {
-            let stat = fs::read_to_string(entry.path().join("stat")).ok();
-            let Some(busy_ticks) = stat.as_deref().and_then(parse_thread_ticks) else { continue };
+            let Some(stat) = ProcessStat::from_file(&entry.path().join("stat")) else { continue };
+            let busy_ticks = stat.cpu_ticks;
             let name = entry.file_name().to_string_lossy().into_owned();
             if let Some(last) = self.threads.insert(name, busy_ticks) {
                 max_ticks = max_ticks.max(busy_ticks.saturating_sub(last));
@@ -59,14 +61,6 @@ fn parse_cpu_ticks(stat: &str) -> Option<CpuTicks> {
     Some(CpuTicks { busy: all - idle, total: all, core_count: count.max(1) })
 }
 
-/// A thread's CPU ticks in user and kernel mode. Its name may contain any characters, so the line
-/// is parsed from the last bracket on.
-fn parse_thread_ticks(stat: &str) -> Option<u64> {
-    let (_, rest) = stat.rsplit_once(')')?;
-    let mut ticks = rest.split_whitespace().skip(11).map_while(|n| n.parse::<u64>().ok());
-    Some(ticks.next()? + ticks.next()?)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -79,13 +73,6 @@ mod tests {
             Some(CpuTicks { busy: 160, total: 1_000, core_count: 2 })
         );
         assert_eq!(parse_cpu_ticks("intr 5"), None);
-    }
-
-    #[test]
-    fn parses_thread_name_with_brackets() {
-        let stat = "7 (a) 1 b) R 1 7 7 0 -1 4194304 99 0 0 0 12 30 0 0 20 0 9 0 5 6";
-        assert_eq!(parse_thread_ticks(stat), Some(42));
-        assert_eq!(parse_thread_ticks("7 (a"), None);
     }
 
     #[cfg(target_os = "linux")]

@@ -134,8 +134,7 @@ fn driver_command(program: &Path) -> Command {
     } else {
         Command::new(program)
     };
-    #[cfg(unix)]
-    std::os::unix::process::CommandExt::process_group(&mut command, 0);
+    fwit_process::use_new_process_group(&mut command);
     command.arg("--port=0").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     command
 }
