@@ -10,7 +10,7 @@ use axum::http::header;
 use axum::routing::get;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::run::remote_progress::WatchedRun;
-use fwit_cluster::page as served;
+use fwit_cluster::page as page_server;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 use fwit_view_model::page::route::Route;
@@ -19,9 +19,7 @@ use fwit_webdriver::{
     BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
     BrowserSessionResult, BrowserSource,
 };
-use fwit_webdriver::{
-    BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgress as Seen,
-};
+use fwit_webdriver::{BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgress};
 
 use crate::flags::BrowserFlags;
 use crate::progress::ProgressReporter;
@@ -41,7 +39,7 @@ pub fn run_plan_in_browsers(
 ) -> Result<BrowserRunOutcome> {
     serve::block_on_multi_thread(async {
         let (settings, watch) = serve_page_for_browsers(flags, &plan.name, progress).await?;
-        let mut on_progress = |status: &Seen| show_progress(status, progress, &watch);
+        let mut on_progress = |status: &RemoteProgress| show_progress(status, progress, &watch);
         let outcome =
             fwit_webdriver::run_plan_in_browsers(plan, &settings, stop, &mut on_progress).await;
         outcome.map_err(|error| with_page_url_hint(error, flags))
@@ -56,7 +54,7 @@ pub fn run_experiment_in_browsers(
 ) -> Result<BrowserExperimentOutcome> {
     serve::block_on_multi_thread(async {
         let (settings, watch) = serve_page_for_browsers(flags, &file.name, progress).await?;
-        let mut on_progress = |status: &Seen| show_progress(status, progress, &watch);
+        let mut on_progress = |status: &RemoteProgress| show_progress(status, progress, &watch);
         let outcome =
             fwit_webdriver::run_experiment_in_browsers(file, &settings, stop, &mut on_progress)
                 .await;
@@ -85,8 +83,8 @@ async fn serve_page_for_browsers(
     let watch = WatchState::new(name);
     let address = match page::page_files_router(flags.page.as_deref()) {
         Ok(files) => {
-            let router = served::with_page_headers_and_null_route(files.merge(watch.router()));
-            Some(served::serve_on_loopback(router, 0).await? + "/")
+            let router = page_server::with_page_headers_and_null_route(files.merge(watch.router()));
+            Some(page_server::serve_on_loopback(router, 0).await? + "/")
         }
         // The browsers use the page at --page-url. The run can't be watched.
         Err(_) if flags.page_url.is_some() => None,
@@ -136,7 +134,7 @@ impl WatchState {
         WatchState { start: Instant::now(), watched: Arc::new(Mutex::new(WatchedRun::new(name))) }
     }
 
-    fn update(&self, status: &Seen) {
+    fn update(&self, status: &RemoteProgress) {
         let elapsed = Micros(u64::try_from(self.start.elapsed().as_micros()).unwrap_or(u64::MAX));
         self.watched.lock().unwrap_or_else(PoisonError::into_inner).update(status, elapsed);
     }
@@ -155,7 +153,7 @@ impl WatchState {
 }
 
 /// Shows the progress in the terminal and in the page.
-fn show_progress(status: &Seen, progress: &ProgressReporter, watch: &WatchState) {
+fn show_progress(status: &RemoteProgress, progress: &ProgressReporter, watch: &WatchState) {
     progress.update(progress_fraction(status), &progress_label(status));
     if status.period.is_none() {
         progress
@@ -166,14 +164,14 @@ fn show_progress(status: &Seen, progress: &ProgressReporter, watch: &WatchState)
 }
 
 /// The completed fraction of the run, 0 to 1.
-fn progress_fraction(status: &Seen) -> f64 {
+fn progress_fraction(status: &RemoteProgress) -> f64 {
     match &status.period {
         Some(period) => f64::from(period.pair.saturating_sub(1)) / f64::from(period.pairs.max(1)),
         None => StatusLine::from(status).progress_fraction(),
     }
 }
 
-fn progress_label(status: &Seen) -> String {
+fn progress_label(status: &RemoteProgress) -> String {
     let mut text = watch::period_prefix(status) + &StatusLine::from(status).to_text();
     let gone =
         status.browsers.iter().filter(|b| matches!(b.state, RemoteBrowserState::Gone(_))).count();
@@ -183,8 +181,8 @@ fn progress_label(status: &Seen) -> String {
     text
 }
 
-impl From<&Seen> for StatusLine {
-    fn from(status: &Seen) -> StatusLine {
+impl From<&RemoteProgress> for StatusLine {
+    fn from(status: &RemoteProgress) -> StatusLine {
         let [.., p50, p99, _] = watch::progress_cells(&status.sum);
         StatusLine {
             phase: status.phase,

@@ -69,7 +69,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         #[cfg(unix)]
         CliCommand::Ab(flags) => return ab::run_ab(&flags),
         #[cfg(unix)]
-        CliCommand::Bisect(flags) => return ab::bisect(&flags),
+        CliCommand::Bisect(flags) => return ab::run_bisect(&flags),
         CliCommand::Check(flags) => return run::check_saved_run(&flags),
         CliCommand::Serve(flags) => serve::run_serve(&flags),
         CliCommand::Demo(flags) => serve::run_demo(&flags),
@@ -87,7 +87,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
             Ok(())
         }
         #[cfg(unix)]
-        CliCommand::Guard(flags) => std::process::exit(ab::guard(&flags)?),
+        CliCommand::Guard(flags) => std::process::exit(ab::run_guard(&flags)?),
         CliCommand::Node(flags) => {
             serve::block_on_multi_thread(fwit_cluster::serve::run_node(flags))
         }

@@ -12,7 +12,7 @@ use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use fwit_cluster::{listen, page as served};
+use fwit_cluster::{listen, page as page_server};
 use fwit_view_model::page::route::Route;
 
 use crate::flags::OpenFlags;
@@ -28,12 +28,12 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
     let link = open_files_fragment(&files);
     let handler = move |Path((index, _)): Path<(usize, String)>| serve_file(files.clone(), index);
     let file_routes = Router::new().route("/files/{place}/{name}", get(handler));
-    let router = served::with_page_headers_and_null_route(
+    let router = page_server::with_page_headers_and_null_route(
         page::page_files_router(flags.page.as_deref())?.merge(file_routes),
     );
     serve::block_on_multi_thread(async {
         let stopped = listen::shutdown_signal(false)?;
-        let origin = served::serve_on_loopback(router, flags.port).await?;
+        let origin = page_server::serve_on_loopback(router, flags.port).await?;
         println!("open: {origin}/{link}");
         println!("The page reads the files from this program: Ctrl-C when it has them.");
         if !flags.no_open {

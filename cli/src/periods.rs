@@ -12,7 +12,7 @@ use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
 use fwit_runner::experiment::ExperimentEnvironment;
-use fwit_view_model::experiment::experiment_progress_message as period_words;
+use fwit_view_model::experiment::experiment_progress_message;
 
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
@@ -89,7 +89,7 @@ pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
         }
         if let ExperimentEvent::PeriodStarted(period) = event {
             let done = f64::from(period.done) / f64::from(period.planned.max(1));
-            progress.update(done, &period_words(&period, &variants));
+            progress.update(done, &experiment_progress_message(&period, &variants));
             if let Err(error) = before_period(period.variant as usize) {
                 hook_error.replace(Some(error));
                 stop.request_stop();

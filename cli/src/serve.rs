@@ -5,7 +5,7 @@ use std::future::Future;
 use anyhow::{Result, anyhow};
 use clap::Parser as _;
 use fwit_cluster::flags::{Cli as ClusterCli, ClusterCommand as ClusterTask};
-use fwit_cluster::{listen, page as served, up};
+use fwit_cluster::{listen, page as page_server, up};
 use fwit_gateway::flags::GatewayFlags;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 
@@ -27,12 +27,14 @@ const LATENCY_FLAGS: [&str; 5] =
 pub fn run_serve(flags: &ServeCommandFlags) -> Result<()> {
     let ServeCommandFlags { serve: PageServerFlags { port, page }, address } = flags;
     let router =
-        served::with_page_headers_and_null_route(page::page_files_router(page.as_deref())?);
+        page_server::with_page_headers_and_null_route(page::page_files_router(page.as_deref())?);
     block_on_multi_thread(async {
         let stopped = listen::shutdown_signal(false)?;
         let origin = match address {
-            Some(address) => served::serve_on_address(router, (*address, *port).into()).await?,
-            None => served::serve_on_loopback(router, *port).await?,
+            Some(address) => {
+                page_server::serve_on_address(router, (*address, *port).into()).await?
+            }
+            None => page_server::serve_on_loopback(router, *port).await?,
         };
         println!("page: {origin}/");
         stopped.await;
@@ -45,11 +47,11 @@ pub fn run_serve(flags: &ServeCommandFlags) -> Result<()> {
 /// # Errors
 /// When there is no page, a port is taken, or the cluster does not come up.
 pub fn run_demo(flags: &DemoFlags) -> Result<()> {
-    let router = served::with_page_headers_and_null_route(page::page_files_router(
+    let router = page_server::with_page_headers_and_null_route(page::page_files_router(
         flags.serve.page.as_deref(),
     )?);
     block_on_multi_thread(async {
-        let origin = served::serve_on_loopback(router, flags.serve.port).await?;
+        let origin = page_server::serve_on_loopback(router, flags.serve.port).await?;
         let args = demo_cluster_args(flags, &origin);
         let task = ClusterCli::try_parse_from(args)?.task;
         let ClusterTask::Up(cluster) = task else { return Err(anyhow!("no cluster")) };
@@ -115,7 +117,7 @@ fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
 pub fn run_gateway(mut flags: GatewayFlags) -> Result<()> {
     if flags.page.is_none() && flags.allow_origin.is_empty() && !flags.token {
         flags.own_page =
-            Some(served::with_page_headers_and_null_route(page::page_files_router(None)?));
+            Some(page_server::with_page_headers_and_null_route(page::page_files_router(None)?));
     }
     fwit_gateway::run::run_gateway(&flags).map_err(|text| anyhow!(text))
 }

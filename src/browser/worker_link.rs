@@ -16,7 +16,7 @@ use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, Work
 
 use super::listener::EventListener;
 use super::worker_module;
-use fwit_worker_protocol::{Answer, FromWorker, MessageCodecError, ToWorker, WorkerQuery};
+use fwit_worker_protocol::{FromWorker, MessageCodecError, QueryReply, ToWorker, WorkerQuery};
 
 /// The worker's loader, in the folder of the page's glue code.
 const LOADER_FILE: &str = "worker_loader.js";
@@ -57,7 +57,7 @@ struct LinkInner {
     /// The id of the next request.
     next_request_id: Cell<u32>,
     /// Requests that await a response, by id.
-    pending_requests: RefCell<HashMap<u32, oneshot::Sender<Result<Answer, String>>>>,
+    pending_requests: RefCell<HashMap<u32, oneshot::Sender<Result<QueryReply, String>>>>,
 }
 
 impl std::fmt::Debug for LinkInner {
@@ -138,7 +138,7 @@ impl WorkerLink {
         self.shared.next_request_id.set(request_id.wrapping_add(1));
         let (sender, receiver) = oneshot::channel();
         self.shared.pending_requests.borrow_mut().insert(request_id, sender);
-        let sent = self.send(ToWorker::Query { number: request_id, question: request.into() });
+        let sent = self.send(ToWorker::Query { number: request_id, request: request.into() });
         if sent.is_err() {
             self.shared.pending_requests.borrow_mut().remove(&request_id);
         }
@@ -224,7 +224,7 @@ impl LinkInner {
                     callback,
                 );
             }
-            Ok(FromWorker::QueryResponse { number, answer }) => {
+            Ok(FromWorker::QueryResponse { number, reply: answer }) => {
                 let pending = self.pending_requests.borrow_mut().remove(&number);
                 // The view that sent the request may no longer exist.
                 let _ = pending.map(|send| send.send(Ok(answer)));

@@ -155,10 +155,10 @@ fn render_charts(pictures: Memo<Vec<ChartPanel>>, interaction: DocumentInteracti
         Memo::new(move |_| pictures.read().iter().map(|p| (p.height, p.link)).collect::<Vec<_>>());
     let slot = move |(i, (height, link)): (usize, (f64, ChartSync))| {
         let make = move || pictures.with(|list| list.get(i).map_or(Ok(None), |p| p.chart.clone()));
-        let DocumentInteraction { cursor, time_range: stretch, .. } =
+        let DocumentInteraction { cursor, time_range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
         let on_pick = interaction.on_client.filter(|_| link == ChartSync::Clients);
-        view! { <ChartOrPlaceholder make height cursor stretch on_pick /> }
+        view! { <ChartOrPlaceholder make height cursor time_range on_pick /> }
     };
     let slots = move || shapes.get().into_iter().enumerate().map(slot).collect_view();
     view! { <div class="charts">{slots}</div> }.into_any()

@@ -25,7 +25,7 @@ pub fn LibraryView() -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let route = expect_context::<CurrentRoute>();
     let search = Memo::new(move |_| route.library_query());
-    let shown = Memo::new(move |_| {
+    let visible_ids = Memo::new(move |_| {
         let search = LibraryQuery::parse(&search.get());
         library.cards.with(|cards| {
             let mut found: Vec<_> = cards.iter().flatten().filter(|c| search.matches(c)).collect();
@@ -64,13 +64,13 @@ pub fn LibraryView() -> impl IntoView {
             fallback=|| view! { <p class="busy">"Reading the library…"</p> }
         >
             <Show when=move || count.get() != Some(0) fallback=|| view! { <EmptyLibraryMessage /> }>
-                <LibrarySearchBar search shown count />
-                <BulkActionBar shown />
+                <LibrarySearchBar search visible_ids count />
+                <BulkActionBar visible_ids />
                 <Show
-                    when=move || shown.with(|shown| !shown.is_empty())
+                    when=move || visible_ids.with(|visible_ids| !visible_ids.is_empty())
                     fallback=|| view! { <NoSearchResults /> }
                 >
-                    <LibraryTable shown labelling />
+                    <LibraryTable visible_ids labelling />
                 </Show>
                 <StoragePanel />
             </Show>

@@ -25,12 +25,12 @@ pub fn LiveView() -> impl IntoView {
     move || match state.get() {
         LiveViewState::Idle => view! { <NoRunMessage /> }.into_any(),
         LiveViewState::Finished(id) => {
-            let what = if engine.experiment.with_untracked(Option::is_some) {
+            let kind_label = if engine.experiment.with_untracked(Option::is_some) {
                 "experiment"
             } else {
                 "run"
             };
-            view! { <RunFinishedMessage id what /> }.into_any()
+            view! { <RunFinishedMessage id kind_label /> }.into_any()
         }
         LiveViewState::Failed(messages) => view! { <RunFailedMessage messages /> }.into_any(),
         LiveViewState::Running => view! { <RunningView engine /> }.into_any(),
@@ -76,12 +76,12 @@ fn NoRunMessage() -> impl IntoView {
 }
 
 #[component]
-fn RunFinishedMessage(id: String, what: &'static str) -> impl IntoView {
+fn RunFinishedMessage(id: String, kind_label: &'static str) -> impl IntoView {
     view! {
         <section class="empty">
-            <h1>{format!("The {what} is over")}</h1>
+            <h1>{format!("The {kind_label} is over")}</h1>
             <p>
-                <a class="button button-main" href=format!("#/{what}/{id}")>"See its result"</a>
+                <a class="button button-main" href=format!("#/{kind_label}/{id}")>"See its result"</a>
                 " "
                 <a class="button" href="#/">"Plan another"</a>
             </p>
@@ -153,7 +153,7 @@ fn RunningView(engine: EngineClient) -> impl IntoView {
             .into_any()
     };
     let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));
-    let with = DocumentInteraction { control, cursor, ..DocumentInteraction::default() };
+    let interaction = DocumentInteraction { control, cursor, ..DocumentInteraction::default() };
     view! {
         <UnresponsiveWorkerWarning engine />
         <div class="view-head">
@@ -161,7 +161,7 @@ fn RunningView(engine: EngineClient) -> impl IntoView {
             <p class="lead">{description}</p>
         </div>
         <RunProgressBar engine can_change />
-        <DocumentView document tab with />
+        <DocumentView document tab interaction />
     }
 }
 

@@ -30,7 +30,7 @@ pub fn render_byline(document: Memo<Document>) -> impl IntoView {
 pub fn DocumentView(
     document: Memo<Document>,
     tab: RwSignal<ResultTab>,
-    with: DocumentInteraction,
+    interaction: DocumentInteraction,
 ) -> impl IntoView {
     let tabs = Memo::new(move |_| {
         let has = |tab: &ResultTab| {
@@ -75,13 +75,13 @@ pub fn DocumentView(
             <div class:tab-off=move || ![Some(tab), Some(ResultTab::All)].contains(&open.get())>
                 <section class="panel" class:of-run=ignores_selection id=id>
                     <h2>{heading} {method.map(|method| view! { <MethodLink method /> })}</h2>
-                    {render_blocks(Arc::new(content), with)}
+                    {render_blocks(Arc::new(content), interaction)}
                 </section>
             </div>
         }
     };
     view! {
-        <div class="first-screen">{render_blocks(Arc::new(move || document.read().lead.clone()), with)}</div>
+        <div class="first-screen">{render_blocks(Arc::new(move || document.read().lead.clone()), interaction)}</div>
         <nav class="tabs" aria-label="Parts of the result">
             {move || tabs.get().into_iter().map(button).collect_view()}
         </nav>

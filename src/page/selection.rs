@@ -20,10 +20,10 @@ use fwit_view_model::run::slowest_requests;
 use fwit_worker_protocol::OpenedRun;
 
 #[component]
-pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
+pub fn SelectionPanel(run: Arc<OpenedRun>, filters: ResultFilters) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
-    let ResultFilters { measure, ops, nodes, .. } = looked;
-    let requested = Memo::new(move |_| looked.selection());
+    let ResultFilters { measure, ops, nodes, .. } = filters;
+    let requested = Memo::new(move |_| filters.selection());
     let computed = RwSignal::new(None::<Result<Arc<SelectionView>, String>>);
     let whole_run = run.clone();
     let busy = StoredValue::new(false);
@@ -61,8 +61,8 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
         computed.get().filter(is_current)
     });
     // The page's tiles and tables use them too.
-    Effect::new(move |_| looked.selection_metrics.set(current.get().and_then(Result::ok)));
-    let clear = move |_| looked.clear_selection();
+    Effect::new(move |_| filters.selection_metrics.set(current.get().and_then(Result::ok)));
+    let clear = move |_| filters.clear_selection();
     let names = |list: Vec<String>| if list.len() > 1 { list } else { Vec::new() };
     let all_ops = names(run.view.by_op.iter().filter_map(|r| r.op.clone()).collect());
     let all_nodes = names(run.view.file.nodes.iter().map(|n| n.name.clone()).collect());
@@ -70,7 +70,7 @@ pub fn SelectionPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoVi
     let slowest = move || {
         slowest_requests::describe_slowest_in_second(
             &cursor_run.view,
-            looked.cursor.get()?.max(0.0) as u32,
+            filters.cursor.get()?.max(0.0) as u32,
         )
     };
     view! {

@@ -106,12 +106,12 @@ fn EmptyTrendMessage() -> impl IntoView {
 
 #[component]
 fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
-    let (cursor, stretch) = (RwSignal::new(None), RwSignal::new(None));
+    let (cursor, time_range) = (RwSignal::new(None), RwSignal::new(None));
     // Reset the cursor and zoom, because another spacing changes the axis.
     Effect::new(move |_| {
         trend.track();
         cursor.set(None);
-        stretch.set(None);
+        time_range.set(None);
     });
     let open = Callback::new(move |run: usize| {
         let id = trend.with_untracked(|trend| trend.runs.get(run).map(|run| run.card.id.clone()));
@@ -139,19 +139,19 @@ fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
                 <ChartOrPlaceholder
                     make=move || trend.with(RunTrend::throughput_chart).map_err(|e| e.to_string())
                     cursor=Some(cursor)
-                    stretch=Some(stretch)
+                    time_range=Some(time_range)
                     on_pick=Some(open)
                 />
                 <ChartOrPlaceholder
                     make=move || trend.with(RunTrend::latency_chart).map_err(|e| e.to_string())
                     cursor=Some(cursor)
-                    stretch=Some(stretch)
+                    time_range=Some(time_range)
                     on_pick=Some(open)
                 />
                 <ChartOrPlaceholder
                     make=move || trend.with(RunTrend::error_share_chart).map_err(|e| e.to_string())
                     cursor=Some(cursor)
-                    stretch=Some(stretch)
+                    time_range=Some(time_range)
                     on_pick=Some(open)
                 />
             </div>

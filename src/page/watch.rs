@@ -37,8 +37,8 @@ pub fn WatchView() -> impl IntoView {
             // `try_set` returns the value if the view no longer exists.
             let is_over = match update {
                 Ok(update) => state.try_set(Some(update)).is_some(),
-                Err(why) => {
-                    fetch_error.try_set(Some(why));
+                Err(reason) => {
+                    fetch_error.try_set(Some(reason));
                     true
                 }
             };
@@ -51,7 +51,7 @@ pub fn WatchView() -> impl IntoView {
     let is_known = Memo::new(move |_| state.with(Option::is_some));
     move || match (is_known.get(), fetch_error.get()) {
         (false, None) => view! { <p class="hint">"Looking for the run."</p> }.into_any(),
-        (false, Some(why)) => view! { <NoWatchedRunMessage why /> }.into_any(),
+        (false, Some(reason)) => view! { <NoWatchedRunMessage reason /> }.into_any(),
         (true, fetch_error) => {
             let watched = Signal::derive(move || state.get().unwrap_or_default());
             view! { <WatchedRunView watched is_over=fetch_error.is_some() /> }.into_any()
@@ -60,7 +60,7 @@ pub fn WatchView() -> impl IntoView {
 }
 
 #[component]
-fn NoWatchedRunMessage(why: String) -> impl IntoView {
+fn NoWatchedRunMessage(reason: String) -> impl IntoView {
     view! {
         <section class="empty">
             <h1>"No run in other browsers to show"</h1>
@@ -68,7 +68,7 @@ fn NoWatchedRunMessage(why: String) -> impl IntoView {
                 "A run is shown here while " <code>"fwit run PLAN --browsers 8"</code>
                 " runs it, at the address that it prints."
             </p>
-            <p class="hint">{why}</p>
+            <p class="hint">{reason}</p>
             <p>
                 <a class="button button-main" href="#/runs">"See your runs"</a>
             </p>

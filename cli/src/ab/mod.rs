@@ -44,8 +44,8 @@ use crate::progress::ProgressReporter;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, gate, run, show};
 
-pub use self::bisect::run_bisect as bisect;
-pub use self::guard::run_guard as guard;
+pub use self::bisect::run_bisect;
+pub use self::guard::run_guard;
 
 /// The two builds, with the Git worktrees that they run in.
 struct BuildPair {

@@ -18,7 +18,7 @@ use anyhow::{Result, anyhow, ensure};
 use fwit_engine::environment::FaultInjector;
 use fwit_plan::plan::chaos::{ChaosAction, FaultId};
 use fwit_plan::plan::{NodeConfig, Plan};
-use fwit_plan::protocol::check_fault_name;
+use fwit_plan::protocol::validate_fault_name;
 
 use self::command::RunningCommand;
 use crate::files;
@@ -59,7 +59,7 @@ impl ShellFaults {
         let mut definitions = BTreeMap::new();
         for text in faults {
             let (name, inject) = split_name_and_command("--fault", text)?;
-            check_fault_name(name).map_err(|error| anyhow!("--fault: {error}"))?;
+            validate_fault_name(name).map_err(|error| anyhow!("--fault: {error}"))?;
             let is_new =
                 definitions.insert(name.to_owned(), FaultCommands { inject, undo: None }).is_none();
             ensure!(is_new, "--fault {name} is there twice");

@@ -3,9 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use fwit_analysis::run::view::{GeneratorHealth, HealthVerdict};
-use fwit_plan::plan::serialization::{
-    ClusterSection, LoadSection, NodeEntry as PlanNode, PlanFile,
-};
+use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
@@ -178,7 +176,7 @@ impl RunDraft {
     fn build_plan_file(&self, name: String, measured_s: f64) -> PlanFile {
         let nodes =
             self.measurements.nodes.iter().enumerate().filter(|(_, url)| url.contains("://"));
-        let nodes = nodes.map(|(i, url)| PlanNode {
+        let nodes = nodes.map(|(i, url)| NodeEntry {
             name: self.node_name(i),
             url: url.clone(),
             extra_addresses: Vec::new(),

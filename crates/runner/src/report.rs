@@ -14,7 +14,7 @@ use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::client::SimulatedClient;
 use fwit_engine::recorder::{ClientTally, Recorder};
 use fwit_engine::run_windows::RunWindows;
-use fwit_plan::plan::{LoadModel, serialization as plan_wire};
+use fwit_plan::plan::{LoadModel, serialization};
 use fwit_quantities::sample::{HttpVersion, Measure};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
@@ -184,7 +184,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             leadership: cluster_events::collect_leadership(self.run, to),
             timeline: cluster_events::collect_timeline(self.run, to),
             capacity: self.run.capacity_result(),
-            ..RunFile::new(plan_wire::to_plan_file(&shared.plan))
+            ..RunFile::new(serialization::to_plan_file(&shared.plan))
         };
         let nodes = run.nodes.iter();
         let by_node = nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))).collect();

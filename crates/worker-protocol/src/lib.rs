@@ -35,7 +35,7 @@ pub const BUILD_ID: &str = env!("FWIT_MESSAGES");
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum ToWorker {
     /// A query with a single response, which has the same number.
-    Query { number: u32, question: Question },
+    Query { number: u32, request: QueryRequest },
     /// Run a plan.
     Start(Box<StartRequest>),
     /// Run an experiment: `plan_json` is its file.
@@ -87,26 +87,26 @@ pub enum ToWorker {
 }
 
 /// A query to a worker, with the type of its reply.
-pub trait WorkerQuery: Into<Question> {
+pub trait WorkerQuery: Into<QueryRequest> {
     /// The worker's reply if the query succeeds.
     type Reply;
 
-    fn wrap_reply(reply: Result<Self::Reply, String>) -> Answer;
+    fn wrap_reply(reply: Result<Self::Reply, String>) -> QueryReply;
 
     /// `None` if it is the response to another kind of query.
-    fn unwrap_reply(answer: Answer) -> Option<Result<Self::Reply, String>>;
+    fn unwrap_reply(wrapped: QueryReply) -> Option<Result<Self::Reply, String>>;
 }
 
 /// Defines queries with their fields and their replies.
-macro_rules! questions {
+macro_rules! define_queries {
     ($($(#[$about:meta])* $name:ident { $($(#[$note:meta])* $field:ident: $ty:ty,)* } -> $reply:ty;)+) => {
         #[derive(Clone, Serialize, Deserialize)]
-        pub enum Question {
+        pub enum QueryRequest {
             $($name($name),)+
         }
 
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-        pub enum Answer {
+        pub enum QueryReply {
             $($name(Result<$reply, String>),)+
         }
 
@@ -118,22 +118,22 @@ macro_rules! questions {
                 $($(#[$note])* pub $field: $ty,)*
             }
 
-            impl From<$name> for Question {
-                fn from(question: $name) -> Question {
-                    Question::$name(question)
+            impl From<$name> for QueryRequest {
+                fn from(request: $name) -> QueryRequest {
+                    QueryRequest::$name(request)
                 }
             }
 
             impl WorkerQuery for $name {
                 type Reply = $reply;
 
-                fn wrap_reply(reply: Result<$reply, String>) -> Answer {
-                    Answer::$name(reply)
+                fn wrap_reply(reply: Result<$reply, String>) -> QueryReply {
+                    QueryReply::$name(reply)
                 }
 
-                fn unwrap_reply(answer: Answer) -> Option<Result<$reply, String>> {
-                    match answer {
-                        Answer::$name(reply) => Some(reply),
+                fn unwrap_reply(wrapped: QueryReply) -> Option<Result<$reply, String>> {
+                    match wrapped {
+                        QueryReply::$name(reply) => Some(reply),
                         _ => None,
                     }
                 }
@@ -142,14 +142,14 @@ macro_rules! questions {
     };
 }
 
-questions! {
+define_queries! {
     /// Measure how fast this browser is against a server that does nothing: the page's own.
-    Calibrate {
+    CalibrateBrowser {
         /// The plan whose protocol and connections are used, as JSON text.
         plan_json: String,
     } -> BrowserCalibration;
     /// Check every address of a plan's nodes.
-    Check {
+    CheckConnections {
         plan_json: String,
         /// Never saved.
         api_key: Option<String>,
@@ -163,13 +163,13 @@ questions! {
         api_key: Option<String>,
     } -> Vec<NodeConnectionCheck>;
     /// Request the status of the only node of a plan, for a few seconds at most.
-    Identify {
+    IdentifyNode {
         plan_json: String,
         /// Never saved.
         api_key: Option<String>,
     } -> Vec<NodeConnectionCheck>;
     /// Send one request of each operation of a plan.
-    Try {
+    TryProtocol {
         plan_json: String,
         /// Never saved.
         api_key: Option<String>,
@@ -181,55 +181,55 @@ questions! {
         text: String,
     } -> (String, String);
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
-    K6Script {
+    ExportK6Script {
         plan_json: String,
     } -> (ExportedFile, Vec<String>);
     /// Read a saved run or experiment.
-    Open {
+    OpenFile {
         bytes: Vec<u8>,
     } -> OpenedItem;
     /// Restore a run from its saved state.
-    Recover {
+    RecoverRun {
         /// The run's latest head.
         head: String,
         /// Its parts, in the order in which they were saved.
         parts: Vec<String>,
     } -> Box<OpenedRun>;
     /// Compute the statistics of a part of a run.
-    Select {
+    SummarizeSelection {
         run: RunKey,
         /// The run's file, if the worker has not cached it ([`crate::run_cache`]).
         json: Option<String>,
         selection: RunSelection,
     } -> Box<SelectionView>;
     /// Make a run from a part of a run.
-    Part {
+    ExtractPartialRun {
         run: RunKey,
-        /// The run's file, as in [`Select`].
+        /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
         selection: RunSelection,
     } -> Box<OpenedRun>;
     /// Give a run's operations the names that they have in the baseline of a comparison.
-    Paired {
+    RenameOperations {
         run: RunKey,
-        /// The run's file, as in [`Select`].
+        /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
         pairs: OperationAliases,
     } -> Box<OpenedRun>;
     /// Write a run in another format.
-    Export {
+    ExportRun {
         run: RunKey,
-        /// The run's file, as in [`Select`].
+        /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
         /// The format's name (`fwit_export::Form`), or [`LINK`].
         form: String,
     } -> Box<ExportedFile>;
 }
 
-impl std::fmt::Debug for Question {
+impl std::fmt::Debug for QueryRequest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         // An API key must not appear in any log.
-        f.write_str("Question")
+        f.write_str("QueryRequest")
     }
 }
 
@@ -340,7 +340,7 @@ pub enum FromWorker {
     /// The run could not start or continue.
     Failed(RunFailure),
     /// The response to a [`ToWorker::Query`].
-    QueryResponse { number: u32, answer: Answer },
+    QueryResponse { number: u32, reply: QueryReply },
     /// The progress of a [`ToWorker::Import`].
     ImportProgress { bytes_read: u64 },
     /// An item that a [`ToWorker::Import`] found.
@@ -474,7 +474,7 @@ mod tests {
     fn truncated_messages_fail_to_decode() {
         let bytes = encode_message(&ToWorker::Query {
             number: 1,
-            question: Open { bytes: vec![1; 50] }.into(),
+            request: OpenFile { bytes: vec![1; 50] }.into(),
         })
         .unwrap();
         for cut in 0..bytes.len() {

@@ -23,7 +23,7 @@ pub fn ChartOrPlaceholder(
     cursor: Option<RwSignal<Option<f64>>>,
     /// Charts with the same signal show the same part of the x axis.
     #[prop(optional_no_strip)]
-    stretch: Option<RwSignal<Option<[f64; 2]>>>,
+    time_range: Option<RwSignal<Option<[f64; 2]>>>,
     /// Called with the index of the element that the user selected.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
@@ -40,7 +40,7 @@ pub fn ChartOrPlaceholder(
             let chart = Signal::derive(move || -> Arc<dyn Chart> {
                 drawn.with(|drawn| drawn.clone().ok().flatten()).unwrap_or_else(|| first.clone())
             });
-            view! { <ChartFigure chart height cursor stretch on_pick /> }.into_any()
+            view! { <ChartFigure chart height cursor time_range on_pick /> }.into_any()
         }
         (Err(error), _) => view! { <p class="wrong">{error}</p> }.into_any(),
         _ => view! { <p class="hint">{empty}</p> }.into_any(),

@@ -46,7 +46,7 @@ pub fn ChartFigure(
     #[prop(optional_no_strip)] cursor: Option<RwSignal<Option<f64>>>,
     /// Charts with the same signal show the same part of the x axis.
     #[prop(optional_no_strip)]
-    stretch: Option<RwSignal<Option<[f64; 2]>>>,
+    time_range: Option<RwSignal<Option<[f64; 2]>>>,
     /// Called with the index of the element that the user clicked or pressed Enter on.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
@@ -67,7 +67,7 @@ pub fn ChartFigure(
         if let (None, Some(shared)) = (v.cursor, cursor) {
             v.cursor = shared.get().map(|x| ChartCursor { x, y: None });
         }
-        if let Some(shared) = stretch {
+        if let Some(shared) = time_range {
             v.x_range = shared.get();
         }
         v
@@ -132,7 +132,7 @@ pub fn ChartFigure(
                     shared.set(x);
                 }
             }
-            if let Some(shared) = stretch
+            if let Some(shared) = time_range
                 && shared.get_untracked() != next.x_range
             {
                 // Round a selection to whole seconds, because its metrics are computed per second.

@@ -24,7 +24,7 @@ use fwit_view_model::run::table_cells::StatColumn;
 #[component]
 pub(super) fn ComparisonBody(
     runs: OpenedRuns,
-    looks: Memo<Vec<RunStyle>>,
+    styles: Memo<Vec<RunStyle>>,
     measure: RwSignal<Measure>,
 ) -> impl IntoView {
     // Runs with times from different clocks have only one kind of latency in common.
@@ -35,7 +35,7 @@ pub(super) fn ComparisonBody(
     // Runs of other tools have only one kind of latency.
     let all_by_fwit = runs.iter().all(|run| run.view.file.source.is_none());
     let labels = Memo::new(move |_| {
-        looks.with(|looks| looks.iter().map(|look| look.name.clone()).collect::<Vec<_>>())
+        styles.with(|styles| styles.iter().map(|look| look.name.clone()).collect::<Vec<_>>())
     });
     let compared = ComparedTimeRange::new(runs.clone());
     let base_comparison = Memo::new(move |_| {
@@ -69,7 +69,7 @@ pub(super) fn ComparisonBody(
             comparison: &comparison.read(),
             runs: &run_views(&compared.runs.read()),
             whole_runs: &run_views(&runs),
-            styles: &looks.read(),
+            styles: &styles.read(),
             intervals: intervals.latest.read().as_deref(),
         });
         document.facts.extend(compared.seconds.get().map(describe_compared_time_range));
@@ -88,7 +88,7 @@ pub(super) fn ComparisonBody(
         _ => ().into_any(),
     };
     let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));
-    let with = DocumentInteraction {
+    let interaction = DocumentInteraction {
         control,
         cursor,
         time_range: Some(compared.time_range),
@@ -99,7 +99,7 @@ pub(super) fn ComparisonBody(
             <SaveDocumentButtons document name="comparison" />
             <a class="button" href=trend>"Trend"</a>
         </div>
-        <DocumentView document tab=RwSignal::new(ResultTab::default()) with />
+        <DocumentView document tab=RwSignal::new(ResultTab::default()) interaction />
     }
 }
 

@@ -127,7 +127,7 @@ fn ComparisonLayout(
     measure: RwSignal<Measure>,
 ) -> impl IntoView {
     // The runs' names, colours and line styles. Their order changes only once all runs are open.
-    let looks = Memo::new(move |before: Option<&Vec<RunStyle>>| {
+    let styles = Memo::new(move |before: Option<&Vec<RunStyle>>| {
         let open_ids =
             runs.with(|runs| runs.iter().map(|r| r.view.file.id.clone()).collect::<Vec<_>>());
         match before {
@@ -147,7 +147,7 @@ fn ComparisonLayout(
                     <ComparedRunList compared_runs runs />
                 </details>
             </div>
-            {move || view! { <ComparisonBody runs=runs.get() looks measure /> }}
+            {move || view! { <ComparisonBody runs=runs.get() styles measure /> }}
         </article>
     }
 }

@@ -35,8 +35,8 @@ pub(super) fn ComparedRunList(
     let editing = RwSignal::new(None::<usize>);
     view! {
         <ol class="sides" aria-label="Runs compared, the baseline first">
-            <For each=move || 0..count.get() key=|place| *place let:place>
-                <ComparedRunRow place compared_runs runs count editing />
+            <For each=move || 0..count.get() key=|position| *position let:position>
+                <ComparedRunRow position compared_runs runs count editing />
             </For>
         </ol>
     }
@@ -44,7 +44,7 @@ pub(super) fn ComparedRunList(
 
 #[component]
 fn ComparedRunRow(
-    place: usize,
+    position: usize,
     compared_runs: Memo<ComparedRuns>,
     runs: Signal<OpenedRuns>,
     count: Memo<usize>,
@@ -52,22 +52,22 @@ fn ComparedRunRow(
 ) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     let side = Memo::new(move |_| {
-        compared_runs.with(|compared_runs| compared_runs.runs().get(place).cloned())
+        compared_runs.with(|compared_runs| compared_runs.runs().get(position).cloned())
     });
     let look = Memo::new(move |_| {
-        let looks =
+        let styles =
             runs.with(|runs| compared_runs.with(|compared_runs| run_styles(compared_runs, runs)));
-        looks.get(place).cloned().unwrap_or_else(|| RunStyle::default_for_index(place))
+        styles.get(position).cloned().unwrap_or_else(|| RunStyle::default_for_index(position))
     });
     let name = move || look.with(|look| look.name.clone());
     let update_style = move |change: &dyn Fn(&mut RunStyle)| {
-        let new =
-            compared_runs.with_untracked(|compared_runs| compared_runs.with_style(place, change));
+        let new = compared_runs
+            .with_untracked(|compared_runs| compared_runs.with_style(position, change));
         route.replace(Route::Compare(new));
     };
     let move_to = move |new_index: usize, focus: &str| {
         let new = compared_runs
-            .with_untracked(|compared_runs| compared_runs.with_run_moved(place, new_index));
+            .with_untracked(|compared_runs| compared_runs.with_run_moved(position, new_index));
         editing.set(None);
         route.replace(Route::Compare(new));
         document::focus_when_rendered(&format!("{focus}-{new_index}"));
@@ -76,11 +76,11 @@ fn ComparedRunRow(
         editing.set(None);
         // Add a history entry, so that Back restores the run.
         navigate_to(&Route::Compare(
-            compared_runs.with_untracked(|compared_runs| compared_runs.without_run(place)),
+            compared_runs.with_untracked(|compared_runs| compared_runs.without_run(position)),
         ));
         document::focus_when_rendered(&format!(
             "side-look-{}",
-            place.min(count.get_untracked() - 2)
+            position.min(count.get_untracked() - 2)
         ));
     };
     let run = move || {
@@ -97,27 +97,27 @@ fn ComparedRunRow(
             </span>
         })
     };
-    let is_baseline = place == 0;
-    let is_open = move || editing.get() == Some(place);
+    let is_baseline = position == 0;
+    let is_open = move || editing.get() == Some(position);
     view! {
         <li class="side">
             <button
                 type="button"
                 class="side-look"
-                id=format!("side-look-{place}")
+                id=format!("side-look-{position}")
                 aria-expanded=move || is_open().to_string()
                 aria-label=move || format!("Colour and line of {}", name())
                 title="Colour and line"
-                on:click=move |_| editing.update(|e| *e = (*e != Some(place)).then_some(place))
+                on:click=move |_| editing.update(|e| *e = (*e != Some(position)).then_some(position))
             >
                 {move || look.with(run_legend_symbol)}
             </button>
             <input
                 type="text"
                 class="label-input"
-                id=format!("side-name-{place}")
+                id=format!("side-name-{position}")
                 maxlength=MAX_NAME_CHARS.to_string()
-                aria-label=format!("Label of run {}", place + 1)
+                aria-label=format!("Label of run {}", position + 1)
                 prop:value=move || match side.get().map(|side| side.style.name) {
                     Some(typed) if typed.is_empty() => typed,
                     _ => name(),
@@ -149,24 +149,24 @@ fn ComparedRunRow(
                 <button
                     type="button"
                     class="button-icon"
-                    id=format!("side-up-{place}")
+                    id=format!("side-up-{position}")
                     disabled=is_baseline
                     aria-label=move || format!("Move {} up", name())
                     title="Up"
-                    on:click=move |_| move_to(place - 1, if place == 1 { "side-down" } else { "side-up" })
+                    on:click=move |_| move_to(position - 1, if position == 1 { "side-down" } else { "side-up" })
                 >
                     "↑"
                 </button>
                 <button
                     type="button"
                     class="button-icon"
-                    id=format!("side-down-{place}")
-                    disabled=move || { place + 1 >= count.get() }
+                    id=format!("side-down-{position}")
+                    disabled=move || { position + 1 >= count.get() }
                     aria-label=move || format!("Move {} down", name())
                     title="Down"
                     on:click=move |_| {
-                        let last = place + 2 >= count.get_untracked();
-                        move_to(place + 1, if last { "side-up" } else { "side-down" });
+                        let last = position + 2 >= count.get_untracked();
+                        move_to(position + 1, if last { "side-up" } else { "side-down" });
                     }
                 >
                     "↓"
@@ -186,7 +186,7 @@ fn ComparedRunRow(
                 <div class="side-looks">
                     <SymbolPicker
                         legend="Colour"
-                        name=format!("color-{place}")
+                        name=format!("color-{position}")
                         options=(0..MAX_COMPARED_RUNS)
                             .map(|n| (legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColourName::for_series(n)), COLOR_NAMES[n].to_string()))
                             .collect()
@@ -195,7 +195,7 @@ fn ComparedRunRow(
                     />
                     <SymbolPicker
                         legend="Line"
-                        name=format!("line-{place}")
+                        name=format!("line-{position}")
                         options=(0..MAX_COMPARED_RUNS)
                             .map(|n| {
                                 let look = RunStyle { line_style: n, ..RunStyle::default_for_index(n) };

@@ -8,7 +8,7 @@ use crate::page::plan_form::ToggleField;
 use crate::page::resource::detached_resource;
 use crate::page::state::{ExperimentFormState, RunLibrary};
 use fwit_analysis::experiment::{Experiment, PRIMARY_METRIC_NAMES, PriorExperiment};
-use fwit_view_model::experiment as words;
+use fwit_view_model::experiment as experiment_text;
 use fwit_view_model::library::LibraryCardKind;
 use fwit_view_model::statistical_methods::{E_VALUES, POWER};
 
@@ -93,7 +93,7 @@ pub fn RequiredPairsHint(form: ExperimentFormState) -> impl IntoView {
                 let lines: Vec<String> = earlier
                     .estimate_required_pairs(experiment)
                     .iter()
-                    .map(words::describe_planned_pairs)
+                    .map(experiment_text::describe_planned_pairs)
                     .collect();
                 (!lines.is_empty()).then(|| (earlier.name.clone(), lines))
             })

@@ -16,7 +16,7 @@ use fwit_view_model::document::lead::key_metric_tiles;
 use fwit_view_model::document::{ChartSync, charts_block, hint_block};
 use fwit_view_model::run::simulated::{self, SimulationProgress};
 use fwit_view_model::statistical_methods::E_VALUES;
-use fwit_view_model::{experiment as words, number_format};
+use fwit_view_model::{experiment as experiment_text, number_format};
 
 #[component]
 pub fn RunningExperimentView() -> impl IntoView {
@@ -54,7 +54,7 @@ fn ConfirmedFindings(engine: EngineClient) -> impl IntoView {
     let claims = Memo::new(move |_| {
         engine.experiment.with(|e| {
             let progress = e.as_ref().and_then(|e| e.progress.as_ref())?;
-            (!progress.claims.is_empty()).then(|| words::anytime_valid_claims(progress))
+            (!progress.claims.is_empty()).then(|| experiment_text::anytime_valid_claims(progress))
         })
     });
     move || {
@@ -107,7 +107,7 @@ fn ExperimentProgressBar(engine: EngineClient) -> impl IntoView {
         engine.experiment.with(|e| match e.as_ref() {
             Some(e) => e.progress.as_ref().map_or_else(
                 || "Starting".into(),
-                |p| words::experiment_progress_message(p, &e.variants),
+                |p| experiment_text::experiment_progress_message(p, &e.variants),
             ),
             None => String::new(),
         })

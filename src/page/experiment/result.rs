@@ -50,7 +50,8 @@ fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let document = memo_without_eq(move || experiment_document(&shown.view));
     let control =
         Callback::new(move |_| view! { <AddPairsPanel opened=extended.clone() /> }.into_any());
-    let with = DocumentInteraction { control: Some(control), ..DocumentInteraction::default() };
+    let interaction =
+        DocumentInteraction { control: Some(control), ..DocumentInteraction::default() };
     view! {
         <article class="result experiment">
             <header class="view-head">
@@ -60,7 +61,7 @@ fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
                 </div>
                 <div class="row byline">{render_byline(document)} <TagsAndNoteLine id /></div>
             </header>
-            <DocumentView document tab=RwSignal::new(ResultTab::Charts) with />
+            <DocumentView document tab=RwSignal::new(ResultTab::Charts) interaction />
         </article>
     }
 }

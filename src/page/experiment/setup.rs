@@ -21,7 +21,7 @@ use fwit_analysis::experiment::{
 use fwit_page_forms::address_messages::summarize_connections;
 use fwit_page_forms::experiment_form;
 use fwit_plan::plan::PlanDraft;
-use fwit_view_model::experiment as words;
+use fwit_view_model::experiment as experiment_text;
 use fwit_view_model::run::messages;
 
 /// Getter and setter of a text field of the draft.
@@ -291,7 +291,7 @@ fn ExperimentActionBar() -> impl IntoView {
                     .then(|| format!(" From {needed} pairs on a difference can be claimed."));
                 format!(
                     "{}{}",
-                    words::describe_experiment_design(experiment),
+                    experiment_text::describe_experiment_design(experiment),
                     too_few_pairs.unwrap_or_default()
                 )
             }

@@ -85,7 +85,7 @@ fn variant_name_field(
         <TextField
             form
             field=format!("arms.{i}.name")
-            of="Name"
+            owner="Name"
             label=variant_label(i)
             placeholder=Signal::derive(move || {
                 names.with(|n| n.get(i).cloned().unwrap_or_default())
@@ -221,7 +221,7 @@ fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) ->
             <TextField
                 form
                 field=field_path
-                of=field_name
+                owner=field_name
                 label
                 unit=field.unit
                 keyboard=input_mode(field.kind)
@@ -234,7 +234,7 @@ fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) ->
     } else {
         let field = field.clone();
         let options = Signal::derive(move || cell_options(&field, &plan.get(), &value.get()));
-        view! { <SelectField form field=field_path of=field_name label options value set /> }
+        view! { <SelectField form field=field_path owner=field_name label options value set /> }
             .into_any()
     }
 }
@@ -364,7 +364,7 @@ fn VariantsTextEditor(
                 <TextAreaField
                     form
                     field=format!("arms.{i}.changes")
-                    of=variant_label(i)
+                    owner=variant_label(i)
                     label="Changes"
                     value=Signal::derive(move || {
                         form.draft_text(|d| d.variants.get(i).map(|a| a.changes.clone()).unwrap_or_default())

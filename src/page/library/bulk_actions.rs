@@ -94,12 +94,13 @@ pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
 
 /// The number of selected items, with buttons to tag, export and delete them.
 #[component]
-pub(super) fn BulkActionBar(shown: Memo<Vec<String>>) -> impl IntoView {
+pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let actions = expect_context::<PageActions>();
     let count = Memo::new(move |_| list.selection.with(|choice| choice.len()));
     let selection_text = move || {
-        let hidden = shown.with(|shown| list.selection.with(|choice| choice.hidden_count(shown)));
+        let hidden = visible_ids
+            .with(|visible_ids| list.selection.with(|choice| choice.hidden_count(visible_ids)));
         labels::selected_count_label(count.get(), hidden)
     };
     let clear_selection = move |_| {
@@ -108,8 +109,9 @@ pub(super) fn BulkActionBar(shown: Memo<Vec<String>>) -> impl IntoView {
     };
     let delete = move |_| {
         // Move the focus before the rows are removed.
-        let next = shown
-            .with_untracked(|shown| list.selection.with_untracked(|c| c.focus_after_delete(shown)));
+        let next = visible_ids.with_untracked(|visible_ids| {
+            list.selection.with_untracked(|c| c.focus_after_delete(visible_ids))
+        });
         let next = next.map_or_else(|| "main".to_string(), |id| format!("delete-{id}"));
         document::try_focus(&next);
         actions.delete_with_undo(untrack(|| selected_cards(library, list)));

@@ -30,7 +30,7 @@ fn format_start_time(started_at: &str) -> String {
 #[component]
 pub(super) fn LibraryRow(
     id: String,
-    shown: Memo<Vec<String>>,
+    visible_ids: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
 ) -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
@@ -50,9 +50,9 @@ pub(super) fn LibraryRow(
     let delete = move || {
         let Some(card) = card.get_untracked() else { return };
         // Move the focus before the row is removed.
-        let next = shown.with_untracked(|shown| {
-            let index = shown.iter().position(|id| *id == card.id)?;
-            shown.get(index + 1).or_else(|| shown.get(index.checked_sub(1)?)).cloned()
+        let next = visible_ids.with_untracked(|visible_ids| {
+            let index = visible_ids.iter().position(|id| *id == card.id)?;
+            visible_ids.get(index + 1).or_else(|| visible_ids.get(index.checked_sub(1)?)).cloned()
         });
         if !next.is_some_and(|next| document::try_focus(&row_element_id("delete", &next))) {
             document::try_focus("main");
@@ -93,9 +93,9 @@ pub(super) fn LibraryRow(
                     on:click=move |event| {
                         let range = event.shift_key();
                         key.with_value(|id| {
-                            shown
-                                .with_untracked(|shown| {
-                                    list.selection.update(|c| c.toggle(id, range, shown));
+                            visible_ids
+                                .with_untracked(|visible_ids| {
+                                    list.selection.update(|c| c.toggle(id, range, visible_ids));
                                 });
                         });
                     }
@@ -119,21 +119,21 @@ pub(super) fn LibraryRow(
                     icon="tag"
                     label=Signal::derive(move || format!("Tags and note of {}", name.get()))
                     title="Tags and note"
-                    act=Callback::new(move |()| labelling.set(Some(key.get_value())))
+                    on_click=Callback::new(move |()| labelling.set(Some(key.get_value())))
                 />
                 <RowActionButton
                     id=row_element_id("rename", &id)
                     icon="pen"
                     label=Signal::derive(move || format!("Rename {}", name.get()))
                     title="Rename (F2)"
-                    act=Callback::new(move |()| renaming.set(true))
+                    on_click=Callback::new(move |()| renaming.set(true))
                 />
                 <RowActionButton
                     id=row_element_id("delete", &id)
                     icon="trash"
                     label=Signal::derive(move || format!("Delete {}", name.get()))
                     title="Delete; can be undone"
-                    act=Callback::new(move |()| delete())
+                    on_click=Callback::new(move |()| delete())
                 />
             </td>
         </tr>
@@ -219,7 +219,7 @@ fn RowActionButton(
     icon: &'static str,
     label: Signal<String>,
     title: &'static str,
-    act: Callback<()>,
+    on_click: Callback<()>,
 ) -> impl IntoView {
     view! {
         <button
@@ -228,7 +228,7 @@ fn RowActionButton(
             id=id
             aria-label=move || label.get()
             title=title
-            on:click=move |_| act.run(())
+            on:click=move |_| on_click.run(())
         >
             <Icon name=icon />
         </button>

@@ -13,7 +13,7 @@ pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
 #[component]
 pub(super) fn LibrarySearchBar(
     search: Memo<String>,
-    shown: Memo<Vec<String>>,
+    visible_ids: Memo<Vec<String>>,
     count: Memo<Option<usize>>,
 ) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
@@ -26,8 +26,8 @@ pub(super) fn LibrarySearchBar(
         }
     };
     let count_text = move || {
-        let shown = shown.with(Vec::len);
-        labels::visible_count_label(shown, count.get().unwrap_or_default())
+        let visible = visible_ids.with(Vec::len);
+        labels::visible_count_label(visible, count.get().unwrap_or_default())
     };
     view! {
         <form class="search" role="search" on:submit=|event| event.prevent_default()>

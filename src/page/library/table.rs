@@ -11,7 +11,7 @@ use fwit_view_model::library::order::LibrarySortColumn;
 
 #[component]
 pub(super) fn LibraryTable(
-    shown: Memo<Vec<String>>,
+    visible_ids: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
 ) -> impl IntoView {
     view! {
@@ -20,7 +20,7 @@ pub(super) fn LibraryTable(
                 <thead role="rowgroup">
                     <tr role="row">
                         <th scope="col" role="columnheader" class="choose">
-                            <SelectAllCheckbox shown />
+                            <SelectAllCheckbox visible_ids />
                         </th>
                         <SortableColumnHeader column=LibrarySortColumn::Name name="name" />
                         <SortableColumnHeader column=LibrarySortColumn::StartTime name="when" />
@@ -38,8 +38,8 @@ pub(super) fn LibraryTable(
                     </tr>
                 </thead>
                 <tbody role="rowgroup">
-                    <For each=move || shown.get() key=Clone::clone let:id>
-                        <LibraryRow id shown labelling />
+                    <For each=move || visible_ids.get() key=Clone::clone let:id>
+                        <LibraryRow id visible_ids labelling />
                     </For>
                 </tbody>
             </table>
@@ -73,15 +73,16 @@ fn SortableColumnHeader(
 
 /// Selects all visible runs, or none.
 #[component]
-fn SelectAllCheckbox(shown: Memo<Vec<String>>) -> impl IntoView {
+fn SelectAllCheckbox(visible_ids: Memo<Vec<String>>) -> impl IntoView {
     let list = expect_context::<LibraryListState>();
     let all = Memo::new(move |_| {
-        shown.with(|shown| list.selection.with(|choice| choice.select_all_state(shown)))
+        visible_ids
+            .with(|visible_ids| list.selection.with(|choice| choice.select_all_state(visible_ids)))
     });
     let toggle_all = move |_| {
         let select = all.get_untracked() != Some(true);
-        shown.with_untracked(|shown| {
-            list.selection.update(|choice| choice.set_all_selected(shown, select))
+        visible_ids.with_untracked(|visible_ids| {
+            list.selection.update(|choice| choice.set_all_selected(visible_ids, select))
         });
     };
     view! {

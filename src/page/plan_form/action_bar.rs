@@ -18,7 +18,7 @@ use fwit_page_forms::preflights;
 use fwit_plan::plan::{PlanDraft, serialization};
 use fwit_quantities::units::Micros;
 use fwit_view_model::run::{browser_overhead, messages, simulated};
-use fwit_worker_protocol::K6Script;
+use fwit_worker_protocol::ExportK6Script;
 
 /// A request timeout shorter than this is pointed out before the start.
 const SHORT_TIMEOUT_THRESHOLD: Micros = Micros(5_000_000);
@@ -131,7 +131,7 @@ pub fn PlanActionBar(
     let export_k6 = move |_| {
         if let Some(plan) = plan_or_show_problems(form) {
             engine.send_request(
-                K6Script { plan_json: serialization::plan_to_json(&plan) },
+                ExportK6Script { plan_json: serialization::plan_to_json(&plan) },
                 move |reply| {
                     let saved = reply.and_then(|(file, omissions)| {
                         files::download_text_file(&file.name, &file.mime, &file.text)

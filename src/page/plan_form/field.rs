@@ -82,7 +82,7 @@ pub fn TextField(
     placeholder: Signal<String>,
     /// The group that the field belongs to, for screen readers.
     #[prop(optional, into)]
-    of: String,
+    owner: String,
     /// CSS classes; `field-wide` and `field-small` change its width.
     #[prop(default = "field")]
     class: &'static str,
@@ -91,7 +91,7 @@ pub fn TextField(
     let has_hint = !hint.is_empty();
     view! {
         <div class=class class:field-wrong=move || parts.aria_invalid().is_some()>
-            <label for=move || parts.id.get()>{screen_reader_prefix(of)} {label}</label>
+            <label for=move || parts.id.get()>{screen_reader_prefix(owner)} {label}</label>
             <span class="field-box">
                 <input
                     type="text"
@@ -134,7 +134,7 @@ pub fn SelectField(
     #[prop(into)] form: FormValidation,
     #[prop(into)] field: Signal<String>,
     #[prop(into)] label: String,
-    #[prop(optional, into)] of: String,
+    #[prop(optional, into)] owner: String,
     /// Values and their labels.
     #[prop(into)]
     options: Signal<Vec<(String, String)>>,
@@ -157,7 +157,7 @@ pub fn SelectField(
     };
     view! {
         <div class="field" class:field-wrong=move || parts.aria_invalid().is_some()>
-            <label for=move || parts.id.get()>{screen_reader_prefix(of)} {label}</label>
+            <label for=move || parts.id.get()>{screen_reader_prefix(owner)} {label}</label>
             <select
                 id=move || parts.id.get()
                 aria-invalid=move || parts.aria_invalid()
@@ -180,7 +180,7 @@ pub fn TextAreaField(
     #[prop(into)] form: FormValidation,
     #[prop(into)] field: Signal<String>,
     #[prop(into)] label: String,
-    #[prop(optional, into)] of: String,
+    #[prop(optional, into)] owner: String,
     #[prop(into)] value: Signal<String>,
     #[prop(into)] set: Callback<String>,
     #[prop(optional)] hint: &'static str,
@@ -189,7 +189,7 @@ pub fn TextAreaField(
     let has_hint = !hint.is_empty();
     view! {
         <div class="field field-wide" class:field-wrong=move || parts.aria_invalid().is_some()>
-            <label for=move || parts.id.get()>{screen_reader_prefix(of)} {label}</label>
+            <label for=move || parts.id.get()>{screen_reader_prefix(owner)} {label}</label>
             <textarea
                 id=move || parts.id.get()
                 rows="3"

@@ -93,7 +93,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             <EssentialLoadFields form />
             <MoreSettings form />
             <PlanActionBar>
-                <StartPrompt question=starter.prompt choose />
+                <StartPrompt prompt=starter.prompt choose />
             </PlanActionBar>
         </form>
     }

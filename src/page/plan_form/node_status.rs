@@ -14,7 +14,7 @@ use crate::page::state::{EngineClient, EngineStatus, PlanFormState};
 use fwit_page_forms::node_list::NodeProbeState;
 use fwit_plan::plan::{NodeConfig, PlanDraft, serialization};
 use fwit_view_model::page::plan_form::is_loopback_host;
-use fwit_worker_protocol::Identify;
+use fwit_worker_protocol::IdentifyNode;
 
 /// Probes each node whose state passes `should_probe`, independently of the others. The future
 /// completes when all probes have finished. The form is updated even if the future is dropped.
@@ -42,7 +42,7 @@ pub fn probe_nodes(
         let (done, is_done) = oneshot::channel();
         completions.push(is_done);
         engine.send_request(
-            Identify { plan_json: serialization::plan_to_json(&plan), api_key: key.clone() },
+            IdentifyNode { plan_json: serialization::plan_to_json(&plan), api_key: key.clone() },
             move |reply| {
                 let facts = reply.ok().and_then(|mut nodes| nodes.pop()?.addresses.pop());
                 form.node_statuses.write().record_result(

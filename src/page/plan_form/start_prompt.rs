@@ -47,17 +47,14 @@ impl StartPromptState {
 
 /// Renders the prompt while it is open.
 #[component]
-pub fn StartPrompt(
-    question: StartPromptState,
-    choose: Callback<StartPromptChoice>,
-) -> impl IntoView {
+pub fn StartPrompt(prompt: StartPromptState, choose: Callback<StartPromptChoice>) -> impl IntoView {
     let close = move |choice: Option<StartPromptChoice>| {
-        question.unavailable.set(None);
+        prompt.unavailable.set(None);
         choice.into_iter().for_each(|choice| choose.run(choice));
     };
     view! {
         {move || {
-            question
+            prompt
                 .unavailable
                 .get()
                 .map(|unavailable| {

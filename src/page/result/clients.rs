@@ -15,15 +15,15 @@ use fwit_view_model::run::client_selection::{
 use fwit_worker_protocol::OpenedRun;
 
 #[component]
-pub fn SelectedClientsPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
+pub fn SelectedClientsPanel(run: Arc<OpenedRun>, filters: ResultFilters) -> impl IntoView {
     let (chosen, groups, summary) =
-        (looked.clients, selectable_client_groups(&run.view), run.clone());
+        (filters.clients, selectable_client_groups(&run.view), run.clone());
     let numbers = move || {
         let chosen = chosen.get();
         if chosen.is_empty() {
             return Vec::new();
         }
-        let rows = client_comparison_rows(&run.view, &chosen, &looked.ops.read()).into_iter();
+        let rows = client_comparison_rows(&run.view, &chosen, &filters.ops.read()).into_iter();
         let rows = rows.map(|line| (line.name, line.cells.into())).collect();
         let table = DocumentTable::from_named_rows(
             "Chosen clients in numbers",

@@ -40,7 +40,7 @@ pub fn trace_viewer_url_signal() -> RwSignal<String> {
 pub fn render_control(
     control: PageControl,
     run: Arc<OpenedRun>,
-    looked: ResultFilters,
+    filters: ResultFilters,
     viewer: RwSignal<String>,
 ) -> AnyView {
     let view = &run.view;
@@ -51,17 +51,17 @@ pub fn render_control(
             .into_any(),
         PageControl::Remedies => render_remedies(view),
         PageControl::ImporterChoice => {
-            let readings = view.file.source.as_ref().map(|source| source.readings.clone());
-            view! { <ReimportButtons id=view.file.id.clone() readings=readings.unwrap_or_default() /> }
+            let interpretations = view.file.source.as_ref().map(|source| source.readings.clone());
+            view! { <ReimportButtons id=view.file.id.clone() interpretations=interpretations.unwrap_or_default() /> }
                 .into_any()
         }
         PageControl::Measure => {
             let measures = available_measures(&[&view.total]);
-            view! { <MeasureSwitch measure=looked.measure measures /> }.into_any()
+            view! { <MeasureSwitch measure=filters.measure measures /> }.into_any()
         }
-        PageControl::Selection => view! { <SelectionPanel run looked /> }.into_any(),
-        PageControl::Clients => view! { <SelectedClientsPanel run looked /> }.into_any(),
-        PageControl::SmallMultiples => view! { <SmallMultiplesPanel run looked /> }.into_any(),
+        PageControl::Selection => view! { <SelectionPanel run filters /> }.into_any(),
+        PageControl::Clients => view! { <SelectedClientsPanel run filters /> }.into_any(),
+        PageControl::SmallMultiples => view! { <SmallMultiplesPanel run filters /> }.into_any(),
         PageControl::TraceViewer => view! { <TraceViewerField viewer /> }.into_any(),
         PageControl::Contradiction(i) => save_contradiction_button(view, i).into_any(),
         PageControl::MorePairs | PageControl::PairOperations | PageControl::Load => ().into_any(),
@@ -164,9 +164,9 @@ fn RerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
 /// Buttons that import an ambiguous file again with another option, if this page still has the
 /// file.
 #[component]
-fn ReimportButtons(id: String, readings: Vec<String>) -> impl IntoView {
+fn ReimportButtons(id: String, interpretations: Vec<String>) -> impl IntoView {
     let actions = use_context::<PageActions>();
-    let page_actions = actions.filter(|_| !readings.is_empty())?;
+    let page_actions = actions.filter(|_| !interpretations.is_empty())?;
     if page_actions.imports.ambiguous_source_file(&id).is_none() {
         let text = "To read it in another way, open the file again.";
         return Some(view! { <p class="hint">{text}</p> }.into_any());
@@ -183,7 +183,7 @@ fn ReimportButtons(id: String, readings: Vec<String>) -> impl IntoView {
             </button>
         })
     };
-    let buttons = readings.into_iter().filter_map(button).collect_view();
+    let buttons = interpretations.into_iter().filter_map(button).collect_view();
     Some(view! { <p class="row" role="group" aria-label="Read the file in another way">{buttons}</p> }.into_any())
 }
 

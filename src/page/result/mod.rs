@@ -84,37 +84,38 @@ fn RunUnavailableMessage(message: String) -> impl IntoView {
 
 #[component]
 fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl IntoView {
-    let looked = ResultFilters::synced_with_url();
-    provide_context(looked);
-    provide_context(HiddenSeries(looked.hidden));
+    let filters = ResultFilters::synced_with_url();
+    provide_context(filters);
+    provide_context(HiddenSeries(filters.hidden));
     let (run, viewer) = (StoredValue::new(run), controls::trace_viewer_url_signal());
     let document = memo_without_eq(move || {
         let (part, clients, viewer) =
-            (looked.selection_metrics.get(), looked.clients.get(), viewer.get());
-        let measure = Some(looked.measure.get());
-        let filters = RunFilters {
+            (filters.selection_metrics.get(), filters.clients.get(), viewer.get());
+        let measure = Some(filters.measure.get());
+        let run_filters = RunFilters {
             measure,
             selection: part.as_deref(),
             clients: &clients,
             trace_viewer: &viewer,
         };
-        run.with_value(|run| run_document(&run.view, filters))
+        run.with_value(|run| run_document(&run.view, run_filters))
     });
-    let control = move |control| controls::render_control(control, run.get_value(), looked, viewer);
+    let control =
+        move |control| controls::render_control(control, run.get_value(), filters, viewer);
     let select = move |client: usize| {
-        looked.clients.update(|list| *list = toggle_clients(list, &[client as u32]))
+        filters.clients.update(|list| *list = toggle_clients(list, &[client as u32]))
     };
-    let with = DocumentInteraction {
+    let interaction = DocumentInteraction {
         control: Some(Callback::new(control)),
-        cursor: Some(looked.cursor),
-        time_range: Some(looked.time_range),
+        cursor: Some(filters.cursor),
+        time_range: Some(filters.time_range),
         on_client: Some(Callback::new(select)),
     };
     view! {
-        <article class="result" class:is-part=move || looked.selection_metrics.with(Option::is_some)>
+        <article class="result" class:is-part=move || filters.selection_metrics.with(Option::is_some)>
             <LinkedRunNotice run=run.get_value() />
             <ResultHeader run=run.get_value() renamed document />
-            <DocumentView document tab=looked.tab with />
+            <DocumentView document tab=filters.tab interaction />
         </article>
     }
 }

@@ -17,15 +17,15 @@ use fwit_worker_protocol::OpenedRun;
 
 /// Renders nothing if there is only one operation and one node.
 #[component]
-pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl IntoView {
-    let ways = [(CurveGrouping::Operation, "by operation"), (CurveGrouping::Node, "by node")];
-    let ways: Vec<_> =
-        ways.into_iter().filter(|(by, _)| has_small_multiples(&run.view, *by)).collect();
-    let Some(first) = ways.first().map(|(by, _)| *by) else { return ().into_any() };
+pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, filters: ResultFilters) -> impl IntoView {
+    let choices = [(CurveGrouping::Operation, "by operation"), (CurveGrouping::Node, "by node")];
+    let choices: Vec<_> =
+        choices.into_iter().filter(|(by, _)| has_small_multiples(&run.view, *by)).collect();
+    let Some(first) = choices.first().map(|(by, _)| *by) else { return ().into_any() };
     let (by, over) = (RwSignal::new(first), RwSignal::new(SmallMultiplesMetric::Latency));
     let drawn = Memo::new_with_compare(
         move |_| {
-            build_small_multiples(&run.view, by.get(), over.get(), looked.measure.get())
+            build_small_multiples(&run.view, by.get(), over.get(), filters.measure.get())
                 .map_err(|e| e.to_string())
         },
         |_, _| true,
@@ -33,17 +33,17 @@ pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, looked: ResultFilters) -> impl I
     view! {
         <div>
             <div class="chart-options">
-                {(ways.len() > 1).then(|| view! { <RadioSwitch name="multiples-by" legend="Charts" ways chosen=by /> })}
+                {(choices.len() > 1).then(|| view! { <RadioSwitch name="multiples-by" legend="Charts" choices chosen=by /> })}
                 <RadioSwitch
                     name="multiples-over"
                     legend="What they show"
-                    ways=vec![(SmallMultiplesMetric::Latency, "latency"), (SmallMultiplesMetric::Rate, "rate")]
+                    choices=vec![(SmallMultiplesMetric::Latency, "latency"), (SmallMultiplesMetric::Rate, "rate")]
                     chosen=over
                 />
                 <span class="hint">"One scale, the slowest first."</span>
             </div>
             {move || match drawn.get() {
-                Ok(drawn) => view! { <SmallMultiplesCharts drawn looked /> }.into_any(),
+                Ok(drawn) => view! { <SmallMultiplesCharts drawn filters /> }.into_any(),
                 Err(error) => view! { <p class="wrong">{error}</p> }.into_any(),
             }}
         </div>
@@ -56,7 +56,7 @@ fn RadioSwitch<T: Copy + PartialEq + Send + Sync + 'static>(
     /// The `name` attribute of the radio buttons.
     name: &'static str,
     legend: &'static str,
-    ways: Vec<(T, &'static str)>,
+    choices: Vec<(T, &'static str)>,
     chosen: RwSignal<T>,
 ) -> impl IntoView {
     let radio = |(value, label): (T, &'static str)| {
@@ -75,13 +75,13 @@ fn RadioSwitch<T: Copy + PartialEq + Send + Sync + 'static>(
     view! {
         <fieldset class="switch">
             <legend class="visually-hidden">{legend}</legend>
-            {ways.into_iter().map(radio).collect_view()}
+            {choices.into_iter().map(radio).collect_view()}
         </fieldset>
     }
 }
 
 #[component]
-fn SmallMultiplesCharts(drawn: SmallMultiples, looked: ResultFilters) -> impl IntoView {
+fn SmallMultiplesCharts(drawn: SmallMultiples, filters: ResultFilters) -> impl IntoView {
     let Some(all) = drawn.combined else {
         return view! { <p class="hint">"Nothing was recorded."</p> }.into_any();
     };
@@ -100,14 +100,14 @@ fn SmallMultiplesCharts(drawn: SmallMultiples, looked: ResultFilters) -> impl In
     let open = RwSignal::new(false);
     view! {
         <ul class="chart-legend">{legend_entries.into_iter().map(key).collect_view()}</ul>
-        <ChartGrid charts=shown looked />
+        <ChartGrid charts=shown filters />
         {(more > 0)
             .then(|| {
                 view! {
                     <details class="multiples-rest" on:toggle:target=move |e| open.set(e.target().open())>
                         <summary>{format!("{more} faster ones")}</summary>
                         <Show when=move || open.get()>
-                            <ChartGrid charts=rest.get_value() looked />
+                            <ChartGrid charts=rest.get_value() filters />
                         </Show>
                     </details>
                 }
@@ -120,10 +120,10 @@ fn SmallMultiplesCharts(drawn: SmallMultiples, looked: ResultFilters) -> impl In
 }
 
 #[component]
-fn ChartGrid(charts: Vec<Arc<dyn Chart>>, looked: ResultFilters) -> impl IntoView {
+fn ChartGrid(charts: Vec<Arc<dyn Chart>>, filters: ResultFilters) -> impl IntoView {
     let figure = |chart: Arc<dyn Chart>| {
-        let (cursor, stretch) = (Some(looked.cursor), Some(looked.time_range));
-        view! { <ChartFigure chart=Signal::stored(chart) height=130.0 cursor stretch small=true /> }
+        let (cursor, time_range) = (Some(filters.cursor), Some(filters.time_range));
+        view! { <ChartFigure chart=Signal::stored(chart) height=130.0 cursor time_range small=true /> }
     };
     view! { <div class="multiples">{charts.into_iter().map(figure).collect_view()}</div> }
 }

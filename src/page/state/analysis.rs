@@ -20,8 +20,8 @@ use fwit_analysis::run::view::Measure;
 use fwit_worker_protocol::OpenedItem;
 use fwit_worker_protocol::run_cache::RunCache;
 use fwit_worker_protocol::{
-    Export, ExportedFile, FromWorker, Open, OpenedRun, Paired, Part, Recover, RunKey, Select,
-    ToWorker, WorkerQuery,
+    ExportRun, ExportedFile, ExtractPartialRun, FromWorker, OpenFile, OpenedRun, RecoverRun,
+    RenameOperations, RunKey, SummarizeSelection, ToWorker, WorkerQuery,
 };
 
 /// A message about a comparison of separate runs.
@@ -74,7 +74,7 @@ impl AnalysisClient {
     pub async fn open_file(&self, bytes: Vec<u8>) -> Result<LibraryItem, String> {
         match try_open_on_main_thread(&bytes) {
             Some(run) => run,
-            None => self.send_request(Open { bytes }).await?,
+            None => self.send_request(OpenFile { bytes }).await?,
         }
         .try_into()
     }
@@ -85,7 +85,7 @@ impl AnalysisClient {
         head: String,
         parts: Vec<String>,
     ) -> Result<LibraryItem, String> {
-        Ok(LibraryItem::Run(Arc::from(self.send_request(Recover { head, parts }).await?)))
+        Ok(LibraryItem::Run(Arc::from(self.send_request(RecoverRun { head, parts }).await?)))
     }
 
     /// Computes the metrics of a selected part of a run.
@@ -96,7 +96,8 @@ impl AnalysisClient {
     ) -> Result<SelectionView, String> {
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
-        let result = self.send_request(Select { run: key.clone(), json, selection }).await;
+        let result =
+            self.send_request(SummarizeSelection { run: key.clone(), json, selection }).await;
         self.invalidate_cache_on_error(&key, result).map(|selected| *selected)
     }
 
@@ -108,7 +109,8 @@ impl AnalysisClient {
     ) -> Result<Arc<OpenedRun>, String> {
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
-        let result = self.send_request(Part { run: key.clone(), json, selection }).await;
+        let result =
+            self.send_request(ExtractPartialRun { run: key.clone(), json, selection }).await;
         self.invalidate_cache_on_error(&key, result).map(Arc::from)
     }
 
@@ -120,7 +122,7 @@ impl AnalysisClient {
     ) -> Result<Arc<OpenedRun>, String> {
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
-        let result = self.send_request(Paired { run: key.clone(), json, pairs }).await;
+        let result = self.send_request(RenameOperations { run: key.clone(), json, pairs }).await;
         self.invalidate_cache_on_error(&key, result).map(Arc::from)
     }
 
@@ -129,7 +131,7 @@ impl AnalysisClient {
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
         let result =
-            self.send_request(Export { run: key.clone(), json, form: format.into() }).await;
+            self.send_request(ExportRun { run: key.clone(), json, form: format.into() }).await;
         self.invalidate_cache_on_error(&key, result).map(|file| *file)
     }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use xtask::cluster::{ClusterNode, ClusterProcess as Running};
+use xtask::cluster::{ClusterNode, ClusterProcess};
 use xtask::ports::ensure_port_free;
 
 use crate::test_env;
@@ -20,7 +20,7 @@ pub const REDIRECTS_KEY: &str = "307";
 /// The cluster of `FWIT_CLUSTER_BIN`. It stops when dropped.
 #[derive(Debug)]
 pub struct TestCluster {
-    running: Running,
+    running: ClusterProcess,
     client: reqwest::blocking::Client,
 }
 
@@ -34,7 +34,7 @@ impl TestCluster {
         let (port, count) = (find_free_ports(nodes)?.to_string(), nodes.to_string());
         let mut all = vec!["--nodes", &count, "--port", &port];
         all.extend(flags);
-        let running = Running::start(&program, &all, CLUSTER_TIMEOUT)?;
+        let running = ClusterProcess::start(&program, &all, CLUSTER_TIMEOUT)?;
         let client =
             reqwest::blocking::Client::builder().no_proxy().timeout(CLUSTER_TIMEOUT).build()?;
         Ok(Self { running, client })

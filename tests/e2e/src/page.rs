@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use xtask::page_server::PageServerProcess as Served;
+use xtask::page_server::PageServerProcess;
 
 use crate::test_env;
 
 /// A served page. The server stops when dropped.
 #[derive(Debug)]
 pub struct PageServer {
-    served: Served,
+    served: PageServerProcess,
 }
 
 impl PageServer {
@@ -38,7 +38,11 @@ impl PageServer {
     /// When `FWIT_CLUSTER_BIN` is not set, or the folder has no page.
     pub fn serve_folder(folder: &Path) -> Result<Self> {
         Ok(Self {
-            served: Served::serve(&test_env::path_from_env("FWIT_CLUSTER_BIN")?, folder, 0)?,
+            served: PageServerProcess::serve(
+                &test_env::path_from_env("FWIT_CLUSTER_BIN")?,
+                folder,
+                0,
+            )?,
         })
     }
 

@@ -28,7 +28,7 @@ use sha2::{Digest as _, Sha384};
 pub use hosted::{
     CONTENT_SECURITY_POLICY, DEFAULT_PATH_SEGMENT, is_hosted_page, write_hosted_page,
 };
-pub use manual::write_manual_files as write_manual;
+pub use manual::write_manual_files;
 pub use wasm_build::{
     PageBuildProfile, WASM_TARGET, bindgen_build_command, is_wasm_target_installed,
     page_cargo_command,

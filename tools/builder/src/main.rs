@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, ensure};
 use fwit_builder::{
     DEFAULT_PATH_SEGMENT, PageBuildProfile, bindgen_build_command, page_cargo_command,
-    write_hosted_page, write_manual, write_page_bundle,
+    write_hosted_page, write_manual_files, write_page_bundle,
 };
 
 fn main() -> Result<()> {
@@ -18,7 +18,7 @@ fn main() -> Result<()> {
         // Without the manual, `trunk serve` still works.
         let Some(page) = env::var_os("TRUNK_STAGING_DIR") else { return Ok(()) };
         let root = env::var_os("TRUNK_SOURCE_DIR").unwrap_or_else(|| ".".into());
-        return write_manual(root.as_ref(), page.as_ref());
+        return write_manual_files(root.as_ref(), page.as_ref());
     }
     let mut paths = env::args_os().skip(1).map(PathBuf::from);
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));

@@ -16,9 +16,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationSecondStats;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
-use fwit_run_file::measurements::{
-    Measurements, OperationNodeStats as Measured, RequestCounts, RunPhase,
-};
+use fwit_run_file::measurements::{Measurements, OperationNodeStats, RequestCounts, RunPhase};
 
 use self::slowest::SlowestByOperation;
 use crate::overrides::Interpretation;
@@ -298,7 +296,7 @@ impl RunDraft {
         nodes.len() - 1
     }
 
-    fn measurements_mut(&mut self, op_node: OpNodeIndex) -> &mut Measured {
+    fn measurements_mut(&mut self, op_node: OpNodeIndex) -> &mut OperationNodeStats {
         self.measurements.stats_mut(op_node.op, op_node.node)
     }
 

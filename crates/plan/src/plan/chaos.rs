@@ -13,7 +13,7 @@
 use fwit_quantities::units::{Micros, parse_decimal};
 
 use super::{Plan, ValidationProblem};
-use crate::protocol::{Protocol, check_fault_name};
+use crate::protocol::{Protocol, validate_fault_name};
 
 /// Upper limit of times and durations: one day.
 const MAX_TIME_S: f64 = 86_400.0;
@@ -152,7 +152,7 @@ pub fn parse_chaos_action(
     let protocol_fault = found.and_then(|fault| protocol.faults().get(fault));
     let fault = match found {
         Some(fault) => FaultId::Protocol(fault),
-        None if check_fault_name(name).is_ok() => FaultId::External(name.into()),
+        None if validate_fault_name(name).is_ok() => FaultId::External(name.into()),
         None => return Err(unknown_fault_message(name, protocol)),
     };
     let at_leader = protocol_fault.is_some_and(|f| f.at_leader);

@@ -28,7 +28,7 @@ pub use built_in::{BUILT_IN_PROTOCOLS, built_in_protocol};
 pub use compile::{compile_protocol, parse_protocol};
 use events::EventStreamConfig;
 pub use events::StreamPosition;
-pub use faults::{ProtocolFault, validate_fault_name as check_fault_name};
+pub use faults::{ProtocolFault, validate_fault_name};
 use file::{AuthSpec, ProtocolFile};
 pub use response_rules::ValueExtractor;
 use response_rules::{BodyCondition, ResponseBody, ResponseRule};

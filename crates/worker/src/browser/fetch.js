@@ -49,7 +49,7 @@ function hex(bytes) {
   return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-export class Sender {
+export class RequestSender {
   // `done(slot, generation, status, bytes, extra)` is called with each answer. Status 0 means that
   // there was none; `extra` is undefined for a plain answer. Nodes may name the leader in the header
   // `hintHeader`, and the request in `idHeader`. With `traces`, each request begins a trace.

@@ -21,13 +21,18 @@ use fwit_plan::plan::ClusterConfig;
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {
     #[derive(Debug)]
-    type Sender;
+    type RequestSender;
     #[wasm_bindgen(constructor)]
-    fn new(done: &JsValue, hint_header: Option<&str>, id_header: &str, traces: bool) -> Sender;
+    fn new(
+        done: &JsValue,
+        hint_header: Option<&str>,
+        id_header: &str,
+        traces: bool,
+    ) -> RequestSender;
     #[allow(clippy::too_many_arguments, reason = "one call to JavaScript instead of nine")]
     #[wasm_bindgen(method)]
     fn send(
-        this: &Sender,
+        this: &RequestSender,
         slot: u32,
         generation: u32,
         url: &JsValue,
@@ -39,38 +44,38 @@ extern "C" {
         keeps: bool,
     );
     #[wasm_bindgen(method)]
-    fn abort(this: &Sender, slot: u32);
+    fn abort(this: &RequestSender, slot: u32);
     #[wasm_bindgen(method)]
-    fn close(this: &Sender);
+    fn close(this: &RequestSender);
 }
 
 #[wasm_bindgen]
 extern "C" {
     /// Data that only some responses have.
-    type Extra;
+    type ResponseDetails;
     #[wasm_bindgen(method, getter)]
-    fn text(this: &Extra) -> Option<String>;
+    fn text(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
-    fn redirect(this: &Extra) -> Option<bool>;
+    fn redirect(this: &ResponseDetails) -> Option<bool>;
     #[wasm_bindgen(method, getter, js_name = tooLong)]
-    fn too_long(this: &Extra) -> Option<bool>;
+    fn too_long(this: &ResponseDetails) -> Option<bool>;
     #[wasm_bindgen(method, getter)]
-    fn url(this: &Extra) -> Option<String>;
+    fn url(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter, js_name = servedBy)]
-    fn served_by(this: &Extra) -> Option<String>;
+    fn served_by(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
-    fn leader(this: &Extra) -> Option<String>;
+    fn leader(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
-    fn hint(this: &Extra) -> Option<String>;
+    fn hint(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
-    fn id(this: &Extra) -> Option<String>;
+    fn id(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter, js_name = maxAge)]
-    fn max_age(this: &Extra) -> Option<String>;
+    fn max_age(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter, js_name = retryAfter)]
-    fn retry_after(this: &Extra) -> Option<String>;
+    fn retry_after(this: &ResponseDetails) -> Option<String>;
 }
 
-type ResponseCallback = Closure<dyn FnMut(u32, u32, u16, f64, Option<Extra>)>;
+type ResponseCallback = Closure<dyn FnMut(u32, u32, u16, f64, Option<ResponseDetails>)>;
 
 /// How a request ended, as the browser reports it.
 #[derive(Debug, Default)]
@@ -118,7 +123,7 @@ pub(super) struct FetchRequest<'a> {
 
 #[derive(Debug)]
 pub(super) struct FetchBridge {
-    sender: Sender,
+    sender: RequestSender,
     _on_response: ResponseCallback,
     slots: Rc<RefCell<RequestSlots>>,
     /// URLs as JavaScript strings. Most URLs are used again, and finding one here is faster than
@@ -150,8 +155,8 @@ impl FetchBridge {
     pub(super) fn new(cluster: &ClusterConfig) -> FetchBridge {
         let slots = Rc::new(RefCell::new(RequestSlots::default()));
         let shared_slots = slots.clone();
-        let on_response: ResponseCallback =
-            Closure::new(move |slot, generation, status, bytes: f64, extra: Option<Extra>| {
+        let on_response: ResponseCallback = Closure::new(
+            move |slot, generation, status, bytes: f64, extra: Option<ResponseDetails>| {
                 let mut response =
                     FetchResponse { status, bytes: bytes as u64, ..FetchResponse::default() };
                 if let Some(extra) = extra {
@@ -172,9 +177,10 @@ impl FetchBridge {
                 if let Some(waker) = waker {
                     waker.wake();
                 }
-            });
+            },
+        );
         FetchBridge {
-            sender: Sender::new(
+            sender: RequestSender::new(
                 on_response.as_ref(),
                 cluster.protocol.leader_hint_header(),
                 cluster.protocol.request_id_header(),

@@ -35,9 +35,10 @@ use fwit_plan::plan::{Plan, ValidationProblem};
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
 use fwit_worker_protocol::{
-    Calibrate, Check, Export, FindAddresses, FromWorker, Identify, ImportProtocol, K6Script, Open,
-    OpenedExperiment, OpenedItem, OpenedRun, Paired, Part, Question, Recover, Select, ToWorker,
-    Try, WorkerQuery,
+    CalibrateBrowser, CheckConnections, ExportK6Script, ExportRun, ExtractPartialRun,
+    FindAddresses, FromWorker, IdentifyNode, ImportProtocol, OpenFile, OpenedExperiment,
+    OpenedItem, OpenedRun, QueryRequest, RecoverRun, RenameOperations, SummarizeSelection,
+    ToWorker, TryProtocol, WorkerQuery,
 };
 
 const CONTROL_CHANNEL_CAPACITY: usize = 64;
@@ -70,10 +71,10 @@ impl PagePort {
 
     fn send_reply<Q: WorkerQuery>(&self, number: u32, reply: Result<Q::Reply, String>) {
         if !self
-            .try_post_message(&FromWorker::QueryResponse { number, answer: Q::wrap_reply(reply) })
+            .try_post_message(&FromWorker::QueryResponse { number, reply: Q::wrap_reply(reply) })
         {
             let response = Q::wrap_reply(Err(TOO_LARGE_MESSAGE.into()));
-            self.try_post_message(&FromWorker::QueryResponse { number, answer: response });
+            self.try_post_message(&FromWorker::QueryResponse { number, reply: response });
         }
     }
 
@@ -147,7 +148,7 @@ fn handle_page_message(
     message: ToWorker,
 ) {
     match message {
-        ToWorker::Query { number, question: query } => {
+        ToWorker::Query { number, request: query } => {
             handle_query(port, comparisons, files, number, query)
         }
         ToWorker::Start(start) => {
@@ -225,70 +226,70 @@ fn handle_query(
     comparisons: &run_comparisons::RunComparisonQueue,
     files: &files::RunFileCache,
     number: u32,
-    query: Question,
+    query: QueryRequest,
 ) {
     match query {
-        Question::Calibrate(Calibrate { plan_json }) => {
-            port.spawn_and_reply::<Calibrate>(
+        QueryRequest::CalibrateBrowser(CalibrateBrowser { plan_json }) => {
+            port.spawn_and_reply::<CalibrateBrowser>(
                 number,
                 calibrate::calibrate_from_plan_json(port.clone(), plan_json),
             );
         }
-        Question::Check(Check { plan_json, api_key }) => {
-            port.spawn_and_reply::<Check>(
+        QueryRequest::CheckConnections(CheckConnections { plan_json, api_key }) => {
+            port.spawn_and_reply::<CheckConnections>(
                 number,
                 check::check_connections(port.clone(), plan_json, api_key),
             );
         }
-        Question::FindAddresses(FindAddresses { plan_json, api_key }) => {
+        QueryRequest::FindAddresses(FindAddresses { plan_json, api_key }) => {
             let search = check::probe_extra_addresses(port.clone(), plan_json, api_key);
             port.spawn_and_reply::<FindAddresses>(number, search);
         }
-        Question::Identify(Identify { plan_json, api_key }) => {
-            port.spawn_and_reply::<Identify>(
+        QueryRequest::IdentifyNode(IdentifyNode { plan_json, api_key }) => {
+            port.spawn_and_reply::<IdentifyNode>(
                 number,
                 check::identify_node(port.clone(), plan_json, api_key),
             );
         }
-        Question::Try(Try { plan_json, api_key }) => {
-            port.spawn_and_reply::<Try>(
+        QueryRequest::TryProtocol(TryProtocol { plan_json, api_key }) => {
+            port.spawn_and_reply::<TryProtocol>(
                 number,
                 trial::run_protocol_trial(port.clone(), plan_json, api_key),
             );
         }
-        Question::ImportProtocol(ImportProtocol { draft_json, text }) => {
+        QueryRequest::ImportProtocol(ImportProtocol { draft_json, text }) => {
             port.send_reply::<ImportProtocol>(number, import::import_protocol(&draft_json, &text));
         }
-        Question::K6Script(K6Script { plan_json }) => {
-            port.send_reply::<K6Script>(number, files::export_k6_script(&plan_json));
+        QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
+            port.send_reply::<ExportK6Script>(number, files::export_k6_script(&plan_json));
         }
-        Question::Open(Open { bytes }) => {
-            port.send_reply::<Open>(number, open_saved_file(comparisons, &bytes))
+        QueryRequest::OpenFile(OpenFile { bytes }) => {
+            port.send_reply::<OpenFile>(number, open_saved_file(comparisons, &bytes))
         }
-        Question::Recover(Recover { head, parts }) => {
+        QueryRequest::RecoverRun(RecoverRun { head, parts }) => {
             let file = run::recovery::recover_run(&head, &parts).map_err(|error| error.to_string());
-            port.send_reply::<Recover>(number, file.map(|file| Box::new(to_opened_run(&file))));
+            port.send_reply::<RecoverRun>(number, file.map(|file| Box::new(to_opened_run(&file))));
         }
-        Question::Select(Select { run, json, selection }) => {
-            port.send_reply::<Select>(
+        QueryRequest::SummarizeSelection(SummarizeSelection { run, json, selection }) => {
+            port.send_reply::<SummarizeSelection>(
                 number,
                 files.summarize_selection(&run, json, &selection).map(Box::new),
             );
         }
-        Question::Part(Part { run, json, selection }) => {
-            port.send_reply::<Part>(
+        QueryRequest::ExtractPartialRun(ExtractPartialRun { run, json, selection }) => {
+            port.send_reply::<ExtractPartialRun>(
                 number,
                 files.extract_partial_run(&run, json, &selection).map(Box::new),
             );
         }
-        Question::Paired(Paired { run, json, pairs }) => {
-            port.send_reply::<Paired>(
+        QueryRequest::RenameOperations(RenameOperations { run, json, pairs }) => {
+            port.send_reply::<RenameOperations>(
                 number,
                 files.rename_operations(&run, json, &pairs).map(Box::new),
             );
         }
-        Question::Export(Export { run, json, form }) => {
-            port.send_reply::<Export>(number, files.export_run(&run, json, &form).map(Box::new));
+        QueryRequest::ExportRun(ExportRun { run, json, form }) => {
+            port.send_reply::<ExportRun>(number, files.export_run(&run, json, &form).map(Box::new));
         }
     }
 }

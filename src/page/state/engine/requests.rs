@@ -11,7 +11,7 @@ use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::diagnostics::trial::TrialStep;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_view_model::run::browser_overhead;
-use fwit_worker_protocol::{Calibrate, FindAddresses, Try};
+use fwit_worker_protocol::{CalibrateBrowser, FindAddresses, TryProtocol};
 
 /// The state of the connection check.
 #[derive(Clone, Debug, PartialEq)]
@@ -62,8 +62,10 @@ impl EngineClient {
             return;
         }
         self.check.set(ConnectionCheckState::Running);
-        let request =
-            fwit_worker_protocol::Check { plan_json: serialization::plan_to_json(plan), api_key };
+        let request = fwit_worker_protocol::CheckConnections {
+            plan_json: serialization::plan_to_json(plan),
+            api_key,
+        };
         static LATEST_CHECK_ID: AtomicU32 = AtomicU32::new(0);
         let check_id = LATEST_CHECK_ID.fetch_add(1, Ordering::Relaxed) + 1;
         self.send_request(request, move |result| {
@@ -87,7 +89,7 @@ impl EngineClient {
         }
         self.trial.set(TrialState::Running);
         self.send_request(
-            Try { plan_json: serialization::plan_to_json(plan), api_key },
+            TryProtocol { plan_json: serialization::plan_to_json(plan), api_key },
             move |result| {
                 self.trial.set(result.map_or_else(TrialState::Failed, TrialState::Done));
             },
@@ -154,7 +156,7 @@ impl EngineClient {
             return;
         }
         self.calibration.update(|c| (c.running, c.failure) = (true, None));
-        let request = Calibrate { plan_json: serialization::plan_to_json(plan) };
+        let request = CalibrateBrowser { plan_json: serialization::plan_to_json(plan) };
         self.send_request(request, move |result| self.finish_calibration(result));
     }
 
