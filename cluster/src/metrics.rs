@@ -175,7 +175,8 @@ impl NodeMetrics {
     }
 
     /// Counts a refused request. `reason` is `ratelimited`, `unauthorized`, `host`, `secret`,
-    /// `origin`, `no_leader`, `leader_dead`, `no_majority`, `stopped` or `catching_up`.
+    /// `origin`, `no_leader`, `leader_dead`, `no_majority_response`, `stopped` or
+    /// `catching_up_response`.
     pub fn record_rejection(&self, reason: &'static str) {
         self.rejected.get_or_create(&RejectionLabels { reason }).inc();
     }

@@ -1,5 +1,5 @@
-// What was dropped, with the files of its folders. The entries must be taken while the drop is handled; the files are
-// read from them later. A file is [path, File].
+// Lists dropped files, including those in dropped folders. The entries must be taken during the drop event; the files
+// are read from them later. Each file is returned as [path, File].
 
 export function entriesOf(transfer) {
   const items = Array.from(transfer.items ?? []).filter((item) => item.kind === "file");
@@ -7,11 +7,11 @@ export function entriesOf(transfer) {
   return entries.length > 0 ? entries.filter((entry) => entry) : Array.from(transfer.files ?? []);
 }
 
-export async function filesOf(entries, most) {
+export async function filesOf(entries, maxFiles) {
   const found = [];
-  const take = async (entry, path) => {
-    // What systems and version control keep beside the files.
-    if (found.length >= most || entry.name.startsWith(".")) return;
+  const visit = async (entry, path) => {
+    // Skip hidden files of the operating system and of version control.
+    if (found.length >= maxFiles || entry.name.startsWith(".")) return;
     if (entry instanceof File) {
       found.push([entry.name, entry]);
     } else if (entry.isFile) {
@@ -20,12 +20,12 @@ export async function filesOf(entries, most) {
     } else if (entry.isDirectory) {
       const reader = entry.createReader();
       for (;;) {
-        const some = await new Promise((done) => reader.readEntries(done, () => done([])));
-        if (some.length === 0) break;
-        for (const child of some) await take(child, path + entry.name + "/");
+        const batch = await new Promise((done) => reader.readEntries(done, () => done([])));
+        if (batch.length === 0) break;
+        for (const child of batch) await visit(child, path + entry.name + "/");
       }
     }
   };
-  for (const entry of entries) await take(entry, "");
+  for (const entry of entries) await visit(entry, "");
   return found;
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What `fwit ab` says of two real clusters, five times each: the same one twice, and one that is 5 % further away. A loop
+# Runs `fwit ab` on real clusters, five times each: two identical ones, and one with a 5 % longer round-trip time. A loop
 # keeps one core busy meanwhile. `cargo xtask prove ab` runs it.
 set -euo pipefail
 folder=$(dirname "$(realpath "$1")")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# p50 and p99 of `fwit run --native` and oha at a server that knows its own answer times: 20 ms, and 100 ms for one request
+# p50 and p99 of `fwit run --native` and oha at a server that has known response times: 20 ms, and 100 ms for one request
 # in fifty. 500 requests per second. Needs oha and python3. `cargo xtask prove native` runs it.
 set -euo pipefail
 fwit=$(realpath "$1")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What fwit answers on a busy machine. `cargo xtask prove busy` runs it.
+# Tests fwit's verdicts on a busy machine. `cargo xtask prove busy` runs it.
 #
 #   busy.sh FWIT [PART...]      sticky, ab, baseline: all of them if none is named
 #

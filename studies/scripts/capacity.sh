@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What `fwit capacity` finds beside what 50 clients without pauses reach, in turns, on a local cluster whose leader takes
+# Compares `fwit capacity` with the throughput of 50 clients without think time, alternately, on a local cluster whose leader takes
 # 2 ms for a write. `cargo xtask prove capacity` runs it.
 set -euo pipefail
 folder=$(dirname "$(realpath "$1")")

@@ -1,29 +1,29 @@
 //! Development tasks for fwit (`cargo xtask`), and the native helpers that they share with the
 //! end-to-end tests.
 //!
-//! | module      | what it does |
-//! |-------------|--------------|
-//! | `cli`       | parses the command line |
-//! | `demo`      | builds, starts and stops the page and the local cluster |
-//! | `prove`     | runs the long proofs |
-//! | `bench`     | compares the engine with a hand-written loop |
-//! | `test`      | runs the steps that every change must pass |
-//! | `look`      | takes screenshots of the page |
-//! | `publish`   | adds runs to the hosted page |
-//! | `package`   | makes an archive, a wheel and a Debian package of the program |
-//! | `dist`      | makes the hosted page: a folder for any static host |
-//! | `e2e`       | runs commands of the end-to-end package |
-//! | `build`     | builds the page and the local cluster |
-//! | `tools`     | finds programs, and installs Firefox's driver |
-//! | `browser`   | finds and installs a browser and its driver |
-//! | `cluster`   | runs `fwit-cluster up` |
-//! | `page`      | runs `fwit-cluster page` |
-//! | `service`   | runs a program in the background until it is stopped |
-//! | `ports`     | checks whether a port is free |
-//! | `need`      | finds programs that a new developer may lack |
-//! | `progress`  | shows the progress of builds |
-//! | `process`   | runs, watches and stops commands |
-//! | `workspace` | has the paths of this repository |
+//! | module               | what it does |
+//! |----------------------|--------------|
+//! | `cli`                | parses the command line |
+//! | `demo`               | builds, starts and stops the page and the local cluster |
+//! | `prove`              | runs the long proofs |
+//! | `bench`              | compares the engine with a hand-written loop |
+//! | `test`               | runs the steps that every change must pass |
+//! | `screenshots`        | takes screenshots of the page |
+//! | `publish`            | adds runs to the hosted page |
+//! | `package`            | makes an archive, a wheel and a Debian package of the program |
+//! | `dist`               | makes the hosted page: a folder for any static host |
+//! | `e2e`                | runs commands of the end-to-end package |
+//! | `build`              | builds the page and the local cluster |
+//! | `tools`              | finds programs, and installs Firefox's driver |
+//! | `browser`            | finds and installs a browser and its driver |
+//! | `cluster`            | runs `fwit-cluster up` |
+//! | `page_server`        | runs `fwit-cluster page` |
+//! | `background_process` | runs a program in the background until it is stopped |
+//! | `ports`              | checks whether a port is free |
+//! | `optional_tools`     | finds programs that a new developer may lack |
+//! | `progress`           | shows the progress of builds |
+//! | `process`            | runs, watches and stops commands |
+//! | `workspace`          | has the paths of this repository |
 //!
 //! A module uses only those below it in the table. None of them depends on the internals of the
 //! page or the cluster.

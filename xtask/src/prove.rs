@@ -31,7 +31,8 @@ enum ProofMethod {
     Studies(&'static [StudyInvocation]),
     /// Compares the engine with a hand-written loop.
     Bench(BenchOptions),
-    /// A binary of `studies/` that uses a browser, with its argument: a number of rounds, or seconds.
+    /// A binary of `studies/` that uses a browser, with its argument: a number of rounds, or
+    /// seconds.
     BrowserStudy(&'static str, &'static str),
     /// An end-to-end test, with an environment variable that makes it run longer.
     EndToEnd(&'static str, (&'static str, &'static str)),

@@ -1,7 +1,7 @@
 //! `cargo xtask publish`: adds run files to a hosted page, which lists them.
 //!
-//! An example of `fwit-view-model` reads and lists the files, so that they are checked by the page's
-//! own reader.
+//! An example of `fwit-view-model` reads and lists the files, so that they are checked by the
+//! page's own reader.
 
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,7 @@
 //! Turns the list of checks into an exit code, JSON, JUnit XML and Markdown.
 //!
-//! Invariants: the checks come from `fwit_analysis::checks`, as in the page. Flags only add baseline
-//! rules and select which results count. Noise never fails a check.
+//! Invariants: the checks come from `fwit_analysis::checks`, as in the page. Flags only add
+//! baseline rules and select which results count. Noise never fails a check.
 //!
 //! End-to-end tests are in tests/cli/checks.rs.
 

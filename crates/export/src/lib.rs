@@ -3,8 +3,8 @@
 //!
 //! This crate defines the export formats ([`ExportFormat`]), which of them a run supports, their
 //! escaping, and the report's style sheet. fwit's own file format belongs to `fwit-analysis`, and
-//! texts that also appear on the page belong to `fwit-view-model`. The crate does not use the browser
-//! or clocks, and computes no statistics.
+//! texts that also appear on the page belong to `fwit-view-model`. The crate does not use the
+//! browser or clocks, and computes no statistics.
 //!
 //! Invariant: exports are pure functions of the run. Every figure comes from the run's view or from
 //! the histograms in its file. No input causes a panic. Names, URLs and messages in a run always

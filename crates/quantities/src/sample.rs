@@ -85,7 +85,7 @@ impl RequestOutcome {
         }
     }
 
-    /// Its index in [`Outcome::ALL`].
+    /// Its index in [`RequestOutcome::ALL`].
     pub fn index(self) -> usize {
         self as usize
     }

@@ -273,7 +273,7 @@ fn is_zero_count(count: &u64) -> bool {
 }
 
 impl OutcomeCounts {
-    /// From counts in the order of `Outcome::ALL`.
+    /// From counts in the order of `RequestOutcome::ALL`.
     pub fn new(issued: u64, c: [u64; RequestOutcome::COUNT]) -> OutcomeCounts {
         OutcomeCounts {
             issued,
@@ -291,7 +291,7 @@ impl OutcomeCounts {
         }
     }
 
-    /// In the order of `Outcome::ALL`.
+    /// In the order of `RequestOutcome::ALL`.
     pub fn outcomes(&self) -> [u64; RequestOutcome::COUNT] {
         [
             self.ok,

@@ -37,7 +37,7 @@ pub enum RunPhase {
 pub struct RequestCounts {
     /// Requests issued in the window.
     pub issued: u64,
-    /// How they ended, in the order of [`Outcome::ALL`].
+    /// How they ended, in the order of [`RequestOutcome::ALL`].
     pub outcomes: [u64; RequestOutcome::COUNT],
     /// Those with more than one hop.
     pub redirected: u64,

@@ -43,7 +43,7 @@ pub struct ExperimentEnvironment<'a, T, C> {
     pub since_start: Micros,
 }
 
-/// Runs all remaining periods, as described at [`in_order`].
+/// Runs all remaining periods, as described at [`run_periods_in_order`].
 ///
 /// # Errors
 /// Before the first period, no node responds, or a variant's cluster reports a leader at an address

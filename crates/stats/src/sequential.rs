@@ -8,9 +8,9 @@
 //! requests, or successful requests to seconds.
 //!
 //! Sources: ratio estimator, Cochran, *Sampling Techniques*, 3rd ed., 6.3; correlation of batches,
-//! Geyer 1992 ([`super::series::effective_size`]); effective sample size of a share, Korn and
-//! Graubard, *Survey Methodology* 24, 1998 (with their factor (t / z)² for few batches); correction
-//! for several looks, Bonferroni.
+//! Geyer 1992 ([`super::series::effective_sample_size`]); effective sample size of a share, Korn
+//! and Graubard, *Survey Methodology* 24, 1998 (with their factor (t / z)² for few batches);
+//! correction for several looks, Bonferroni.
 
 use hdrhistogram::Histogram;
 

@@ -2,20 +2,20 @@
 //! Grid. The result is a single run, even if some browsers fail.
 //!
 //! ```no_run
-//! # async fn example(plan: fwit_plan::plan::Plan) -> Result<(), fwit_webdriver::DriveError> {
-//! use fwit_webdriver::{Place, Settings, Stop, run};
+//! # async fn example(plan: fwit_plan::plan::Plan) -> Result<(), fwit_webdriver::BrowserRunError> {
+//! use fwit_webdriver::{BrowserSettings, BrowserSource, BrowserStopHandle, run_plan_in_browsers};
 //!
-//! let settings = Settings {
-//!     place: Place::Server("http://grid:4444".into()),
+//! let settings = BrowserSettings {
+//!     source: BrowserSource::Server("http://grid:4444".into()),
 //!     browsers: 4,
-//!     ..Settings::of_page("http://10.0.0.5:8080/")
+//!     ..BrowserSettings::from_page_url("http://10.0.0.5:8080/")
 //! };
-//! let stop = Stop::default(); // Ctrl-C calls `stop.stop()` on a clone of it.
-//! let outcome = run(&plan, &settings, &stop, &mut |progress| {
+//! let stop = BrowserStopHandle::default(); // Ctrl-C calls `request_stop` on a clone of it.
+//! let outcome = run_plan_in_browsers(&plan, &settings, &stop, &mut |progress| {
 //!     eprintln!("{} of {}: {:.0}/s", progress.elapsed, progress.total, progress.sum.rate_per_s);
 //! })
 //! .await?;
-//! println!("{}", fwit_plan::json::write(&outcome.file));
+//! println!("{}", fwit_plan::json::to_compact_string(&outcome.file));
 //! # Ok(()) }
 //! ```
 //!

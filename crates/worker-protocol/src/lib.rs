@@ -221,7 +221,7 @@ define_queries! {
         run: RunKey,
         /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
-        /// The format's name (`fwit_export::Form`), or [`LINK`].
+        /// The format's name (`fwit_export::Form`), or [`LINK_FORMAT`].
         form: String,
     } -> Box<ExportedFile>;
 }

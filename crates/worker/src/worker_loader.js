@@ -1,5 +1,5 @@
-// Starts the worker. The first message brings the address of its glue code, and its program,
-// which the page has compiled once for all workers.
+// Starts the worker. The first message has the URL of its glue code and its WebAssembly module,
+// which the page compiles once for all workers.
 onmessage = async ({ data: [glue, program] }) => {
   onmessage = null;
   try {

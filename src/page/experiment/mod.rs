@@ -1,8 +1,8 @@
 //! Experiment views: setup, progress and result.
 //!
 //! The base plan is always the one in the plan form. The rules of experiments are in
-//! `fwit_analysis::experiment` and the messages in `fwit_view_model::experiment`, with their tests. The
-//! views are tested in tests/e2e.
+//! `fwit_analysis::experiment` and the messages in `fwit_view_model::experiment`, with their tests.
+//! The views are tested in tests/e2e.
 
 mod add_pairs;
 mod design;

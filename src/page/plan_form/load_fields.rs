@@ -13,7 +13,7 @@ use fwit_view_model::page::plan_form::{
     DISABLE_STICKINESS_FIELD, control_id, input_mode, is_preset,
 };
 
-/// Renders the fields of a section in the order of [`section`], followed by its switches.
+/// Renders the fields of a section in the order of [`fields_in_section`], followed by its switches.
 fn render_section_fields(form: PlanFormState, group: &'static str) -> impl IntoView {
     let model = Memo::new(move |_| form.draft.with(|d| d.load_model().to_string()));
     move || {

@@ -1,8 +1,8 @@
 //! The plan form: the essential fields first, and everything else under "More settings".
 //!
 //! The draft is the form's only state; problems are derived from it. The API key is stored only
-//! here. Validation is in `fwit_plan::plan` and the labels are in `fwit_view_model::form`, with their
-//! tests. The form is tested in tests/e2e.
+//! here. Validation is in `fwit_plan::plan` and the labels are in `fwit_view_model::form`, with
+//! their tests. The form is tested in tests/e2e.
 
 mod action_bar;
 mod capacity;

@@ -1,8 +1,8 @@
 //! The result view of one run: verdicts first, then tables, charts and details.
 //!
 //! Everything shown comes from the `RunView` of the run's file, so an imported run looks the same
-//! as one made in this page. The calculations are in `fwit_analysis::run::view` and `fwit_view_model`,
-//! with their tests. The view is tested in tests/e2e.
+//! as one made in this page. The calculations are in `fwit_analysis::run::view` and
+//! `fwit_view_model`, with their tests. The view is tested in tests/e2e.
 
 mod clients;
 mod controls;

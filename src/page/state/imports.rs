@@ -37,8 +37,8 @@ pub struct ImportedEntry {
     pub item: Result<OpenedItem, String>,
 }
 
-/// Larger than the maximum number of items in a file (`fwit_import::ITEMS_MAX`), so that no message
-/// is dropped.
+/// Larger than the maximum number of items in a file (`fwit_import::MAX_IMPORTED_ITEMS`), so that
+/// no message is dropped.
 const CHANNEL_CAPACITY: usize = fwit_import::MAX_IMPORTED_ITEMS + 100;
 
 #[derive(Clone, Copy)]

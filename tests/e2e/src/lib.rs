@@ -7,7 +7,7 @@
 //! | `command`  | chromedriver's own commands: log, DevTools |
 //! | `page`     | serves the built page |
 //! | `host`     | a static web server with configurable path and headers |
-//! | `cluster`  | starts the built cluster, reads its metrics, causes faults |
+//! | `cluster`  | starts the built cluster, reads its metrics, injects faults |
 //! | `grid`     | a Selenium Grid with several Chromium browsers |
 //! | `gateway`  | fwit-gateway in front of a cluster |
 //! | `systems`  | etcd, and Redis behind webdis: clusters of other projects |
@@ -19,11 +19,11 @@
 //! | `axe`      | accessibility checks with axe-core |
 //! | `keyboard` | controls the page by keyboard only |
 //! | `states`   | opens the built page in each of its states |
-//! | `bare`     | a minimal JavaScript loop that shows what the browser itself measures |
+//! | `reference_loop` | a minimal JavaScript loop that shows what the browser itself measures |
 //! | `bench`    | compares the engine with a hand-written loop, in alternating rounds |
-//! | `given`    | the environment variables that `cargo xtask test` sets |
+//! | `test_env` | the environment variables that `cargo xtask test` sets |
 //!
-//! Assertions about the page are out of scope. They are in `tests/` (feature `browser`), which
+//! Assertions about the page are out of scope. They are in `tests/`, which
 //! `cargo xtask test e2e` runs.
 //!
 //! Invariants: every wait is for a condition and has a deadline. Everything that was started is

@@ -1,5 +1,5 @@
-//! `fwit-webdriver` runs a plan in several browsers as one run. The merged run has the same counts as
-//! the nodes, and killing a browser loses only that browser's part.
+//! `fwit-webdriver` runs a plan in several browsers as one run. The merged run has the same counts
+//! as the nodes, and killing a browser loses only that browser's part.
 //!
 //! `FWIT_GRID_S` sets how long the browsers of a Selenium Grid send (`cargo xtask prove grid`).
 

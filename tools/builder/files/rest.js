@@ -1,4 +1,4 @@
-// The program calls this to get its second file. `rest` is in load.js, and `wasm` in the glue code.
+// The WebAssembly module calls this to load its second file. `rest` is defined in load.js, `wasm` in the glue code.
 export async function __wasm_split_load_rest(callback, data) {
   try {
     await WebAssembly.instantiate(await rest, { __wasm_split: wasm });

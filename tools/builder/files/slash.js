@@ -1,5 +1,5 @@
-// A host that answers “…/@AT@” with the page, and does not send the browser to “…/@AT@/”: only below
-// that are the page's files found. This script is found from both.
+// Some hosts serve the page at “…/@AT@” without redirecting to “…/@AT@/”, but the page's relative URLs need the
+// trailing slash. This script is found from both addresses.
 if (location.pathname.endsWith("/@AT@")) {
   location.replace(`${location.pathname}/${location.search}${location.hash}`);
 }

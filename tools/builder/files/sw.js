@@ -1,18 +1,18 @@
-// The page without a network: its build comes from the cache, what changes from the network first. Of all else, the
-// routes tell the browser not to ask. The workers, which send the load, have workers.js in this one's place.
+// Service worker for offline use. The build's files come from the cache, and files that change come from the network
+// first. Static routes let all other requests bypass it. The web workers, which send the load, use workers.js instead.
 const BUILD = "@BUILD@";
-// They never change.
+// Immutable files.
 const FILES = @FILES@;
 const SLASH = "@AT@/slash.js";
-// They do: from the network, and from the cache where there is none.
+// Files that change: from the network, or from the cache when offline.
 const PAGES = ["./"];
 const MANUAL = @MANUAL@;
 const LIST = "runs/index.json";
 
 const FOLDER = new URL("./", location).href;
-// Other pages of this host, perhaps of fwit too, have caches of their own.
-const OURS = `fwit ${FOLDER} `;
-const CACHE = OURS + BUILD;
+// Other pages on this host, including other copies of fwit, have their own caches.
+const CACHE_PREFIX = `fwit ${FOLDER} `;
+const CACHE = CACHE_PREFIX + BUILD;
 
 const route = (pathname, source, condition) => ({
   condition: { ...condition, requestMethod: "GET", urlPattern: new URLPattern({ pathname, baseURL: FOLDER, search: "*" }) },
@@ -38,13 +38,13 @@ const install = async (event) => {
 
 addEventListener("install", (event) => event.waitUntil(install(event)));
 
-// When no tab has the build before any more. Until then it may still ask for its files.
+// Fires once no tab uses the previous build. Until then, that build may still request its files.
 addEventListener("activate", (event) => {
-  const drop = async () => {
-    const old = (await caches.keys()).filter((name) => name.startsWith(OURS) && name !== CACHE);
+  const deleteOldCaches = async () => {
+    const old = (await caches.keys()).filter((name) => name.startsWith(CACHE_PREFIX) && name !== CACHE);
     await Promise.all(old.map((name) => caches.delete(name)));
   };
-  event.waitUntil(drop());
+  event.waitUntil(deleteOldCaches());
 });
 
 const changing = new Set([...PAGES, ...MANUAL, LIST].map((path) => new URL(path, FOLDER).href));
@@ -52,10 +52,10 @@ const changing = new Set([...PAGES, ...MANUAL, LIST].map((path) => new URL(path,
 addEventListener("fetch", (event) => {
   const address = event.request.url.split(/[?#]/)[0].replace(/\/index\.html$/, "/");
   if (!changing.has(address)) return;
-  const kept = async (error) => {
-    const answer = await caches.match(address, { cacheName: CACHE });
-    if (!answer) throw error;
-    return answer;
+  const fromCache = async (error) => {
+    const response = await caches.match(address, { cacheName: CACHE });
+    if (!response) throw error;
+    return response;
   };
-  event.respondWith(fetch(event.request).catch(kept));
+  event.respondWith(fetch(event.request).catch(fromCache));
 });

@@ -1,5 +1,5 @@
-// The service worker of this build's workers. They find the build's files without a network; of all their other
-// requests it hears nothing, since it listens to none: the load goes out as if it were not there.
+// Service worker for this build's web workers. It serves the build's files offline. It has no fetch handler, so all
+// other requests, including the load, bypass it.
 const BUILD = new URL("./", location).href;
 const PAGE = new URL("../", BUILD).href;
 const condition = { requestMethod: "GET", urlPattern: new URLPattern({ pathname: "*", baseURL: BUILD, search: "*" }) };

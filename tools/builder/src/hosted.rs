@@ -25,7 +25,8 @@ pub(crate) const SERVICE_WORKER_TEMPLATE: &str = include_str!("../files/sw.js");
 const RUNS_INDEX_PATH: &str = "runs/index.json";
 
 /// Sample runs of the local cluster that every new page includes, and their index, which
-/// `crates/view-model/src/published.rs` reads. `tests/e2e/examples/samples.rs` generates them.
+/// `crates/view-model/src/library/published.rs` reads. `tests/e2e/examples/samples.rs` generates
+/// them.
 const SAMPLE_RUNS: [(&str, &[u8]); 4] = [
     (RUNS_INDEX_PATH, include_bytes!("../runs/index.json")),
     ("runs/sticky.json.gz", include_bytes!("../runs/sticky.json.gz")),

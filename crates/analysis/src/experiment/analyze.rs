@@ -150,7 +150,7 @@ fn detect_drift(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<Dri
     primary_metrics().into_iter().filter_map(drift_view).collect()
 }
 
-/// The percentile curves of a variant, as described at [`CurveView`].
+/// The percentile curves of a variant, as described at [`PercentileCurveView`].
 fn variant_percentile_curves(
     variant: usize,
     compared: &VariantComparisons,
@@ -173,8 +173,8 @@ fn variant_percentile_curves(
     OperationGroup::IN_ORDER.into_iter().filter_map(group_curve).collect()
 }
 
-/// The points of [`CurveView`], up to the highest percentile for which every period has enough
-/// successful requests.
+/// The points of [`PercentileCurveView`], up to the highest percentile for which every period has
+/// enough successful requests.
 fn percentile_curve_points(periods: &[&LatencyDistribution]) -> Vec<[f64; 4]> {
     let point = |&p: &f64| {
         let log = |l: &&LatencyDistribution| l.quantile(p).filter(|q| *q > 0.0).map(libm::log);

@@ -1,7 +1,7 @@
 //! The progress of a run in one or more other browsers. `fwit run` collects this data, and a page
 //! reads it to display it.
 //!
-//! The page is tested in tests/e2e/tests/program.rs.
+//! The page is tested in tests/e2e/tests/cli_run.rs.
 
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};

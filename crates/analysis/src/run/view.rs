@@ -52,7 +52,7 @@ pub struct StatsRow {
     pub node: Option<String>,
     /// Requests issued in the measured window.
     pub issued: u64,
-    /// How they ended, in the order of [`Outcome::ALL`].
+    /// How they ended, in the order of [`RequestOutcome::ALL`].
     #[serde(deserialize_with = "deserialize_outcome_counts")]
     pub outcomes: [u64; RequestOutcome::COUNT],
     /// How many of them were redirected.
@@ -80,7 +80,7 @@ pub struct StatsRow {
     pub parts: Option<LatencyBreakdown>,
 }
 
-/// Reads counts in the order of [`Outcome::ALL`]. Lists from an older fwit are shorter.
+/// Reads counts in the order of [`RequestOutcome::ALL`]. Lists from an older fwit are shorter.
 fn deserialize_outcome_counts<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<[u64; RequestOutcome::COUNT], D::Error> {

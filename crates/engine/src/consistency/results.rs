@@ -35,7 +35,7 @@ pub struct ConsistencyFindings {
 }
 
 impl ConsistencyFindings {
-    /// Adds a finding, unless there are [`KEPT_MAX`] of its kind.
+    /// Adds a finding, unless there are [`MAX_FINDINGS_PER_KIND`] of its kind.
     pub fn add_finding(&mut self, finding: ConsistencyFinding) {
         // Allowed stale reads must not displace those that fail the run.
         let kind = |f: &ConsistencyFinding| (f.violation, f.is_allowed);

@@ -11,8 +11,9 @@ const MAX_SCRAPE_FAILURES: u32 = 3;
 /// Maximum number of stored rounds. Beyond it, every other one is removed.
 const MAX_ROUNDS: usize = 2_000;
 
-/// The values of one node in one round, in the order of [`VITALS`]: CPU seconds so far, resident
-/// bytes, tasks (threads or goroutines), open files. NaN if a value is missing.
+/// The values of one node in one round, in the order of [`DEFAULT_SERVER_METRIC_NAMES`]: CPU
+/// seconds so far, resident bytes, tasks (threads or goroutines), open files. NaN if a value is
+/// missing.
 pub type ServerMetricValues = [f64; DEFAULT_SERVER_METRIC_NAMES.len()];
 
 /// The values of one node, with their time.

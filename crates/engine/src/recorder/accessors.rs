@@ -34,7 +34,7 @@ impl Recorder {
     }
 
     /// The first second with latencies that were not recorded because of the limit
-    /// [`super::CELLS_MAX`]; `None` if all were recorded.
+    /// [`super::MAX_SERIES_BUCKETS`]; `None` if all were recorded.
     pub fn first_truncated_second(&self) -> Option<u32> {
         self.full_from_s
     }

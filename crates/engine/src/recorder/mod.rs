@@ -47,7 +47,7 @@ pub struct Recorder {
     seconds: Vec<SecondTally>,
     /// Number of buckets in the histograms of all seconds.
     cells: usize,
-    /// The first second with a latency that was not recorded because of [`CELLS_MAX`].
+    /// The first second with a latency that was not recorded because of [`MAX_SERIES_BUCKETS`].
     full_from_s: Option<u32>,
     clients: Vec<ClientTally>,
     nodes: Vec<NodeTally>,
@@ -436,7 +436,7 @@ impl Recorder {
         self.measurements.stats_mut(op.into(), node.into()).counts_mut(window)
     }
 
-    /// Counts a latency in its second, unless the limit [`CELLS_MAX`] is reached.
+    /// Counts a latency in its second, unless the limit [`MAX_SERIES_BUCKETS`] is reached.
     fn record_latency_in_second(
         &mut self,
         at: Micros,

@@ -4,7 +4,7 @@ use super::{MAX_SERIES_BUCKETS, Recorder};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::NodeSecondStats;
 
-/// How many buckets of [`CELLS_MAX`] one node's second counts as, by its size in a file.
+/// How many buckets of [`MAX_SERIES_BUCKETS`] one node's second counts as, by its size in a file.
 const CELLS_PER_NODE_SECOND: usize = 4;
 
 impl Recorder {
@@ -23,7 +23,7 @@ impl Recorder {
         }
     }
 
-    /// The node's counts of that second; `None` if the limit [`CELLS_MAX`] is reached.
+    /// The node's counts of that second; `None` if the limit [`MAX_SERIES_BUCKETS`] is reached.
     fn node_second_mut(&mut self, at: Micros, node: u16) -> Option<&mut NodeSecondStats> {
         let (index, has_capacity) = (usize::from(node), self.cells < MAX_SERIES_BUCKETS);
         let known = self.second_mut(at)?.nodes.len();

@@ -1,7 +1,7 @@
 //! The random values of the simulated cluster: service times, network delays, and drift.
 //!
-//! Logarithm, exponential and cosine come from the `libm` crate (also through [`Stream`]), so the
-//! results have the same bits natively and in wasm.
+//! Logarithm, exponential and cosine come from the `libm` crate (also through [`RandomStream`]), so
+//! the results have the same bits natively and in wasm.
 
 use fwit_plan::plan::{DistributionShape, ServiceTime, ServiceTimeDrift, SimDelay};
 use fwit_quantities::units::Micros;

@@ -168,7 +168,7 @@ impl RequestTemplate {
 }
 
 impl Protocol {
-    /// Its name in plans: its own if it is built in, otherwise [`CUSTOM`].
+    /// Its name in plans: its own if it is built in, otherwise [`CUSTOM_PROTOCOL`].
     pub fn name(&self) -> &str {
         &self.name
     }

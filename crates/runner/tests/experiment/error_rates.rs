@@ -1,5 +1,5 @@
-//! A small version of `examples/experiment_power.rs`, and a check of the size of an experiment's
-//! file.
+//! A small version of `studies/src/bin/experiment_power.rs`, and a check of the size of an
+//! experiment's file.
 
 #[path = "../common/power.rs"]
 mod power;

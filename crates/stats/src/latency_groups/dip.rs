@@ -8,7 +8,8 @@
 //! 2003). As in R's diptest, the dip is at least 1 / (2n).
 //!
 //! The p-values come from a table of the null distribution (uniform samples).
-//! `studies/src/bin/dip_table.rs` computes it with this function. It is interpolated in sqrt(n) times dip.
+//! `studies/src/bin/dip_table.rs` computes it with this function. It is interpolated in sqrt(n)
+//! times dip.
 
 use super::super::error::{StatsError, require_finite, sorted_copy};
 use super::dip_table::{LEVELS, SIZES, TABLE};

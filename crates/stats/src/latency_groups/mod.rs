@@ -1,8 +1,8 @@
 //! Finds latency groups: groups of requests or clients that differ in latency.
 //!
 //! Invariant: a group is only reported if a known label explains it, or if it was found by a test
-//! with a measured false-alarm rate (studies/src/bin/latency_group_rates.rs). A better fit of a mixture
-//! model is never sufficient.
+//! with a measured false-alarm rate (studies/src/bin/latency_group_rates.rs). A better fit of a
+//! mixture model is never sufficient.
 //!
 //! `tests.rs` covers the whole pipeline, the dip test and false alarms.
 

@@ -94,7 +94,8 @@ fn clock_ticks_are_not_modes_once_spread() {
 
 #[test]
 fn false_alarms_and_power_of_the_valley_test() {
-    // The same as studies/src/bin/latency_group_rates.rs, with fewer rounds. Values are rounded to 0.1.
+    // The same as studies/src/bin/latency_group_rates.rs, with fewer rounds. Values are rounded to
+    // 0.1.
     let count = |n: usize, label: &str, draw: &dyn Fn(&mut RandomStream) -> f64| {
         (0..100)
             .filter(|&round| {

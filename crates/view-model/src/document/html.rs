@@ -1,7 +1,8 @@
 //! Renders the blocks that look the same on the page and in the HTML report.
 //!
-//! The templates escape all values, except the SVG that `fwit_chart` has already escaped. The output
-//! has no `style` attributes, because the hosted page's Content Security Policy forbids them.
+//! The templates escape all values, except the SVG that `fwit_chart` has already escaped. The
+//! output has no `style` attributes, because the hosted page's Content Security Policy forbids
+//! them.
 
 use fwit_chart::legend_symbol;
 use maud::{Markup, PreEscaped, Render, html};

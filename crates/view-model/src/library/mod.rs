@@ -88,7 +88,7 @@ pub struct LibraryCard {
     /// The tool that the file was imported from; empty for fwit's own runs.
     #[serde(default)]
     pub tool: String,
-    /// A key that is equal for runs with the same setting (`run::intervals::setting_key`).
+    /// A key that is equal for runs with the same setting (`run::intervals::settings_hash`).
     pub setting: u64,
     /// The run's plan as JSON text, to show how it differs from others. Empty for an experiment.
     #[serde(default)]

@@ -34,7 +34,7 @@ impl SnapshotBuffer {
     }
 }
 
-/// Appends new seconds in order, and keeps at most [`HISTORY_MAX`].
+/// Appends new seconds in order, and keeps at most [`MAX_HISTORY_SECONDS`].
 pub fn extend_history(history: &mut Vec<SecondView>, seconds: Vec<SecondView>) {
     for second in seconds {
         if history.last().is_none_or(|last| last.t_s < second.t_s) {

@@ -1,16 +1,16 @@
-// Reads the body of an answer that does not end, or ends late, piece by piece.
+// Reads a streaming or long-polling response body chunk by chunk.
 export class BodyStream {
-  // `onEvent(kind, text)` is called with 0 once it is open, 1 with each piece, 2 with why it broke, 3
-  // when the answer is complete, with what its header says of the stream's position.
+  // `onEvent(kind, text)` kinds: 0 opened; 1 a chunk; 2 failed, with the reason; 3 complete, with
+  // the value of the response header `positionHeader`.
   constructor(url, post, headers, body, lastEventId, positionHeader, onEvent) {
     this.onEvent = onEvent;
     this.controller = new AbortController();
     this.read(url, post, headers, body, lastEventId, positionHeader);
   }
 
-  async read(url, post, given, body, lastEventId, positionHeader) {
+  async read(url, post, planHeaders, body, lastEventId, positionHeader) {
     try {
-      const headers = new Headers(given);
+      const headers = new Headers(planHeaders);
       if (lastEventId) headers.set("Last-Event-ID", lastEventId);
       const response = await fetch(url, {
         method: post ? "POST" : "GET",
@@ -18,7 +18,7 @@ export class BodyStream {
         body,
         signal: this.controller.signal,
         cache: "no-store",
-        // The key goes to the plan's own nodes only.
+        // The API key must only be sent to the plan's own nodes.
         redirect: "error",
         credentials: "omit",
         referrerPolicy: "no-referrer",
@@ -36,14 +36,14 @@ export class BodyStream {
         if (done) break;
         this.onEvent(1, decoder.decode(value, { stream: true }));
       }
-      // The position only now: what breaks off before is asked for again.
+      // Report the position last, so that an interrupted response is requested again.
       this.onEvent(3, (positionHeader && response.headers.get(positionHeader)) || "");
     } catch (error) {
       this.onEvent(2, error?.message ?? "");
     }
   }
 
-  // What comes later has nobody to tell.
+  // Ignore events after close.
   close() {
     this.onEvent = () => {};
     this.controller.abort();

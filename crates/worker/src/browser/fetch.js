@@ -1,20 +1,19 @@
-// Sends a whole request in one call from wasm, and brings its answer in one call back. To hand
-// promises, closures and strings over one by one would cost a tenth of the requests that a page can
-// send.
+// Sends a request in one call from wasm, and returns its response in one callback. Passing promises,
+// closures and strings one by one would cost a tenth of the requests that a page can send.
 const METHODS = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD"];
 
-// A body longer than this is given up. The engine names the same number.
-const BODY_MAX = 16 * 1024 * 1024;
-// An http body that is announced as no longer than this is read in one go: it can't unfold to more
-// than BODY_MAX, because gzip makes at most 1,032 bytes of one. Over https a browser also accepts br
-// and zstd, which have no such bound, so those bodies are read by pieces.
-const SHORT = 16 * 1024;
+// Reading stops at a body longer than this. The engine has the same limit.
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+// An http body whose Content-Length is at most this is read in one call. It can't decompress to more
+// than MAX_BODY_BYTES, because gzip expands at most 1,032 times. Over https a browser also accepts br
+// and zstd, which have no such bound, so those bodies are read in chunks.
+const MAX_SHORT_BODY_BYTES = 16 * 1024;
 
-// Reads a body to its last byte. Returns its length and, where it is wanted, its text; nothing of
-// one that is too long.
-async function read(response, wantsText) {
-  const announced = response.headers.get("Content-Length") ?? Infinity;
-  const isShort = response.url.startsWith("http:") && Number(announced) <= SHORT;
+// Reads a body to its last byte. Returns its length and, if requested, its text. A body that is too
+// long has no text.
+async function readBody(response, wantsText) {
+  const contentLength = response.headers.get("Content-Length") ?? Infinity;
+  const isShort = response.url.startsWith("http:") && Number(contentLength) <= MAX_SHORT_BODY_BYTES;
   if (!response.body || isShort) {
     if (!wantsText) return { bytes: (await response.arrayBuffer()).byteLength };
     return { bytes: 0, text: await response.text() };
@@ -27,8 +26,8 @@ async function read(response, wantsText) {
     const { done, value } = await reader.read();
     if (done) break;
     bytes += value.length;
-    if (bytes > BODY_MAX) {
-      // The rest is not waited for.
+    if (bytes > MAX_BODY_BYTES) {
+      // Do not wait for the rest.
       reader.cancel().catch(() => {});
       return { bytes, tooLong: true };
     }
@@ -37,21 +36,20 @@ async function read(response, wantsText) {
   return decoder ? { bytes, text: text + decoder.decode() } : { bytes };
 }
 
-// Whether an http address has a name that is not this machine's.
+// Whether the URL uses http and a host name other than localhost.
 function isNamedHttp(url) {
   const host = /^http:\/\/([^/:]+)/.exec(url)?.[1];
   return host !== undefined && !/^[\d.]+$|^\[|(^|\.)localhost$/.test(host);
 }
 
-// So many random bytes as hexadecimal digits.
-function hex(bytes) {
+function randomHex(bytes) {
   const random = crypto.getRandomValues(new Uint8Array(bytes));
   return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 export class RequestSender {
-  // `done(slot, generation, status, bytes, extra)` is called with each answer. Status 0 means that
-  // there was none; `extra` is undefined for a plain answer. Nodes may name the leader in the header
+  // `done(slot, generation, status, bytes, extra)` is called once per request. Status 0 means no
+  // response; `extra` is undefined for a plain response. Nodes may name the leader in the header
   // `hintHeader`, and the request in `idHeader`. With `traces`, each request begins a trace.
   constructor(done, hintHeader, idHeader, traces) {
     this.done = done;
@@ -59,21 +57,21 @@ export class RequestSender {
     this.hintHeader = hintHeader;
     this.idHeader = idHeader;
     this.traces = traces;
-    // One for each slot; it is used again until it aborts something.
+    // One per slot, reused until it aborts a request.
     this.controllers = [];
   }
 
-  async send(slot, generation, url, method, headers, body, textFrom, follow, keeps) {
+  async send(slot, generation, url, method, headers, body, textFrom, follow, usesCache) {
     const { signal } = (this.controllers[slot] ??= new AbortController());
     let status = 0;
     let bytes = 0;
     let extra;
-    const trace = this.traces ? hex(16) : null;
+    const trace = this.traces ? randomHex(16) : null;
     if (trace) {
       headers = new Headers(headers);
-      headers.set("traceparent", `00-${trace}-${hex(8)}-01`);
+      headers.set("traceparent", `00-${trace}-${randomHex(8)}-01`);
     }
-    // The browser records the stack of a fetch: after this line it is one frame, not the engine's.
+    // The browser captures a stack trace for each fetch. After this await it has only one frame.
     await undefined;
     try {
       const response = await fetch(url, {
@@ -82,23 +80,23 @@ export class RequestSender {
         body,
         signal,
         // Identical GETs wait for each other in the default mode (the cache's lock); in all other
-        // modes the browser asks for leave (CORS preflight) each time.
-        cache: keeps ? "default" : "no-store",
+        // modes the browser sends a CORS preflight each time.
+        cache: usesCache ? "default" : "no-store",
         redirect: follow ? "follow" : "manual",
         credentials: "omit",
-        // One header less to send; the nodes need not know the page.
+        // Saves a header, and the nodes need not know the page's address.
         referrerPolicy: "no-referrer",
-        // Lets Chromium ask an http address in the local network by its name.
+        // Lets Chromium reach an http host in the local network by its name.
         targetAddressSpace: this.isSecure && isNamedHttp(url) ? "local" : undefined,
       });
       if (response.type === "opaqueredirect") {
-        // The browser tells no more of a redirect that it does not follow.
+        // The browser exposes no details of a redirect that it does not follow.
         this.done(slot, generation, 0, 0, { redirect: true });
         return;
       }
       // Always read to the last byte, but decoded only when the text is wanted.
       const wantsText = response.status >= textFrom;
-      const content = await read(response, wantsText);
+      const content = await readBody(response, wantsText);
       bytes = content.bytes;
       if (wantsText) {
         const maxAge = response.headers.get("Access-Control-Max-Age") ?? undefined;
@@ -110,7 +108,7 @@ export class RequestSender {
         const servedBy = response.headers.get("X-Served-By") ?? undefined;
         extra = { ...extra, url: response.url, servedBy };
       }
-      // Where fwit-gateway names the leader to which a node redirects.
+      // fwit-gateway reports the target of a node's redirect in this header.
       const leader = status >= 400 ? response.headers.get("Fwit-Leader") : null;
       if (leader !== null) extra = { ...extra, leader };
       if (this.hintHeader) {
@@ -127,7 +125,7 @@ export class RequestSender {
     this.done(slot, generation, status, bytes, extra);
   }
 
-  // Requests that end later have nobody to tell.
+  // Ignore responses after close.
   close() {
     this.done = () => {};
   }

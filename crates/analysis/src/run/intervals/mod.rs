@@ -180,8 +180,8 @@ impl IntervalJob {
     }
 }
 
-/// The percentiles to compute: all of [`RANKS`] for the whole run, fewer for a single operation.
-/// NaN marks those that are not computed.
+/// The percentiles to compute: all of [`INTERVAL_QUANTILES`] for the whole run, fewer for a single
+/// operation. NaN marks those that are not computed.
 fn quantiles_for_scope(op: Option<&str>) -> Vec<f64> {
     let is_needed = |p: f64| op.is_none() || [0.1, 0.5, 0.9, 0.99].contains(&p);
     INTERVAL_QUANTILES.iter().map(|p| if is_needed(*p) { *p } else { f64::NAN }).collect()

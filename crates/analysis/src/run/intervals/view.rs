@@ -40,7 +40,8 @@ pub struct RunIntervalEstimates {
 pub struct RatioIntervalEstimates {
     /// Ratio of the rates; `None` if one of the two is missing.
     pub rate: Option<IntervalEstimate>,
-    /// Ratio of the latencies at each of [`RANKS`]; `None` if one of the two is missing.
+    /// Ratio of the latencies at each of [`INTERVAL_QUANTILES`]; `None` if one of the two is
+    /// missing.
     pub at: Vec<Option<IntervalEstimate>>,
 }
 
@@ -77,7 +78,7 @@ impl RunIntervals {
     }
 }
 
-/// The index of a percentile in [`RANKS`].
+/// The index of a percentile in [`INTERVAL_QUANTILES`].
 pub fn interval_quantile_index(p: f64) -> Option<usize> {
     INTERVAL_QUANTILES.iter().position(|r| (r - p).abs() < 1e-9)
 }
