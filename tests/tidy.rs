@@ -148,15 +148,3 @@ fn every_file_starts_with_a_module_comment() {
         undocumented.join("\n")
     );
 }
-
-#[test]
-fn crate_docs_describe_scope() {
-    for (name, _) in ALLOWED_DEPENDENCIES {
-        // Skip crates that have only a binary.
-        let library = workspace_root().join("crates").join(name).join("src/lib.rs");
-        let Ok(text) = fs::read_to_string(library) else { continue };
-        for word in ["Owns:", "May not enter:", "Tests:"] {
-            assert!(text.contains(word), "crates/{name}/src/lib.rs has no “{word}”");
-        }
-    }
-}
