@@ -30,7 +30,7 @@ impl PageLifecycleWatcher {
             }),
             EventListener::on_document("freeze", move |_| on_freeze(DisturbanceKind::Frozen, true)),
             EventListener::on_document("resume", move |_| {
-                on_resume(DisturbanceKind::Frozen, false)
+                on_resume(DisturbanceKind::Frozen, false);
             }),
         ];
         PageLifecycleWatcher { _listeners: listeners }

@@ -103,7 +103,7 @@ impl WorkerLink {
         });
         let (on_worker_message, inner) = (callback.clone(), shared.clone());
         let message = EventListener::new(&shared.worker, "message", move |event| {
-            inner.handle_message(&event, &on_worker_message)
+            inner.handle_message(&event, &on_worker_message);
         });
         let (on_error, inner) = (callback.clone(), shared.clone());
         let error = EventListener::new(&shared.worker, "error", move |event| {

@@ -50,7 +50,7 @@ fn App() -> impl IntoView {
     super::automation::install_window_api();
     let hash_listener = EventListener::on_window("hashchange", move |_| route.sync_from_url());
     let key_listener = EventListener::on_window("keydown", move |event| {
-        handle_shortcut(route, engine, notices, &event)
+        handle_shortcut(route, engine, notices, &event);
     });
     // Kept as long as the page exists.
     StoredValue::new_local((hash_listener, key_listener));
@@ -144,7 +144,7 @@ fn sync_document_with_state(view_title: Memo<String>) {
         document::set_root_data(
             "fwit",
             Some(engine.status.with(EngineStatus::data_attribute_value)),
-        )
+        );
     });
     Effect::new(move |_| {
         let theme = theme.get().attribute_value();

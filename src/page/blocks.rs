@@ -180,7 +180,7 @@ fn render_table(table: Memo<DocumentTable>) -> AnyView {
             descending().map(|descending| if descending { "descending" } else { "ascending" })
         };
         let next = move |_| {
-            order.set((descending() != Some(false)).then(|| (column, descending().is_none())))
+            order.set((descending() != Some(false)).then(|| (column, descending().is_none())));
         };
         view! {
             <th scope="col" class=class aria-sort=sorted>

@@ -78,7 +78,7 @@ impl IntervalComputation {
             pending.update_value(|pending| drop(pending.take()));
             computation.state.set(ComputationState::InProgress(0.0));
             let request = library.compare_separate_runs(list, measure, move |update| {
-                computation.apply_update(update)
+                computation.apply_update(update);
             });
             match request {
                 Ok(request) => pending.set_value(Some(request)),

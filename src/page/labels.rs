@@ -23,7 +23,7 @@ pub fn TagButtons(#[prop(into)] tags: Signal<Vec<String>>) -> impl IntoView {
                     navigate_to(&Route::Library(add_tag_filter(
                         &untrack(|| route.library_query()),
                         &searched,
-                    )))
+                    )));
                 };
                 view! {
                     <button

@@ -58,7 +58,7 @@ pub fn run_builds_with_progress(
             let line = line.unwrap_or_default().trim_start();
             let compiled = u32::from(line.starts_with("Compiling "));
             change(&|progress: &mut BuildProgress| {
-                progress.builds[index].compiled_crates += compiled
+                progress.builds[index].compiled_crates += compiled;
             });
         });
         let ended = ended?;

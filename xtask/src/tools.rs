@@ -131,8 +131,6 @@ pub fn install_crate(args: &[&str]) -> Result<()> {
     Ok(())
 }
 
-#[cfg(unix)]
-
 /// Returns the command that runs a binary of `studies/`, built with this Cargo profile. Further
 /// arguments go to the study.
 pub fn study_command(name: &str, profile: &str) -> Command {
@@ -142,6 +140,7 @@ pub fn study_command(name: &str, profile: &str) -> Command {
     command
 }
 
+#[cfg(unix)]
 #[cfg(test)]
 mod tests {
     use super::*;

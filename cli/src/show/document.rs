@@ -42,18 +42,18 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, list: &[Block]) {
     for block in list.iter().filter(|block| !block.is_empty()) {
         match block {
             Block::Text(TextStyle::Verdict | TextStyle::Heading, text) => {
-                sheet.add_paragraph(TerminalTone::Strong, text)
+                sheet.add_paragraph(TerminalTone::Strong, text);
             }
             Block::Text(TextStyle::Lead | TextStyle::Plain, text) => {
-                sheet.add_paragraph(TerminalTone::Plain, text)
+                sheet.add_paragraph(TerminalTone::Plain, text);
             }
             Block::Text(TextStyle::Hint, text) => sheet.add_paragraph(TerminalTone::Faint, text),
             Block::Text(TextStyle::Error, text) => sheet.add_paragraph(TerminalTone::Bad, text),
             Block::Check(CheckStatus::Passed, text) => {
-                sheet.add_list_item("✓", TerminalTone::Good, text)
+                sheet.add_list_item("✓", TerminalTone::Good, text);
             }
             Block::Check(CheckStatus::Failed, text) => {
-                sheet.add_list_item("✗", TerminalTone::Bad, text)
+                sheet.add_list_item("✗", TerminalTone::Bad, text);
             }
             Block::Check(status, text) => {
                 sheet.add_list_item(

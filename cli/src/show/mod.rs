@@ -53,7 +53,7 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
 pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView) {
     let built = run::run_document(view, fwit_view_model::document::RunFilters::default());
     document::write_document(sheet, &built, |sheet| {
-        histogram::write_latency_histogram(sheet, view)
+        histogram::write_latency_histogram(sheet, view);
     });
     if let Some(source) = view.file.source.as_ref().filter(|source| !source.readings.is_empty()) {
         let readings = source.readings.join(", ");

@@ -211,7 +211,7 @@ impl TickFormat {
                 (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs);
             }
             AxisQuantity::Count if max_abs >= 10_000.0 => {
-                (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs)
+                (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs);
             }
             AxisQuantity::Fraction | AxisQuantity::Change => (n.divisor, n.unit) = (0.01, "%"),
             AxisQuantity::Rank => (n.divisor, n.suffix) = (0.01, "%"),

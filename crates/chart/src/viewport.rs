@@ -228,7 +228,7 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
             next.hidden_series = if view.hidden_series == others { Vec::new() } else { others };
         }
         ChartInput::Zoom(x) => {
-            next.x_range = x.and_then(|span| clamp_zoom_range(chart, frame, span))
+            next.x_range = x.and_then(|span| clamp_zoom_range(chart, frame, span));
         }
         ChartInput::SyncCursor(x) => next.cursor = x.map(|x| ChartCursor { x, y: None }),
     }
@@ -259,8 +259,11 @@ fn handle_key<C: CursorNavigation + ?Sized>(
         ChartKey::Plus | ChartKey::Enter => {
             match view.selection.take() {
                 Some(s) => {
-                    view.x_range =
-                        clamp_zoom_range(chart, frame, chart.extend_to_period_end(s.sorted_range()))
+                    view.x_range = clamp_zoom_range(
+                        chart,
+                        frame,
+                        chart.extend_to_period_end(s.sorted_range()),
+                    );
                 }
                 None if key == ChartKey::Plus => zoom_by(view, 0.5, frame, chart),
                 None => {}

@@ -528,7 +528,7 @@ mod tests {
         ] {
             let mut errors = Vec::new();
             import_file("x", Cursor::new(text), &mut |_| true, &mut |f| {
-                errors.extend(f.item.err())
+                errors.extend(f.item.err());
             });
             assert!(errors[0].to_string().contains(line), "{text}: {errors:?}");
         }

@@ -31,7 +31,7 @@ pub fn unpack(name: &str, mut reader: impl ReadSeek, on_entry: &mut EntryCallbac
             on_entry(name, Err(convert_io_error(&error)));
         }
         Ok(4..) if magic == *b"PK\x03\x04" || magic == *b"PK\x05\x06" => {
-            unpack_zip(name, reader, on_entry)
+            unpack_zip(name, reader, on_entry);
         }
         Ok(_) => {
             unpack_stream(name, Box::new(reader), 0, on_entry);

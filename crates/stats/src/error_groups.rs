@@ -125,7 +125,7 @@ mod tests {
     fn memory_is_bounded() {
         let mut errors = ErrorAggregator::default();
         (0..5_000).for_each(|i| {
-            record_network_error(&mut errors, &format!("{i} {}", "é".repeat(1_000)), i)
+            record_network_error(&mut errors, &format!("{i} {}", "é".repeat(1_000)), i);
         });
         assert!(errors.groups.len() <= MAX_ERROR_GROUPS + 1);
         assert_eq!(errors.groups.values().map(|g| g.count).sum::<u64>(), 5_000);

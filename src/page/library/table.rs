@@ -82,7 +82,7 @@ fn SelectAllCheckbox(visible_ids: Memo<Vec<String>>) -> impl IntoView {
     let toggle_all = move |_| {
         let select = all.get_untracked() != Some(true);
         visible_ids.with_untracked(|visible_ids| {
-            list.selection.update(|choice| choice.set_all_selected(visible_ids, select))
+            list.selection.update(|choice| choice.set_all_selected(visible_ids, select));
         });
     };
     view! {

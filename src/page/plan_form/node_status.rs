@@ -78,7 +78,7 @@ pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
         let is_new_key = old_key.is_some_and(|old| old != key);
         let on_debounced = move || match form.entered_api_key() {
             Some(_) if !is_new_key => {
-                drop(probe_nodes(form, engine, None, |state| state.is_none()))
+                drop(probe_nodes(form, engine, None, |state| state.is_none()));
             }
             key => drop(probe_nodes(form, engine, key, |_| true)),
         };

@@ -129,7 +129,7 @@ fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
             match file.read_bytes().await {
                 Ok(bytes) => import_protocol(&String::from_utf8_lossy(&bytes)),
                 Err(read_error) => {
-                    import_result.set(Some(Err(format!("{}: {read_error}", file.name))))
+                    import_result.set(Some(Err(format!("{}: {read_error}", file.name))));
                 }
             }
         });

@@ -141,7 +141,7 @@ fn RerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
     let with_fewer_clients = move |_| {
         plan.with_value(|plan| form.fill_from_plan(plan));
         form.draft.update(|draft| {
-            draft.set_field_text("load.entities", CONNECTIONS_PER_ORIGIN.to_string())
+            draft.set_field_text("load.entities", CONNECTIONS_PER_ORIGIN.to_string());
         });
         start();
     };

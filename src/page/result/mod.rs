@@ -103,7 +103,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
     let control =
         move |control| controls::render_control(control, run.get_value(), filters, viewer);
     let select = move |client: usize| {
-        filters.clients.update(|list| *list = toggle_clients(list, &[client as u32]))
+        filters.clients.update(|list| *list = toggle_clients(list, &[client as u32]));
     };
     let interaction = DocumentInteraction {
         control: Some(Callback::new(control)),

@@ -166,7 +166,7 @@ impl AnalysisClient {
             let client = self.clone();
             let link = WorkerLink::spawn("fwit analysis", move |message| match message {
                 Ok(FromWorker::RunsNeeded { request, indices: indexes }) => {
-                    client.send_uncached_runs(request, indexes)
+                    client.send_uncached_runs(request, indexes);
                 }
                 Ok(FromWorker::ComparisonProgress { request, fraction_done: done }) => {
                     client.notify_listener(request, ComparisonUpdate::Progress(done));

@@ -428,7 +428,7 @@ impl EngineClient {
         let has_link = self.inner.with_value(|inner| inner.link.is_some());
         if !has_link {
             let link = WorkerLink::spawn("fwit engine", move |message| {
-                self.handle_worker_message(message)
+                self.handle_worker_message(message);
             })?;
             self.inner.update_value(|inner| inner.link = Some(link));
         }
@@ -482,10 +482,10 @@ impl EngineClient {
                 });
             }
             Ok(FromWorker::RunCheckpoint(checkpoint)) => {
-                self.notify_checkpoint(&ProgressCheckpoint::Run(*checkpoint))
+                self.notify_checkpoint(&ProgressCheckpoint::Run(*checkpoint));
             }
             Ok(FromWorker::Finished(opened)) => {
-                self.finish_run(Ok(LibraryItem::Run(Arc::from(opened))))
+                self.finish_run(Ok(LibraryItem::Run(Arc::from(opened))));
             }
             Ok(FromWorker::ExperimentCheckpoint(opened)) => {
                 self.experiment.update(|e| {

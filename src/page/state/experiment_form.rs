@@ -37,7 +37,7 @@ impl ExperimentFormState {
         let before = before.and_then(|text| json::parse_json::<Option<_>>(text.as_bytes()).ok());
         let draft: RwSignal<Option<ExperimentDraft>> = RwSignal::new(before.flatten());
         Effect::new(move |_| {
-            prefs::set_tab_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string))
+            prefs::set_tab_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
         });
         let as_text = RwSignal::new(false);
         let experiment = Memo::new(move |_| {

@@ -184,7 +184,7 @@ impl ImportQueue {
             };
             match message {
                 Ok(FromWorker::Imported { name, item }) => {
-                    on_item(ImportedEntry { file_index, name, item }).await
+                    on_item(ImportedEntry { file_index, name, item }).await;
                 }
                 Ok(FromWorker::ImportFinished) => break,
                 Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),

@@ -76,7 +76,7 @@ impl PlanFormState {
         });
         let draft = RwSignal::new(first);
         Effect::new(move |_| {
-            prefs::set_tab_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string))
+            prefs::set_tab_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
         });
         let rows = draft.with_untracked(|d| d.nodes.iter().map(|_| next_row_key()).collect());
         let problems = Memo::new(move |_| {
@@ -235,7 +235,7 @@ impl PlanFormState {
         checks: &[NodeConnectionCheck],
     ) {
         self.update_extra_addresses(|draft, cache| {
-            extra_addresses::apply_search_results(draft, cache, trigger, checks)
+            extra_addresses::apply_search_results(draft, cache, trigger, checks);
         });
     }
 

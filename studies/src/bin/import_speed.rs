@@ -27,7 +27,7 @@ fn benchmark_import(path: &str) {
     let mut requests = 0;
     import_file(path, file, &mut |_| true, &mut |found| match found.item {
         Ok(ImportedItem::Run(run)) => {
-            requests += run.totals.values().map(|c| c.issued).sum::<u64>()
+            requests += run.totals.values().map(|c| c.issued).sum::<u64>();
         }
         Ok(_) => {}
         Err(error) => eprintln!("{error}"),

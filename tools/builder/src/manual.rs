@@ -40,7 +40,7 @@ pub fn render_manual(root: &Path) -> Result<FileMap> {
         let text = String::from_utf8(read(path)?)
             .with_context(|| format!("{} is not UTF-8", path.display()))?;
         let mut page = MarkdownPage { path, pages: &sources, images: BTreeSet::new() };
-        let html = page.to_html(&text);
+        let html = page.render_html(&text);
         files.insert(name.clone(), html.into_bytes());
         for picture in page.images {
             let name = picture.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -65,7 +65,7 @@ struct MarkdownPage<'a> {
 }
 
 impl MarkdownPage<'_> {
-    fn to_html(&mut self, text: &str) -> String {
+    fn render_html(&mut self, text: &str) -> String {
         let mut events: Vec<Event<'_>> = Parser::new_ext(text, Options::ENABLE_TABLES).collect();
         let title = assign_heading_ids(&mut events);
         let mut dropped_links = Vec::new();
@@ -186,7 +186,7 @@ mod tests {
             BTreeMap::from(pages.map(|(path, name)| (PathBuf::from(path), name.to_owned())));
         let mut page =
             MarkdownPage { path: Path::new("docs/a.md"), pages: &pages, images: BTreeSet::new() };
-        (page.to_html(text), page.images.into_iter().collect())
+        (page.render_html(text), page.images.into_iter().collect())
     }
 
     #[test]

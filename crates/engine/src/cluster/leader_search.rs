@@ -285,7 +285,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 self.status_tickets.borrow_mut().insert(ticket, node);
             }
             TimingAvailability::Known(timing) => {
-                self.recorder.borrow_mut().record_connection_info(node, &timing)
+                self.recorder.borrow_mut().record_connection_info(node, &timing);
             }
             TimingAvailability::Absent => {}
         }

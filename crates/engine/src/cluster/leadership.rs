@@ -298,7 +298,7 @@ mod tests {
         );
         // Its slow response is forgotten after a while.
         (0..100).for_each(|_| {
-            roles.record_response(1, seconds_to_micros(0.01), seconds_to_micros(10.0))
+            roles.record_response(1, seconds_to_micros(0.01), seconds_to_micros(10.0));
         });
         assert!(!roles.has_responded_recently(1, seconds_to_micros(11.1)));
         assert_eq!(roles.current_leader(), Some(1));
@@ -336,7 +336,10 @@ mod tests {
         let mut slow = LeadershipTracker::default();
         slow.start_load(seconds_to_micros(0.0));
         (0..60).for_each(|i| {
-            slow.record_write_acknowledged(seconds_to_micros(f64::from(i)), seconds_to_micros(0.01))
+            slow.record_write_acknowledged(
+                seconds_to_micros(f64::from(i)),
+                seconds_to_micros(0.01),
+            );
         });
         slow.end_load(seconds_to_micros(60.0));
         assert!(slow.significant_write_gaps(seconds_to_micros(60.0)).is_empty());

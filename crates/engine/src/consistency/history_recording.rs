@@ -57,7 +57,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if operation.kind == OperationKind::Write && operation.key != KeySelection::Counter {
             match outcome {
                 RequestOutcome::Ok => {
-                    history.value_locations.record_write(&chosen.key, &chosen.value)
+                    history.value_locations.record_write(&chosen.key, &chosen.value);
                 }
                 _ => history.value_locations.forget_key(&chosen.key),
             }

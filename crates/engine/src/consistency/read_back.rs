@@ -126,7 +126,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             while let Some((read, key)) = reads.next().await {
                 match read.map(|(found, text)| parse_counter_value(found, text.as_deref())) {
                     Ok(Some(value)) => {
-                        self.history.borrow_mut().set_initial_counter_value(&key, value)
+                        self.history.borrow_mut().set_initial_counter_value(&key, value);
                     }
                     Ok(None) => {}
                     Err(_) => keys.push(key),

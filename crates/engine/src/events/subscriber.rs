@@ -92,7 +92,7 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
                 },
                 StreamEnd::PollCompleted if std::mem::take(&mut reader.has_progress) => {}
                 StreamEnd::PollCompleted => {
-                    shared.clock.sleep_until(requested_at + MIN_IDLE_POLL_INTERVAL).await
+                    shared.clock.sleep_until(requested_at + MIN_IDLE_POLL_INTERVAL).await;
                 }
             }
         };

@@ -135,7 +135,7 @@ impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
         match (self.is_pending, self.issued) {
             (false, _) => {}
             (true, true) => {
-                self.record_outcome(RequestOutcome::Aborted, TimingAvailability::Absent)
+                self.record_outcome(RequestOutcome::Aborted, TimingAvailability::Absent);
             }
             (true, false) => self.record_never_issued(),
         }

@@ -60,10 +60,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 None => open = false,
                 Some(RunControl::SetLoad(level)) => self.set_load_level(level),
                 Some(RunControl::Note(message)) => {
-                    self.add_timeline_event(TimelineEventKind::Note, &message)
+                    self.add_timeline_event(TimelineEventKind::Note, &message);
                 }
                 Some(RunControl::ConfirmManualAction(index)) => {
-                    self.confirm_manual_action(index as usize)
+                    self.confirm_manual_action(index as usize);
                 }
                 Some(RunControl::InjectFault(text)) => {
                     let names: Vec<String> =

@@ -182,7 +182,7 @@ impl RequestGenerator {
                 append_integer(&mut out.key, number);
             }
             KeySelection::Counter => {
-                write_key(&[COUNTER_KEY_PREFIX], first + number % u64::from(MAX_COUNTERS))
+                write_key(&[COUNTER_KEY_PREFIX], first + number % u64::from(MAX_COUNTERS));
             }
             KeySelection::Topic => out.key.push_str(topic),
         }
@@ -204,7 +204,7 @@ impl RequestGenerator {
                 out.value.push('}');
             }
             _ if operation.is_some_and(|o| o.takes_value) => {
-                self.append_random_value(&mut out.value)
+                self.append_random_value(&mut out.value);
             }
             _ => {}
         }

@@ -125,7 +125,7 @@ impl DisturbanceMonitor {
         let has_capacity = self.spans.len() < MAX_SPANS;
         match self.spans.iter_mut().rev().find(|s| s.kind == kind) {
             Some(last) if from.since(last.until) < SPAN_MERGE_GAP => {
-                last.until = last.until.max(until)
+                last.until = last.until.max(until);
             }
             _ if has_capacity => self.spans.push(RecordedDisturbance { kind, from, until }),
             _ => {}

@@ -256,7 +256,7 @@ impl SimClusterState {
                 }
                 match change {
                     SimWrite::Set { name, value, .. } => {
-                        self.store.commit_write(name, Some(value), at)
+                        self.store.commit_write(name, Some(value), at);
                     }
                     SimWrite::Delete(name) => self.store.commit_write(name, None, at),
                     SimWrite::Count(name) => self.store.increment_counter(name),

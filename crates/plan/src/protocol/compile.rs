@@ -246,7 +246,7 @@ impl ProtocolCompiler {
             match ResponseRule::compile(file) {
                 Ok(rule) => rules.push(rule),
                 Err((field, message)) => {
-                    self.add_problem(&format!("{field_path}.{i}.{field}"), message)
+                    self.add_problem(&format!("{field_path}.{i}.{field}"), message);
                 }
             }
         }

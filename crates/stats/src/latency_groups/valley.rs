@@ -83,7 +83,7 @@ fn mode_bins_of_counts(raw: &[f64]) -> Vec<usize> {
     while let Some((from, to)) = pending_ranges.pop() {
         match deepest_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
             Some((_, valley_bin, _)) => {
-                pending_ranges.extend([(from, from + valley_bin), (from + valley_bin, to)])
+                pending_ranges.extend([(from, from + valley_bin), (from + valley_bin, to)]);
             }
             None => found.extend((from..to).max_by(|a, b| raw[*a].total_cmp(&raw[*b]))),
         }

@@ -61,7 +61,7 @@ impl LibrarySortOrder {
     pub fn sort_cards(self, cards: &mut [&LibraryCard]) {
         match self.column {
             LibrarySortColumn::Name => {
-                self.sort_cards_by_key(cards, |c| Some(fold_case_and_accents(&c.name)))
+                self.sort_cards_by_key(cards, |c| Some(fold_case_and_accents(&c.name)));
             }
             LibrarySortColumn::StartTime => {
                 self.sort_cards_by_key(cards, |c| {
@@ -69,7 +69,7 @@ impl LibrarySortOrder {
                 });
             }
             LibrarySortColumn::Rate => {
-                self.sort_cards_by_key(cards, |c| Some(TotalOrderF64(c.rate_per_s)))
+                self.sort_cards_by_key(cards, |c| Some(TotalOrderF64(c.rate_per_s)));
             }
             LibrarySortColumn::P50 => self.sort_cards_by_key(cards, |c| c.p50_us),
             LibrarySortColumn::P99 => self.sort_cards_by_key(cards, |c| c.p99_us),

@@ -54,13 +54,13 @@ async fn execute_experiment(
     let so_far = ExperimentMetadata { finished_at: String::new(), ..about.clone() };
     let report_event = |event: ExperimentEvent<'_>| match event {
         ExperimentEvent::PeriodStarted(progress) => {
-            port.send_message(&FromWorker::PeriodStarted(progress))
+            port.send_message(&FromWorker::PeriodStarted(progress));
         }
         ExperimentEvent::Snapshot(live) => {
-            port.send_message(&FromWorker::Snapshot(Box::new(live())))
+            port.send_message(&FromWorker::Snapshot(Box::new(live())));
         }
         ExperimentEvent::PairFinished(periods) => {
-            send_experiment_checkpoint(port, &experiment, periods, &so_far)
+            send_experiment_checkpoint(port, &experiment, periods, &so_far);
         }
     };
     let sims: Vec<_> =

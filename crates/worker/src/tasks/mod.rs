@@ -114,7 +114,7 @@ pub fn start_message_loop() {
                 import::import_file(&listener_port, &name, &readings, file);
             }
             Ok(message) => {
-                handle_page_message(&listener_port, &running, &comparisons, &files, message)
+                handle_page_message(&listener_port, &running, &comparisons, &files, message);
             }
             Err(error) => listener_port.send_failure(vec![error.to_string()]),
         }
@@ -149,7 +149,7 @@ fn handle_page_message(
 ) {
     match message {
         ToWorker::Query { number, request: query } => {
-            handle_query(port, comparisons, files, number, query)
+            handle_query(port, comparisons, files, number, query);
         }
         ToWorker::Start(start) => {
             if let Some((run, controls)) = register_run(port, running) {
@@ -195,7 +195,7 @@ fn handle_page_message(
             comparisons.request_comparison(port, request, measure, runs);
         }
         ToWorker::ProvideRun { request, index, json } => {
-            comparisons.add_requested_run(port, request, index, &json)
+            comparisons.add_requested_run(port, request, index, &json);
         }
         ToWorker::CancelComparison { request } => comparisons.cancel_comparison(request),
     }
@@ -264,7 +264,7 @@ fn handle_query(
             port.send_reply::<ExportK6Script>(number, files::export_k6_script(&plan_json));
         }
         QueryRequest::OpenFile(OpenFile { bytes }) => {
-            port.send_reply::<OpenFile>(number, open_saved_file(comparisons, &bytes))
+            port.send_reply::<OpenFile>(number, open_saved_file(comparisons, &bytes));
         }
         QueryRequest::RecoverRun(RecoverRun { head, parts }) => {
             let file = run::recovery::recover_run(&head, &parts).map_err(|error| error.to_string());

@@ -104,7 +104,7 @@ fn flatten_json(value: &Value, path: &str, out: &mut Vec<(String, String)>) {
         |key: &str| if path.is_empty() { key.to_string() } else { format!("{path}.{key}") };
     match value {
         Value::Object(map) => {
-            map.iter().for_each(|(key, v)| flatten_json(v, &child_path(key), out))
+            map.iter().for_each(|(key, v)| flatten_json(v, &child_path(key), out));
         }
         Value::Array(list) => {
             list.iter()

@@ -119,7 +119,7 @@ fn adds_intervals_and_findings_to_a_comparison() {
         lognormal_seconds(2, 60, 3e3, 90),
         lognormal_seconds(3, 60, 4.04e3, 90),
     ]);
-    let control = ControlRun { run: None, id: "again".into(), name: again.file.name.clone() };
+    let control = ControlRun { run: None, id: "again".into(), name: again.file.name };
     add_intervals_to_comparison(&mut comparison, &c, Some(control));
     let p50 = comparison.metrics.iter().find(|m| m.op.is_none() && m.name == "p50").unwrap();
     let change = p50.changes[1].as_ref().unwrap();

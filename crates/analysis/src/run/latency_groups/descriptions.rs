@@ -140,7 +140,7 @@ pub(super) fn describe_operation_grouping(r: &OperationGrouping, min_samples: u6
     match r.labels.first() {
         Some(best) if best.is_explanatory() => out += &format!("; {}", describe_label_effect(best)),
         Some(_) if r.bimodal_split.is_some() => {
-            out += "; neither node nor role nor redirect explains them"
+            out += "; neither node nor role nor redirect explains them";
         }
         _ => {}
     }

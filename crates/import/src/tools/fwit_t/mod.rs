@@ -210,7 +210,7 @@ impl OutputParser {
             for (column, text) in columns.iter().zip(cells) {
                 match column {
                     TableColumn::Op(op) => {
-                        sums.ops.get_mut(*op)?.add_calls(parse_table_cell(text)?)
+                        sums.ops.get_mut(*op)?.add_calls(parse_table_cell(text)?);
                     }
                     TableColumn::Failures => sums.failures = parse_table_cell(text)?.0,
                     TableColumn::Unknown => {}

@@ -56,7 +56,7 @@ impl OperationTotal {
         self.has_latency |= mean_us.is_some();
     }
 
-    fn to_summary(&self, op: Option<&str>) -> ReportedSummary {
+    fn to_summary(self, op: Option<&str>) -> ReportedSummary {
         let mean_us =
             (self.has_latency && self.count > 0).then(|| self.total_us / self.count as f64);
         ReportedSummary {

@@ -327,7 +327,7 @@ impl CurlOptions {
             }
             long if LONG_OPTIONS_WITH_VALUE.split(' ').any(|known| known == long) => drop(value()),
             short if short.len() == 2 && SHORT_OPTIONS_WITH_VALUE.contains(&short[1..]) => {
-                drop(value())
+                drop(value());
             }
             _ => {}
         }
@@ -537,10 +537,10 @@ fn resolve_path_variables(
         let has_name = !name.is_empty() && name != shell::COMMAND_OUTPUT_NAME;
         match known {
             Some(value) if !is_key || after.contains('/') => {
-                out.push_str(&escape_placeholders(&value))
+                out.push_str(&escape_placeholders(&value));
             }
             _ if is_key || !has_name => {
-                out.push_str(&variables_to_placeholders(&mark, |_| "${key}", notes))
+                out.push_str(&variables_to_placeholders(&mark, |_| "${key}", notes));
             }
             _ => {
                 notes.push(format!(

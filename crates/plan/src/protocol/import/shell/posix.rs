@@ -119,7 +119,7 @@ impl<'t> PosixParser<'t> {
                     self.read_quoted(|c| matches!(c, '“' | '”'), "”")?;
                 }
                 '‘' | '’' | '‚' if self.accepts_typographic_quote() => {
-                    self.read_typographic_quoted()?
+                    self.read_typographic_quoted()?;
                 }
                 '–' | '—' | '−' if begins => self.read_typographic_dash(),
                 '$' => self.read_dollar_expansion()?,
@@ -150,7 +150,7 @@ impl<'t> PosixParser<'t> {
                 }
                 '<' if !begins && self.is_angle_placeholder() => self.push_char(c),
                 '>' if self.word.as_ref().is_some_and(|word| word.contains('<')) => {
-                    self.push_char(c)
+                    self.push_char(c);
                 }
                 '>' | '<' => self.skip_redirection(),
                 '\n' => {
