@@ -41,7 +41,7 @@ fn main() -> Result<()> {
         None
     };
     if let Some(page) = page {
-        append_file_entries(&page.canonicalize()?, "", &mut list)?;
+        append_embedded_file_entries(&page.canonicalize()?, "", &mut list)?;
         // The page requests the list of the runs that were published with it.
         list.push_str("\n    (\"runs/index.json\", br#\"{\"version\": 1, \"runs\": []}\"#),");
     }
@@ -72,7 +72,7 @@ fn build_page(root: &Path, out: &Path) -> Result<PathBuf> {
 }
 
 /// Lists the files below a folder, except the runs that were published with the page.
-fn append_file_entries(folder: &Path, prefix: &str, list: &mut String) -> Result<()> {
+fn append_embedded_file_entries(folder: &Path, prefix: &str, list: &mut String) -> Result<()> {
     let mut entries = fs::read_dir(folder)?.collect::<std::io::Result<Vec<_>>>()?;
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
@@ -81,7 +81,7 @@ fn append_file_entries(folder: &Path, prefix: &str, list: &mut String) -> Result
             continue;
         }
         if path.is_dir() {
-            append_file_entries(&path, &format!("{prefix}{name}/"), list)?;
+            append_embedded_file_entries(&path, &format!("{prefix}{name}/"), list)?;
         } else {
             let name = prefix.to_owned() + &name;
             list.push_str(&format!("\n    ({name:?}, include_bytes!({path:?})),"));

@@ -9,7 +9,7 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use fwit_analysis::experiment::format::ExperimentFile;
-use fwit_analysis::run::remote_progress::WatchedRun;
+use fwit_analysis::run::remote_progress::RemoteRunStatus;
 use fwit_cluster::page as page_server;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
@@ -79,11 +79,13 @@ async fn serve_page_for_browsers(
     flags: &BrowserFlags,
     name: &str,
     progress: &ProgressReporter,
-) -> Result<(BrowserSettings, WatchState)> {
-    let watch = WatchState::new(name);
+) -> Result<(BrowserSettings, SharedWatchedRun)> {
+    let watch = SharedWatchedRun::new(name);
     let address = match page::page_files_router(flags.page.as_deref()) {
         Ok(files) => {
-            let router = page_server::with_page_headers_and_null_route(files.merge(watch.router()));
+            let router = page_server::with_page_headers_and_null_route(
+                files.merge(watch.watch_json_router()),
+            );
             Some(page_server::serve_on_loopback(router, 0).await? + "/")
         }
         // The browsers use the page at --page-url. The run can't be watched.
@@ -123,15 +125,18 @@ pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
 
 /// The state of a run for the page, which reads it from `watch.json`. Clones share it.
 #[derive(Clone, Debug)]
-struct WatchState {
+struct SharedWatchedRun {
     start: Instant,
-    watched: Arc<Mutex<WatchedRun>>,
+    watched: Arc<Mutex<RemoteRunStatus>>,
 }
 
-impl WatchState {
+impl SharedWatchedRun {
     /// The state of a run whose plan has this name.
-    fn new(name: &str) -> WatchState {
-        WatchState { start: Instant::now(), watched: Arc::new(Mutex::new(WatchedRun::new(name))) }
+    fn new(name: &str) -> SharedWatchedRun {
+        SharedWatchedRun {
+            start: Instant::now(),
+            watched: Arc::new(Mutex::new(RemoteRunStatus::new(name))),
+        }
     }
 
     fn update(&self, status: &RemoteProgress) {
@@ -140,7 +145,7 @@ impl WatchState {
     }
 
     /// The router that serves `watch.json`.
-    fn router(&self) -> Router {
+    fn watch_json_router(&self) -> Router {
         let watched = self.watched.clone();
         let handler = async move || {
             let text = fwit_plan::json::to_compact_string(
@@ -153,12 +158,12 @@ impl WatchState {
 }
 
 /// Shows the progress in the terminal and in the page.
-fn show_progress(status: &RemoteProgress, progress: &ProgressReporter, watch: &WatchState) {
+fn show_progress(status: &RemoteProgress, progress: &ProgressReporter, watch: &SharedWatchedRun) {
     progress.update(progress_fraction(status), &progress_label(status));
     if status.period.is_none() {
-        progress
-            .metrics
-            .publish_run(|| crate::metrics::sum_runs(status.runs.iter().map(|run| &**run)));
+        progress.metrics.publish_run(|| {
+            crate::metrics::merge_run_measurements(status.runs.iter().map(|run| &**run))
+        });
     }
     watch.update(status);
 }

@@ -22,15 +22,15 @@ use crate::{gate, run, show, simulate};
 /// When the limit can't be parsed, no node responds, or the run can't be saved.
 pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     let mut plan = run::load_plan_or_preset(&flags.plan)?;
-    if let Some(name) = &flags.way.sim {
+    if let Some(name) = &flags.sim_and_save.sim {
         plan = simulate::with_simulated_cluster(plan, name)?;
     }
     let length = Micros::from_secs(f64::from(flags.time));
     let request = CapacityOptions { limit: flags.limit, at_most: flags.at_most, length };
     let (plan, search) =
         request.prepare_search(plan).map_err(|error| anyhow!("--limit: {error}"))?;
-    run::check_outputs_writable(&flags.way.save, [&None, &None])?;
-    run::check_stdout_conflict(flags.json, &flags.way.save)?;
+    run::check_outputs_writable(&flags.sim_and_save.save, [&None, &None])?;
+    run::check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
     let progress = ProgressReporter::new();
     let interrupt = InterruptFlag::install_handler(progress.line_printer(), || (), || ())?;
     let file = if plan.cluster.sim.is_some() {
@@ -57,17 +57,18 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view);
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
-    let saved = run::save_result(&flags.way.save, &name, &json::to_compact_string(&run.file));
+    let saved =
+        run::save_result(&flags.sim_and_save.save, &name, &json::to_compact_string(&run.file));
     let result = run.view.file.capacity.as_ref();
     if let Some(result) = result {
         sheet.add_blank_line();
         sheet.add_paragraph(TerminalTone::Strong, &capacity::capacity_summary(result));
     }
-    let saved = run::print_result(&flags.way.save, flags.json, sheet, saved)?;
+    let saved = run::print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
     if flags.json {
         let mut fields = gate::run_json_fields(&run.view, saved.as_deref());
         fields["capacity"] = serde_json::json!(result);
-        gate::print_json(fields, &run.view.file.checks, exit)?;
+        gate::print_json_result(fields, &run.view.file.checks, exit)?;
     }
     Ok(exit)
 }

@@ -4,7 +4,9 @@ use std::rc::Rc;
 
 use anyhow::{Result, ensure};
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
-use fwit_analysis::run::intervals::{IntervalJob, PerSecondLatencies, add_intervals_to_comparison};
+use fwit_analysis::run::intervals::{
+    ConfidenceIntervalJob, PerSecondLatencies, add_intervals_to_comparison,
+};
 use fwit_analysis::run::operation_aliases::{
     OperationAliases, rename_operations, unmatched_operations,
 };
@@ -29,8 +31,8 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         runs.extend(files::expect_runs(group.first_path(), group.open(&flags.read)?)?);
     }
     ensure!(runs.len() >= 2, "a comparison takes two runs or more: name another file");
-    apply_operation_pairs(&mut runs, &flags.pair)?;
-    let comparison = compare_with_intervals(&runs);
+    rename_paired_operations(&mut runs, &flags.pair)?;
+    let comparison = compare_with_confidence_intervals(&runs);
     let runs: Vec<_> = runs.iter().map(|run| &run.view).collect();
     let styles: Vec<_> = (0..runs.len()).map(RunStyle::default_for_index).collect();
     let document = comparison_document(ComparisonInput {
@@ -53,7 +55,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
 }
 
 /// Renames operations of the later runs. `names` has two names per pair.
-fn apply_operation_pairs(runs: &mut [LoadedRun], names: &[String]) -> Result<()> {
+fn rename_paired_operations(runs: &mut [LoadedRun], names: &[String]) -> Result<()> {
     let candidates =
         unmatched_operations(&runs.iter().map(|run| run.view.op_names()).collect::<Vec<_>>());
     let mut pairs = OperationAliases::new();
@@ -81,13 +83,13 @@ fn apply_operation_pairs(runs: &mut [LoadedRun], names: &[String]) -> Result<()>
     Ok(())
 }
 
-fn compare_with_intervals(runs: &[LoadedRun]) -> RunComparison {
+fn compare_with_confidence_intervals(runs: &[LoadedRun]) -> RunComparison {
     let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
     let mut comparison = build_run_comparison(&views, &[], Measure::Cluster);
     let measure = comparison.measure;
     let seconds =
         runs.iter().map(|run| Rc::new(PerSecondLatencies::from_run(&run.file, measure))).collect();
-    let mut job = IntervalJob::new(seconds, measure);
+    let mut job = ConfidenceIntervalJob::new(seconds, measure);
     while job.process_next_run() {}
     let control = comparison.control.clone();
     add_intervals_to_comparison(&mut comparison, &job.into_results(), control);

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
-use fwit_export::{ExportFormat, ExportOutput, ExportSelection, export_run};
+use fwit_export::{ExportFormat, ExportSelection, RunExportFile, export_run};
 use fwit_plan::json;
 use fwit_quantities::sample::Measure;
 use fwit_view_model::library::run_file_name;
@@ -28,7 +28,7 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
     let folder = flags.output.as_ref().filter(|path| path.is_dir());
     if let Some(folder) = folder {
         for run in files::open_runs_with_flags(&flags.file, &flags.read)? {
-            let ExportOutput { name, text, .. } =
+            let RunExportFile { name, text, .. } =
                 convert_run_to_format(&run, export_format, &choice)?;
             let path = folder.join(name);
             files::write_output(&path, &text)?;
@@ -65,10 +65,10 @@ fn convert_run_to_format(
     run: &LoadedRun,
     export_format: Option<ExportFormat>,
     choice: &ExportSelection,
-) -> Result<ExportOutput> {
+) -> Result<RunExportFile> {
     let Some(export_format) = export_format else {
         let name = run_file_name(&run.view.file.name, &run.view.file.id);
-        return Ok(ExportOutput {
+        return Ok(RunExportFile {
             name,
             mime: "application/json",
             text: json::to_compact_string(&run.file),
@@ -81,7 +81,7 @@ fn convert_run_to_format(
 /// Writes the HTML report of a run.
 pub fn run_report(flags: &ReportFlags) -> Result<()> {
     let run = files::open_single_run(&flags.run)?;
-    let ExportOutput { name, text, .. } =
+    let RunExportFile { name, text, .. } =
         convert_run_to_format(&run, Some(ExportFormat::HtmlReport), &ExportSelection::default())?;
     let path = flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
     files::write_output(&path, &text)?;

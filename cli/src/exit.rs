@@ -21,7 +21,7 @@ impl ExitOutcome {
         if is_interrupted { ExitOutcome::Interrupted } else { self }
     }
 
-    pub fn code(self) -> u8 {
+    pub fn exit_code(self) -> u8 {
         match self {
             ExitOutcome::Success => 0,
             ExitOutcome::NotChecked => 4,
@@ -35,6 +35,6 @@ impl ExitOutcome {
 
 impl From<ExitOutcome> for ExitCode {
     fn from(exit: ExitOutcome) -> ExitCode {
-        ExitCode::from(exit.code())
+        ExitCode::from(exit.exit_code())
     }
 }

@@ -15,7 +15,7 @@ use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::RunView;
-use fwit_import::{ImportOverrides, ImportedItem, Interpretation};
+use fwit_import::{ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_plan::plan::{Plan, ValidationProblem, serialization};
 use fwit_run_file::format::RunFile;
 
@@ -97,7 +97,7 @@ pub fn read_text(path: &Path) -> Result<String> {
 /// Converts `--read-as` to options that resolve what a file leaves ambiguous.
 pub fn import_options(flags: &ImportFlags) -> ImportOverrides {
     ImportOverrides(
-        flags.read_as.iter().filter_map(|name| Interpretation::from_name(name)).collect(),
+        flags.read_as.iter().filter_map(|name| ValueInterpretation::from_name(name)).collect(),
     )
 }
 
@@ -108,7 +108,7 @@ pub fn import_items(
     options: &ImportOverrides,
 ) -> Result<Vec<OpenedItem>> {
     let (mut opened, mut errors) = (Vec::new(), Vec::new());
-    let _notices = spawn_progress_notices(name);
+    let _notices = spawn_still_reading_notices(name);
     fwit_import::import_file_with_overrides(options, name, file, &mut |_| true, &mut |found| {
         match found
             .item
@@ -132,7 +132,7 @@ pub fn import_items(
 
 /// Prints every few seconds that a file is still being read, until the returned sender is dropped.
 /// A small archive can contain gigabytes.
-fn spawn_progress_notices(name: &str) -> mpsc::Sender<()> {
+fn spawn_still_reading_notices(name: &str) -> mpsc::Sender<()> {
     let (done, until_done) = mpsc::channel();
     let (name, start) = (crate::terminal::strip_control_chars(name), Instant::now());
     thread::spawn(move || {
@@ -147,9 +147,9 @@ fn spawn_progress_notices(name: &str) -> mpsc::Sender<()> {
 fn parse_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
     Ok(match item {
         ImportedItem::Run(file) => OpenedItem::Run(Box::new(LoadedRun::new(name, *file)?)),
-        ImportedItem::Experiment(bytes) => {
-            OpenedItem::Experiment(Box::new(fwit_analysis::experiment::open_experiment(&bytes)?))
-        }
+        ImportedItem::Experiment(bytes) => OpenedItem::Experiment(Box::new(
+            fwit_analysis::experiment::read_and_analyze_experiment(&bytes)?,
+        )),
         ImportedItem::Plan(text) => OpenedItem::Plan(Box::new(
             serialization::parse_plan(&text)
                 .map_err(|problems| validation_error("the plan", &problems))?,

@@ -4,7 +4,7 @@ use clap::{Arg, Command, CommandFactory as _};
 
 use crate::flags::Cli;
 
-fn assert_generated_table(page: &str, table: &str) {
+fn assert_docs_table_current(page: &str, table: &str) {
     const GENERATED_MARKER: &str = "<!-- generated -->\n";
     let path = format!("{}/../docs/{page}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(&path).unwrap();
@@ -75,7 +75,10 @@ fn render_subcommand_sections(
 fn the_manual_has_every_flag() {
     let mut cli = Cli::command();
     cli.build();
-    assert_generated_table("flags.md", &render_subcommand_sections(&cli, "fwit", &mut Vec::new()));
+    assert_docs_table_current(
+        "flags.md",
+        &render_subcommand_sections(&cli, "fwit", &mut Vec::new()),
+    );
 }
 
 #[test]
@@ -84,7 +87,7 @@ fn the_manual_has_every_metric() {
         format!("| `{name}` | {kind} | {labels} | {help} |\n")
     };
     let rows = fwit_export::openmetrics::METRIC_FAMILIES.map(row).concat();
-    assert_generated_table(
+    assert_docs_table_current(
         "metrics.md",
         &format!("\n| name | type | labels | meaning |\n| --- | --- | --- | --- |\n{rows}"),
     );

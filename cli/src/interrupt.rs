@@ -26,12 +26,12 @@ impl InterruptFlag {
         let interrupt = InterruptFlag::default();
         let requested = interrupt.requested.clone();
         let runtime = Builder::new_current_thread().enable_all().build()?;
-        let signals = runtime.block_on(async { Signals::new() });
+        let signals = runtime.block_on(async { InterruptSignals::new() });
         let mut signals = signals.context("Ctrl-C can't be heard")?;
         thread::spawn(move || {
             runtime.block_on(async {
                 loop {
-                    signals.next().await;
+                    signals.wait_for_signal().await;
                     if requested.swap(true, Ordering::Relaxed) {
                         before_exit();
                         std::process::exit(130);
@@ -51,20 +51,20 @@ impl InterruptFlag {
 }
 
 #[cfg(unix)]
-struct Signals(Vec<tokio::signal::unix::Signal>);
+struct InterruptSignals(Vec<tokio::signal::unix::Signal>);
 
 #[cfg(unix)]
-impl Signals {
-    fn new() -> io::Result<Signals> {
+impl InterruptSignals {
+    fn new() -> io::Result<InterruptSignals> {
         use tokio::signal::unix::{SignalKind, signal};
         let mut kinds = vec![SignalKind::interrupt(), SignalKind::terminate()];
         if !ignores_hangup() {
             kinds.push(SignalKind::hangup());
         }
-        kinds.into_iter().map(signal).collect::<io::Result<_>>().map(Signals)
+        kinds.into_iter().map(signal).collect::<io::Result<_>>().map(InterruptSignals)
     }
 
-    async fn next(&mut self) {
+    async fn wait_for_signal(&mut self) {
         std::future::poll_fn(|cx| match self.0.iter_mut().any(|s| s.poll_recv(cx).is_ready()) {
             true => std::task::Poll::Ready(()),
             false => std::task::Poll::Pending,
@@ -82,15 +82,15 @@ fn ignores_hangup() -> bool {
 }
 
 #[cfg(not(unix))]
-struct Signals;
+struct InterruptSignals;
 
 #[cfg(not(unix))]
-impl Signals {
-    fn new() -> io::Result<Signals> {
-        Ok(Signals)
+impl InterruptSignals {
+    fn new() -> io::Result<InterruptSignals> {
+        Ok(InterruptSignals)
     }
 
-    async fn next(&mut self) {
+    async fn wait_for_signal(&mut self) {
         let _ = tokio::signal::ctrl_c().await;
     }
 }

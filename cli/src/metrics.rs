@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result};
 use axum::Router;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
-use fwit_analysis::experiment::format::{PeriodFile, VariantFile};
+use fwit_analysis::experiment::format::{PeriodRecord, VariantSpec};
 use fwit_cluster::listen;
 use fwit_export::{ExportFormat, openmetrics};
 use fwit_run_file::format::RunFile;
@@ -82,10 +82,10 @@ impl MetricsServer {
     }
 
     /// Publishes the sum of each variant's finished periods.
-    pub fn publish_periods(&self, variants: &[VariantFile], periods: &[PeriodFile]) {
-        let variant = |(i, variant): (u32, &VariantFile)| {
+    pub fn publish_variant_totals(&self, variants: &[VariantSpec], periods: &[PeriodRecord]) {
+        let variant = |(i, variant): (u32, &VariantSpec)| {
             let runs = || periods.iter().filter(move |p| p.variant == i).map(|p| &p.run);
-            let mut run = sum_runs(runs())?;
+            let mut run = merge_run_measurements(runs())?;
             run.window.measured_s = runs().map(|run| run.window.measured_s).sum();
             Some((variant.name.clone(), run))
         };
@@ -110,7 +110,9 @@ impl MetricsServer {
 }
 
 /// The last of these runs, with the requests and the events of all.
-pub fn sum_runs<'a>(mut runs: impl DoubleEndedIterator<Item = &'a RunFile>) -> Option<RunFile> {
+pub fn merge_run_measurements<'a>(
+    mut runs: impl DoubleEndedIterator<Item = &'a RunFile>,
+) -> Option<RunFile> {
     let mut sum = runs.next_back()?.clone();
     let mut measurements = Measurements::from_run(&sum);
     for run in runs {

@@ -28,13 +28,13 @@ use fwit_plan::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::DisturbanceKind;
-use fwit_runner::early_stop::EarlyStopState;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::early_stop::ThresholdCheckHistory;
+use fwit_runner::report::{RunMetadata, RunReporter};
 use rustls::ClientConfig;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
-use crate::flags::{BrowserFlags, NativeFlags};
+use crate::flags::{BrowserFlags, NativeLoadFlags};
 use crate::interrupt::InterruptFlag;
 use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
@@ -62,8 +62,11 @@ pub struct NativeClientConfig {
 }
 
 impl NativeClientConfig {
-    pub fn new(flags: &NativeFlags, browser_flags: &BrowserFlags) -> Result<NativeClientConfig> {
-        let threads = flags.threads.map_or_else(default_extra_threads, |threads| threads - 1);
+    pub fn new(
+        flags: &NativeLoadFlags,
+        browser_flags: &BrowserFlags,
+    ) -> Result<NativeClientConfig> {
+        let threads = flags.threads.map_or_else(default_extra_thread_count, |threads| threads - 1);
         let network = NativeTransportConfig {
             clock: NativeClock::start(),
             tls: None,
@@ -94,7 +97,7 @@ impl NativeClientConfig {
     /// When the cluster uses https, and there is no certificate to trust.
     pub fn transport_for(&self, cluster: &ClusterConfig) -> Result<NativeTransport> {
         let mut network = self.network.clone();
-        if cluster.api_key_origins().iter().any(BaseUrl::is_secure) {
+        if cluster.allowed_api_key_origins().iter().any(BaseUrl::is_secure) {
             network.tls = Some(self.tls_config()?);
         }
         Ok(NativeTransport::new(cluster, &network, self.api_key.as_deref()))
@@ -113,7 +116,7 @@ impl NativeClientConfig {
 
 /// Number of threads that send requests besides the main one. On a machine with two cores there are
 /// none, because the system and often the nodes need the other core.
-fn default_extra_threads() -> usize {
+fn default_extra_thread_count() -> usize {
     match available_parallelism().map_or(1, NonZero::get) {
         0..=2 => 0,
         cores => cores - 1,
@@ -134,13 +137,13 @@ struct CpuMonitor {
 }
 
 impl CpuMonitor {
-    fn sample_utilization(&self, instrument: &mut DisturbanceMonitor, now: Micros) {
+    fn sample_utilization(&self, disturbances: &mut DisturbanceMonitor, now: Micros) {
         if now.since(self.last_sample.get()) < UPDATE_INTERVAL {
             return;
         }
         self.last_sample.set(now);
         if let Some(busy) = self.machine.borrow_mut().sample_cpu_usage() {
-            instrument.set_disturbance_active(
+            disturbances.set_disturbance_active(
                 DisturbanceKind::Pressure,
                 busy > MAX_CPU_UTILIZATION,
                 now,
@@ -177,7 +180,7 @@ pub fn run_plan_natively(
             LiveRun::new(plan, transport, clock, id, client_config.api_key.clone(), stop.clone());
         run.capacity.replace(search.map(Rc::new));
         let (interim_analyses, cpu_monitor) =
-            (RefCell::new(EarlyStopState::default()), CpuMonitor::default());
+            (RefCell::new(ThresholdCheckHistory::default()), CpuMonitor::default());
         let last_update = Cell::new(Micros::ZERO);
         let ended = runs::execute_native_run(&run, &|run| {
             cpu_monitor.sample_utilization(&mut run.shared.disturbances.borrow_mut(), clock.now());
@@ -189,7 +192,7 @@ pub fn run_plan_natively(
                 return;
             }
             last_update.set(clock.now());
-            let report = RunReport::new(run);
+            let report = RunReporter::new(run);
             let snapshot = report.live_snapshot(usize::MAX);
             report.enforce_abort_thresholds(&snapshot, &mut interim_analyses.borrow_mut());
             progress.metrics.publish_run(|| {
@@ -218,7 +221,7 @@ pub fn run_plan_natively(
             finished_at: run_metadata::now_rfc3339(),
             environment: describe_native_environment(),
         };
-        Ok(RunReport::new(&run).to_run_file(ended, &about))
+        Ok(RunReporter::new(&run).to_run_file(ended, &about))
     })?
 }
 
@@ -253,11 +256,11 @@ pub async fn fetch_node_status(
     with_timeout(&clock, STATUS_TIMEOUT, transport.send(&call)).await
 }
 
-/// Runs an experiment. `before` is called before each period with its variant's number.
+/// Runs an experiment. `before_period` is called before each period with its variant's number.
 pub fn run_experiment_natively(
     file: &ExperimentFile,
     client_config: &NativeClientConfig,
-    before: &dyn Fn(usize) -> Result<()>,
+    before_period: &dyn Fn(usize) -> Result<()>,
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
 ) -> Result<(ExperimentFile, ExperimentView)> {
@@ -275,8 +278,8 @@ pub fn run_experiment_natively(
             .collect::<Result<_>>()?,
         clock: client_config.network.clock,
         api_key: client_config.api_key.clone(),
-        on_tick: &|instrument, now| cpu_monitor.sample_utilization(instrument, now),
-        before_period: before,
+        on_tick: &|disturbances, now| cpu_monitor.sample_utilization(disturbances, now),
+        before_period,
         environment: describe_native_environment(),
     };
     let work = periods::run_periods(
@@ -285,10 +288,12 @@ pub fn run_experiment_natively(
         setup,
         interrupt,
         progress,
-        async |what, world, on| runs::execute_native_experiment(what, world, on).await,
+        async |experiment_to_run, environment, on_event| {
+            runs::execute_native_experiment(experiment_to_run, environment, on_event).await
+        },
     );
-    let (outcome, about) = block_on_local(work)??;
-    Ok(experiment::finish_experiment(&experiment, outcome, about)?)
+    let (outcome, metadata) = block_on_local(work)??;
+    Ok(experiment::assemble_experiment_result(&experiment, outcome, metadata)?)
 }
 
 fn add_trusted_origins(cluster: &mut ClusterConfig, origins: &[String]) -> Result<()> {

@@ -25,7 +25,7 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
         File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
     }
     let files = Arc::new(flags.files.clone());
-    let link = open_files_fragment(&files);
+    let link = url_fragment_for_files(&files);
     let handler = move |Path((index, _)): Path<(usize, String)>| serve_file(files.clone(), index);
     let file_routes = Router::new().route("/files/{place}/{name}", get(handler));
     let router = page_server::with_page_headers_and_null_route(
@@ -45,7 +45,7 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
 }
 
 /// The URL fragment that opens the files.
-fn open_files_fragment(files: &[PathBuf]) -> String {
+fn url_fragment_for_files(files: &[PathBuf]) -> String {
     let name = |path: &PathBuf| {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         // Escaped for a path. The route escapes the characters that have a meaning in the link.
@@ -80,7 +80,7 @@ mod tests {
 
     #[test]
     fn link_escapes_special_characters_in_file_names() {
-        let link = open_files_fragment(&["a/run 1.json".into(), "b/50%#?.gz".into()]);
+        let link = url_fragment_for_files(&["a/run 1.json".into(), "b/50%#?.gz".into()]);
         let Route::Open { runs, .. } = Route::parse(&link) else { panic!("{link}") };
         assert_eq!(runs, ["./files/0/run 1.json", "./files/1/50%25%23%3F.gz"]);
     }

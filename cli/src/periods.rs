@@ -85,7 +85,7 @@ pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
             stop.request_stop();
         }
         if let ExperimentEvent::PairFinished(periods) = event {
-            progress.metrics.publish_periods(&file.variants, periods);
+            progress.metrics.publish_variant_totals(&file.variants, periods);
         }
         if let ExperimentEvent::PeriodStarted(period) = event {
             let done = f64::from(period.done) / f64::from(period.planned.max(1));

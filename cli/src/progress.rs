@@ -32,7 +32,7 @@ impl ProgressReporter {
     }
 
     /// Like [`ProgressReporter::new`], and also serves metrics if `--metrics` is set.
-    pub fn with_metrics(flags: &MetricsFlags) -> anyhow::Result<ProgressReporter> {
+    pub fn with_metrics_server(flags: &MetricsFlags) -> anyhow::Result<ProgressReporter> {
         let mut progress = ProgressReporter::new();
         progress.metrics = MetricsServer::serve(flags.metrics)?;
         Ok(progress)

@@ -13,7 +13,7 @@ use fwit_view_model::library::run_file_name;
 use fwit_webdriver::BrowserStopHandle;
 
 use crate::exit::ExitOutcome;
-use crate::faults::ShellFaults;
+use crate::faults::ShellFaultInjector;
 use crate::files::{self, LoadedRun, OpenedItem};
 use crate::flags::{CheckFlags, ExperimentFlags, PlanFlags, RunFlags, SaveFlags};
 use crate::gate::{self, BaselineRules};
@@ -41,19 +41,19 @@ fn unknown_preset_error(name: &str) -> anyhow::Error {
 /// When the plan can't be read or run, or the result can't be saved.
 pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     let mut plan = load_plan_or_preset(&flags.plan)?;
-    if let Some(name) = &flags.way.sim {
+    if let Some(name) = &flags.sim_and_save.sim {
         plan = simulate::with_simulated_cluster(plan, name)?;
     }
     let protocol = plan.cluster.protocol.clone();
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
-    check_stdout_conflict(flags.gate.json, &flags.way.save)?;
-    let faults = ShellFaults::from_flags(&flags.native.fault, &flags.native.undo)?;
+    check_stdout_conflict(flags.gate.json, &flags.sim_and_save.save)?;
+    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?;
     faults.validate_for_plans([&plan])?;
-    check_outputs_writable(&flags.way.save, [&flags.gate.junit, &flags.gate.markdown])?;
+    check_outputs_writable(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
     let (progress, stop) =
-        (ProgressReporter::with_metrics(&flags.metrics)?, BrowserStopHandle::default());
-    if let Some(warning) = baselines.duration_warning(plan.load.duration) {
+        (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
+    if let Some(warning) = baselines.short_run_warning(plan.load.duration) {
         progress.line_printer()(&warning);
     }
     let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
@@ -76,7 +76,7 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     progress.finish_and_clear();
     let mut run = LoadedRun::new("the run", file)?;
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
-    let saved = save_result(&flags.way.save, &name, &json::to_compact_string(&run.file));
+    let saved = save_result(&flags.sim_and_save.save, &name, &json::to_compact_string(&run.file));
     let is_interrupted = interrupt.is_interrupted() && run.view.file.ended == RunEndReason::Stopped;
     let exit = flags.gate.evaluate_run(&baselines, &mut run).unless_interrupted(is_interrupted);
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
@@ -90,9 +90,9 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
         sheet.add_paragraph(TerminalTone::Faint, &format!("Not usable as --baseline: {reason}"));
     }
     let written = flags.gate.write_reports(&run);
-    let saved = print_result(&flags.way.save, flags.gate.json, sheet, saved)?;
+    let saved = print_result(&flags.sim_and_save.save, flags.gate.json, sheet, saved)?;
     if flags.gate.json {
-        gate::print_json(
+        gate::print_json_result(
             gate::run_json_fields(&run.view, saved.as_deref()),
             &run.view.file.checks,
             exit,
@@ -127,15 +127,18 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
 }
 
 pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
-    let file = load_experiment(&flags.file, flags.way.sim.as_deref())?;
-    check_stdout_conflict(flags.json, &flags.way.save)?;
-    let faults = ShellFaults::from_flags(&flags.native.fault, &flags.native.undo)?;
+    let file = load_experiment(&flags.file, flags.sim_and_save.sim.as_deref())?;
+    check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
+    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?;
     let variants = Experiment::from_file(&file)
         .map_err(|problems| files::validation_error("the experiment", &problems))?;
     faults.validate_for_plans(variants.variants.iter().map(|variant| &variant.plan))?;
-    check_outputs_writable(&flags.way.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
+    check_outputs_writable(
+        &flags.sim_and_save.save,
+        [&flags.verdict.junit, &flags.verdict.markdown],
+    )?;
     let (progress, stop) =
-        (ProgressReporter::with_metrics(&flags.metrics)?, BrowserStopHandle::default());
+        (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
     let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
     let before_exit = move || pending_faults.undo_all_detached();
     let interrupt = InterruptFlag::install_handler(
@@ -165,7 +168,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     };
     progress.finish_and_clear();
     let saved = save_result(
-        &flags.way.save,
+        &flags.sim_and_save.save,
         &run_file_name(&view.name, &view.id),
         &json::to_compact_string(&file),
     );
@@ -174,7 +177,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
-    let saved = print_result(&flags.way.save, flags.json, sheet, saved)?;
+    let saved = print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
     flags.verdict.write_reports(&view)?;
     if flags.json {
         let file = saved.map(|path| path.display().to_string());
@@ -183,15 +186,15 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
             "comparisons": view.comparisons,
             "file": file,
         });
-        gate::print_json(fields, &view.checks, exit)?;
+        gate::print_json_result(fields, &view.checks, exit)?;
     }
-    progress.metrics.publish_periods(&file.variants, &file.periods);
+    progress.metrics.publish_variant_totals(&file.variants, &file.periods);
     progress.metrics.wait_for_final_scrape();
     Ok(exit)
 }
 
 /// Reads the experiment in a file. A plan becomes the “Sticky or not?” experiment.
-fn load_experiment(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
+fn load_experiment(path: &Path, sim_cluster_name: Option<&str>) -> Result<ExperimentFile> {
     let opened = if path.exists() { files::open_items(path)?.pop() } else { None };
     let mut file = match opened {
         Some(OpenedItem::Experiment(experiment)) if experiment.1.is_benchmark => {
@@ -202,7 +205,7 @@ fn load_experiment(path: &Path, sim: Option<&str>) -> Result<ExperimentFile> {
         Some(OpenedItem::Plan(plan)) => stickiness_experiment(&plan),
         None => stickiness_experiment(&load_plan_or_preset(path)?),
     };
-    if let Some(name) = sim {
+    if let Some(name) = sim_cluster_name {
         let base = validate_plan(&file.base)
             .map_err(|_| anyhow!("{} has no valid base plan", path.display()))?;
         file.base = serialization::to_plan_file(&simulate::with_simulated_cluster(base, name)?);
@@ -265,16 +268,17 @@ pub fn check_saved_run(flags: &CheckFlags) -> Result<ExitOutcome> {
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.evaluate_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;
-    let list = fwit_view_model::document::lead::check_list_note(&run.view.file.checks).context(
-        "there is nothing to check: the run's plan has no thresholds, faults or check of \
+    let list = fwit_view_model::document::lead::checks_summary_note(&run.view.file.checks)
+        .context(
+            "there is nothing to check: the run's plan has no thresholds, faults or check of \
          correctness, and no --fail-on is given",
-    )?;
+        )?;
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::document::write_blocks(&mut sheet, &[list]);
     baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if flags.gate.json {
         terminal::print_stderr_line(sheet.into_text().trim_end());
-        gate::print_json(
+        gate::print_json_result(
             gate::run_json_fields(&run.view, Some(&flags.run)),
             &run.view.file.checks,
             exit,

@@ -20,8 +20,8 @@ use fwit_plan::plan::{ClusterConfig, Plan, SIM_PRESETS, preset_sim_cluster};
 use fwit_plan::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::early_stop::EarlyStopState;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::early_stop::ThresholdCheckHistory;
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 use crate::interrupt::InterruptFlag;
 use crate::periods::{self, PeriodRunnerSetup};
@@ -75,14 +75,14 @@ pub fn run_simulated_plan(
     let run = LiveRun::new(plan, transport, clock.clone(), id, None, stop.clone());
     run.capacity.replace(search.map(Rc::new));
     let (interim_analyses, last_update) =
-        (RefCell::new(EarlyStopState::default()), Cell::new(started));
+        (RefCell::new(ThresholdCheckHistory::default()), Cell::new(started));
     let work = run.execute(|run| {
         if interrupt.is_interrupted() {
             stop.request_stop();
         }
         let due = last_update.get().elapsed() >= PROGRESS_INTERVAL;
         if may_abort || due {
-            let report = RunReport::new(run);
+            let report = RunReporter::new(run);
             let snapshot = report.live_snapshot(usize::MAX);
             if may_abort {
                 report.enforce_abort_thresholds(&snapshot, &mut interim_analyses.borrow_mut());
@@ -98,7 +98,7 @@ pub fn run_simulated_plan(
     let mut environment = describe_simulated_environment();
     environment.push(("simulated time".into(), describe_simulation_time(&clock, started)));
     let about = RunMetadata { started_at, finished_at: run_metadata::now_rfc3339(), environment };
-    Ok(RunReport::new(&run).to_run_file(ended, &about))
+    Ok(RunReporter::new(&run).to_run_file(ended, &about))
 }
 
 pub fn run_simulated_experiment(
@@ -129,7 +129,7 @@ pub fn run_simulated_experiment(
     );
     let (outcome, mut about) = time.block_on(work)??;
     about.environment.push(("simulated time".into(), describe_simulation_time(&time, started)));
-    Ok(experiment::finish_experiment(&experiment, outcome, about)?)
+    Ok(experiment::assemble_experiment_result(&experiment, outcome, about)?)
 }
 
 fn describe_simulated_environment() -> Vec<(String, String)> {

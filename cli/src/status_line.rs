@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot};
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_view_model::number_format;
 use fwit_view_model::run::{capacity, messages};
 
@@ -33,8 +33,8 @@ impl StatusLine {
 
     /// `0:12 of 0:30 · 1234/s · p50 4.20 ms · p99 31.0 ms · 2 errors`
     pub fn to_text(&self) -> String {
-        let elapsed = number_format::format_clock_time(self.elapsed.min(self.total).0);
-        let total = number_format::format_clock_time(self.total.0);
+        let elapsed = number_format::format_stopwatch_time(self.elapsed.min(self.total).0);
+        let total = number_format::format_stopwatch_time(self.total.0);
         if let Some(search) = &self.search {
             return format!("{elapsed} of {total} · {search}");
         }
@@ -50,7 +50,7 @@ impl StatusLine {
         };
         format!(
             "{phase}{elapsed} of {total} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",
-            format_three_digits(self.rate_per_s),
+            format_three_significant_digits(self.rate_per_s),
         )
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Context;
 use serde::Deserialize;
 
-use crate::flags::{FaultTarget, StatusFlags};
+use crate::flags::{FaultTargetFlags, StatusFlags};
 
 /// The fields that are read from a node's response to `ping`.
 #[derive(Debug, Clone, Deserialize)]
@@ -76,7 +76,7 @@ pub async fn print_cluster_status(flags: &StatusFlags) -> anyhow::Result<()> {
 }
 
 /// Posts a fault to a node.
-pub async fn inject_fault(target: &FaultTarget, fault_name: &str) -> anyhow::Result<()> {
+pub async fn inject_fault(target: &FaultTargetFlags, fault_name: &str) -> anyhow::Result<()> {
     let url = format!("{}/fault/{fault_name}", target.node_url.trim_end_matches('/'));
     match build_http_client()?.post(&url).send().await {
         // A node that crashes closes the connection instead of responding.

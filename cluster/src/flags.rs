@@ -34,13 +34,13 @@ pub enum ClusterCommand {
     /// Print each node's name, role, term and leader.
     Status(StatusFlags),
     /// Pause a node: it does not answer clients and peers until `resume`.
-    Pause(FaultTarget),
+    Pause(FaultTargetFlags),
     /// End the pause of a node.
-    Resume(FaultTarget),
+    Resume(FaultTargetFlags),
     /// Make the leader transfer its leadership to another node.
-    StepDown(FaultTarget),
+    StepDown(FaultTargetFlags),
     /// Make a node abort immediately.
-    Crash(FaultTarget),
+    Crash(FaultTargetFlags),
 }
 
 /// Flags of `up`.
@@ -112,7 +112,7 @@ pub struct StatusFlags {
 
 /// The node that a fault command is sent to.
 #[derive(Debug, Args)]
-pub struct FaultTarget {
+pub struct FaultTargetFlags {
     /// The node's URL, for example http://127.0.0.1:7101.
     pub node_url: String,
 }

@@ -129,7 +129,7 @@ mod tests {
 
     /// Sends `first`, and with `trickles` one byte after another, until the server closes the
     /// connection.
-    async fn assert_server_closes(address: SocketAddr, first: &[u8], trickles: bool) {
+    async fn assert_server_closes_connection(address: SocketAddr, first: &[u8], trickles: bool) {
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(first).await.unwrap();
         let (mut reader, mut writer) = stream.into_split();
@@ -191,10 +191,18 @@ mod tests {
 
         for _ in 0..2 {
             tokio::join!(
-                assert_server_closes(address, b"", false),
-                assert_server_closes(address, b"GET / HTTP/1.1\r\nHost: x\r\nX: ", false),
-                assert_server_closes(address, b"GET / HTTP/1.1\r\nHost: x\r\nX: ", true),
-                assert_server_closes(address, b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", false),
+                assert_server_closes_connection(address, b"", false),
+                assert_server_closes_connection(
+                    address,
+                    b"GET / HTTP/1.1\r\nHost: x\r\nX: ",
+                    false
+                ),
+                assert_server_closes_connection(address, b"GET / HTTP/1.1\r\nHost: x\r\nX: ", true),
+                assert_server_closes_connection(
+                    address,
+                    b"GET / HTTP/1.1\r\nHost: x\r\n\r\n",
+                    false
+                ),
             );
         }
 

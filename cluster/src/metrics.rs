@@ -175,8 +175,7 @@ impl NodeMetrics {
     }
 
     /// Counts a refused request. `reason` is `ratelimited`, `unauthorized`, `host`, `secret`,
-    /// `origin`, `no_leader`, `leader_dead`, `no_majority_response`, `stopped` or
-    /// `catching_up_response`.
+    /// `origin`, `no_leader`, `leader_dead`, `no_majority`, `stopped` or `catching_up`.
     pub fn record_rejection(&self, reason: &'static str) {
         self.rejected.get_or_create(&RejectionLabels { reason }).inc();
     }
@@ -192,17 +191,17 @@ impl NodeMetrics {
     ///
     /// # Errors
     /// When formatting fails, which the encoder does not do on text.
-    pub fn encode_text(
+    pub fn encode_prometheus_text(
         &self,
         view: LeadershipView,
-        applied: u64,
+        applied_index: u64,
     ) -> Result<String, std::fmt::Error> {
         for role in ["leader", "follower", "candidate", "stopped"] {
             self.role.get_or_create(&RoleLabels { role }).set(i64::from(role == view.role_name()));
         }
         self.term.set(view.term.cast_signed());
         self.leader.set(view.leader.unwrap_or(0).cast_signed());
-        self.applied.set(applied.cast_signed());
+        self.applied.set(applied_index.cast_signed());
         if let Some(process) = read_process_usage() {
             self.cpu.set(process.cpu_s);
             self.memory.set(process.memory);

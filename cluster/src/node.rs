@@ -13,7 +13,7 @@ use tokio::sync::{broadcast, watch};
 use crate::flags::{ClusterFlags, NodeFlags, duration_from_millis};
 use crate::metrics::NodeMetrics;
 use crate::raft::batch::CommandSubmitter;
-use crate::raft::leader::{LeadershipView, watch_leader};
+use crate::raft::leader::{LeadershipView, spawn_leadership_watcher};
 use crate::raft::log::LogStore;
 use crate::raft::network::{ELECT_PATH, PeerNetwork, READ_INDEX_PATH};
 use crate::raft::state_machine::{PublishedEvent, StateMachine};
@@ -149,7 +149,7 @@ impl ClusterNode {
         let metrics = NodeMetrics::default();
         let leader = {
             let (peers, metrics) = (peers.clone(), metrics.clone());
-            watch_leader(
+            spawn_leadership_watcher(
                 &raft,
                 move |id| peers.peer_address(id),
                 move |view| metrics.record_leader_change(view),
@@ -186,7 +186,7 @@ impl ClusterNode {
     }
 
     /// Initializes the cluster if this is its first node, and starts the node's background tasks.
-    pub async fn join_cluster(&self) -> anyhow::Result<()> {
+    pub async fn bootstrap_and_spawn_tasks(&self) -> anyhow::Result<()> {
         if self.id == 1 && !self.raft.is_initialized().await? {
             let members: std::collections::BTreeMap<_, _> = self
                 .flags

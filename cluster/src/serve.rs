@@ -23,7 +23,7 @@ pub async fn run_node(flags: Box<NodeFlags>) -> anyhow::Result<()> {
     let public = listen::bind_loopback_v4_and_v6(flags.cluster.public_port(flags.id)).await?;
     let node = ClusterNode::start(&flags).await?;
     tokio::spawn(listen::serve_http(peers, http::peer_router(&node)));
-    node.join_cluster().await?;
+    node.bootstrap_and_spawn_tasks().await?;
     for listener in public {
         tokio::spawn(listen::serve_http(listener, http::public_router(&node)));
     }

@@ -45,11 +45,11 @@ impl Ord for TimerWaiter {
 /// Waits with sub-millisecond precision. Clones share the thread, which ends with the last one.
 #[derive(Debug, Clone)]
 pub struct PreciseTimer {
-    shared: Arc<TimerState>,
+    shared: Arc<TimerWaitQueue>,
 }
 
 #[derive(Debug, Default)]
-struct TimerState {
+struct TimerWaitQueue {
     waiting: Mutex<(u64, WaiterHeap)>,
     changed: Condvar,
 }
@@ -57,7 +57,7 @@ struct TimerState {
 impl PreciseTimer {
     /// Starts the timer's thread.
     pub fn start() -> std::io::Result<Self> {
-        let shared = Arc::new(TimerState::default());
+        let shared = Arc::new(TimerWaitQueue::default());
         let weak = Arc::downgrade(&shared);
         std::thread::Builder::new().name("timer".to_owned()).spawn(move || {
             while let Some(shared) = weak.upgrade() {
@@ -91,7 +91,7 @@ impl PreciseTimer {
     }
 }
 
-impl TimerState {
+impl TimerWaitQueue {
     /// Wakes all waiters that are due. Then sleeps until the next deadline or a new waiter, or for
     /// half a second if nobody waits.
     fn wake_due_waiters_and_sleep(&self) {
@@ -132,12 +132,12 @@ pub struct SingleServerQueue {
 impl SingleServerQueue {
     /// Adds a request to the queue, and returns when its service ends. `None` for a service time of
     /// zero.
-    pub fn enqueue(&self, now: Instant, service: Duration) -> Option<Instant> {
-        if service.is_zero() {
+    pub fn enqueue(&self, now: Instant, service_time: Duration) -> Option<Instant> {
+        if service_time.is_zero() {
             return None;
         }
         let mut free = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
-        let departs = free.map_or(now, |free| free.max(now)) + service;
+        let departs = free.map_or(now, |free| free.max(now)) + service_time;
         *free = Some(departs);
         Some(departs)
     }

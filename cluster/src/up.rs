@@ -110,14 +110,18 @@ fn ensure_ports_free(cluster: &ClusterFlags) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn spawn_node_process(cluster: &ClusterFlags, id: NodeId, data: &Path) -> anyhow::Result<Child> {
+fn spawn_node_process(
+    cluster: &ClusterFlags,
+    id: NodeId,
+    data_folder: &Path,
+) -> anyhow::Result<Child> {
     let mut command = Command::new(std::env::current_exe()?);
     command
         .arg("node")
         .arg(format!("--id={id}"))
         .arg("--exit-on-stdin-eof")
         .arg("--data")
-        .arg(data);
+        .arg(data_folder);
     command.args(cluster.to_args()).stdin(Stdio::piped()).stdout(Stdio::null()).kill_on_drop(true);
     match &cluster.api_key {
         Some(key) => command.env(API_KEY_ENV, key),
@@ -177,7 +181,7 @@ pub fn print_started_nodes(nodes: &[StartedNode]) -> anyhow::Result<()> {
 /// Reports nodes that end, and restarts them if `--restart-s` is set, for as long as it is polled.
 async fn supervise_nodes(
     flags: &UpFlags,
-    data: &Path,
+    data_folder: &Path,
     nodes: &mut [(NodeId, Child)],
     pipes: &mut [Option<ChildStdin>],
 ) {
@@ -191,7 +195,7 @@ async fn supervise_nodes(
                 return eprintln!("fwit-cluster: `fwit-cluster node --id {id} ...` brings it back");
             };
             tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
-            match spawn_node_process(&flags.cluster, *id, data) {
+            match spawn_node_process(&flags.cluster, *id, data_folder) {
                 Ok(mut restarted) => {
                     *pipe = restarted.stdin.take();
                     *child = restarted;

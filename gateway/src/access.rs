@@ -40,18 +40,22 @@ pub struct AccessPolicy {
 impl AccessPolicy {
     /// The origin of the requesting page, if it may use the gateway. That page may read the
     /// response.
-    pub fn allowed_origin(&self, headers: &HeaderMap, local: IpAddr) -> Option<HeaderValue> {
+    pub fn allowed_origin(&self, headers: &HeaderMap, local_ip: IpAddr) -> Option<HeaderValue> {
         let mut values = headers.get_all(header::ORIGIN).iter();
         let (origin, None) = (values.next()?, values.next()) else { return None };
-        self.is_allowed_origin(origin.to_str().ok()?, local).then(|| origin.clone())
+        self.is_allowed_origin(origin.to_str().ok()?, local_ip).then(|| origin.clone())
     }
 
     /// Checks a request, and returns the path and query for the node, without the token.
-    pub fn admit_request(&self, head: &Parts, local: IpAddr) -> Result<PathAndQuery, AccessDenial> {
-        self.check_host(head, local)?;
+    pub fn admit_request(
+        &self,
+        head: &Parts,
+        local_ip: IpAddr,
+    ) -> Result<PathAndQuery, AccessDenial> {
+        self.check_host(head, local_ip)?;
         let headers = &head.headers;
         let has_origin = headers.contains_key(header::ORIGIN);
-        if has_origin && self.allowed_origin(headers, local).is_none() {
+        if has_origin && self.allowed_origin(headers, local_ip).is_none() {
             let origin = headers.get(header::ORIGIN).and_then(|o| o.to_str().ok()).unwrap_or("");
             return Err(forbidden_denial(format!(
                 "pages of {origin:?} may not use this gateway; if they should, start it with \
@@ -91,23 +95,24 @@ impl AccessPolicy {
         Ok(path)
     }
 
-    fn is_allowed_origin(&self, origin: &str, local: IpAddr) -> bool {
+    fn is_allowed_origin(&self, origin: &str, local_ip: IpAddr) -> bool {
         let served = self.page_port.is_some_and(|port| {
             ["127.0.0.1", "localhost", "[::1]"].iter().any(|host| origin == http_origin(host, port))
-                || (!local.is_loopback() && origin == http_origin(&ip_as_url_host(local), port))
+                || (!local_ip.is_loopback()
+                    && origin == http_origin(&ip_as_url_host(local_ip), port))
         });
         served || self.origins.iter().any(|allowed| allowed == origin)
     }
 
     /// Checks that the request's host is a name of this machine, which a foreign site can't have.
-    fn check_host(&self, head: &Parts, local: IpAddr) -> Result<(), AccessDenial> {
+    fn check_host(&self, head: &Parts, local_ip: IpAddr) -> Result<(), AccessDenial> {
         let mut values = head.headers.get_all(header::HOST).iter();
         let host = values.next().and_then(|host| host.to_str().ok()).unwrap_or("");
         // If the request line has a whole URL, its host is checked too.
         let of_uri = head.uri.authority().map(|authority| authority.as_str());
         let good = values.next().is_none()
-            && self.is_allowed_host(strip_port(host), local)
-            && of_uri.is_none_or(|name| self.is_allowed_host(strip_port(name), local));
+            && self.is_allowed_host(strip_port(host), local_ip)
+            && of_uri.is_none_or(|name| self.is_allowed_host(strip_port(name), local_ip));
         if good {
             return Ok(());
         }
@@ -120,13 +125,13 @@ impl AccessPolicy {
         })
     }
 
-    fn is_allowed_host(&self, name: &str, local: IpAddr) -> bool {
+    fn is_allowed_host(&self, name: &str, local_ip: IpAddr) -> bool {
         let lower = name.to_ascii_lowercase();
         let lower = lower.strip_suffix('.').unwrap_or(&lower);
         let bare = lower.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(lower);
         let address: Option<IpAddr> = bare.parse().ok();
-        address.is_some_and(|ip| ip == local || (ip.is_loopback() && local.is_loopback()))
-            || (local.is_loopback() && (lower == "localhost" || lower.ends_with(".localhost")))
+        address.is_some_and(|ip| ip == local_ip || (ip.is_loopback() && local_ip.is_loopback()))
+            || (local_ip.is_loopback() && (lower == "localhost" || lower.ends_with(".localhost")))
             || self.hosts.iter().any(|allowed| allowed.eq_ignore_ascii_case(lower))
     }
 }
@@ -182,7 +187,7 @@ mod tests {
     /// Returns the path to forward, or the status of the denial.
     fn admit_test_request(
         policy: &AccessPolicy,
-        local: IpAddr,
+        local_ip: IpAddr,
         path: &str,
         headers: &[(&str, &str)],
     ) -> Result<String, u16> {
@@ -191,11 +196,11 @@ mod tests {
             request = request.header(*name, *value);
         }
         let (head, ()) = request.body(()).unwrap().into_parts();
-        let admitted = policy.admit_request(&head, local);
+        let admitted = policy.admit_request(&head, local_ip);
         admitted.map(|path| path.to_string()).map_err(|denial| denial.status.as_u16())
     }
 
-    fn policy_with_page() -> AccessPolicy {
+    fn policy_with_page_port() -> AccessPolicy {
         let origins = vec!["https://fwit.example".to_owned()];
         AccessPolicy {
             origins,
@@ -207,10 +212,10 @@ mod tests {
 
     #[test]
     fn admits_only_local_host_names() {
-        let admit_host = |local, host: &str| {
+        let admit_host = |local_ip, host: &str| {
             admit_test_request(
-                &policy_with_page(),
-                local,
+                &policy_with_page_port(),
+                local_ip,
                 "/a",
                 &[("host", host), ("origin", "https://fwit.example")],
             )
@@ -244,10 +249,13 @@ mod tests {
         assert_eq!(admit_host(LAN_IP, "localhost"), Err(421));
         let origin = ("origin", "https://fwit.example");
         let both = [("host", "127.0.0.1"), ("host", "evil.test"), origin];
-        assert_eq!(admit_test_request(&policy_with_page(), LOOPBACK_IP, "/a", &both), Err(421));
+        assert_eq!(
+            admit_test_request(&policy_with_page_port(), LOOPBACK_IP, "/a", &both),
+            Err(421)
+        );
         let whole = |url: &str| {
             admit_test_request(
-                &policy_with_page(),
+                &policy_with_page_port(),
                 LOOPBACK_IP,
                 url,
                 &[("host", "127.0.0.1"), origin],
@@ -259,10 +267,10 @@ mod tests {
 
     #[test]
     fn admits_only_allowed_origins() {
-        let admit_origin = |local, host: &str, origin: &str| {
+        let admit_origin = |local_ip, host: &str, origin: &str| {
             admit_test_request(
-                &policy_with_page(),
-                local,
+                &policy_with_page_port(),
+                local_ip,
                 "/a?b",
                 &[("host", host), ("origin", origin)],
             )
@@ -299,8 +307,8 @@ mod tests {
         assert_eq!(admit_origin(LAN_IP, "10.0.0.5", "http://10.0.0.6:7200"), Err(403));
         let two =
             [("host", "localhost"), ("origin", "https://fwit.example"), ("origin", "http://evil")];
-        assert_eq!(admit_test_request(&policy_with_page(), LOOPBACK_IP, "/a", &two), Err(403));
-        let unserved = AccessPolicy { page_port: None, ..policy_with_page() };
+        assert_eq!(admit_test_request(&policy_with_page_port(), LOOPBACK_IP, "/a", &two), Err(403));
+        let unserved = AccessPolicy { page_port: None, ..policy_with_page_port() };
         let page = [("host", "localhost"), ("origin", "http://127.0.0.1:7200")];
         assert_eq!(admit_test_request(&unserved, LOOPBACK_IP, "/a", &page), Err(403));
     }
@@ -311,7 +319,7 @@ mod tests {
         for site in ["none", "same-origin", "same-site", "cross-site"] {
             assert_eq!(
                 admit_test_request(
-                    &policy_with_page(),
+                    &policy_with_page_port(),
                     LOOPBACK_IP,
                     "/a",
                     &[host, ("sec-fetch-site", site)]
@@ -319,9 +327,12 @@ mod tests {
                 Err(403)
             );
         }
-        assert_eq!(admit_test_request(&policy_with_page(), LOOPBACK_IP, "/a", &[host]), Err(403));
+        assert_eq!(
+            admit_test_request(&policy_with_page_port(), LOOPBACK_IP, "/a", &[host]),
+            Err(403)
+        );
 
-        let policy = AccessPolicy { token: Some("/abc".to_owned()), ..policy_with_page() };
+        let policy = AccessPolicy { token: Some("/abc".to_owned()), ..policy_with_page_port() };
         let admit_path = |path: &str, headers: &[(&str, &str)]| {
             admit_test_request(&policy, LOOPBACK_IP, path, &[&[host], headers].concat())
         };

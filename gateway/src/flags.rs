@@ -124,7 +124,7 @@ impl GatewayFlags {
     ///
     /// # Errors
     /// The text says what is wrong and how to correct it.
-    pub fn validate(&self) -> anyhow::Result<Vec<NodeConfig>> {
+    pub fn validate_and_parse_nodes(&self) -> anyhow::Result<Vec<NodeConfig>> {
         let mut nodes: Vec<NodeConfig> = Vec::new();
         for text in &self.nodes {
             let node = parse_node_flag(text)?;
@@ -252,7 +252,7 @@ mod tests {
     fn nodes_have_names_and_addresses() {
         let nodes =
             parse_flags_with_token(&["--node=a=https://h:443/x/", "--node", "b-2=http://[::1]:7"])
-                .validate()
+                .validate_and_parse_nodes()
                 .unwrap();
         let seen: Vec<(&str, &str)> =
             nodes.iter().map(|n| (n.name.as_str(), n.url.as_str())).collect();
@@ -274,11 +274,16 @@ mod tests {
             (&["--node=a=http://h", "--page=/nowhere"], "no index.html"),
             (&["--node=a=http://h", "--page=/nowhere", "--page-port=7201"], "port of the nodes"),
         ] {
-            let error = format!("{:#}", parse_flags_with_token(args).validate().unwrap_err());
+            let error = format!(
+                "{:#}",
+                parse_flags_with_token(args).validate_and_parse_nodes().unwrap_err()
+            );
             assert!(error.contains(expected) && !error.contains("s3cret"), "{args:?}: {error}");
         }
         let nobody = GatewayFlags::parse_from(["fwit-gateway", "--node=a=http://h"]);
-        assert!(nobody.validate().unwrap_err().to_string().contains("nobody may use"));
+        assert!(
+            nobody.validate_and_parse_nodes().unwrap_err().to_string().contains("nobody may use")
+        );
     }
 
     #[test]

@@ -54,7 +54,7 @@ impl GatewayApiKey {
     }
 
     /// Removes the headers of a response that contain the key.
-    pub fn remove_leaking_headers(&self, headers: &mut HeaderMap) {
+    pub fn remove_headers_containing_key(&self, headers: &mut HeaderMap) {
         let key = self.text.as_bytes();
         let contains_key =
             |value: &HeaderValue| value.as_bytes().windows(key.len()).any(|w| w == key);
@@ -90,7 +90,7 @@ mod tests {
         assert_eq!(headers[AUTHORIZATION], "Bearer s3cret+/=");
         assert!(!format!("{headers:?}").contains("s3cret"));
         headers.insert("x-other", HeaderValue::from_static("1"));
-        key.remove_leaking_headers(&mut headers);
+        key.remove_headers_containing_key(&mut headers);
         assert_eq!(headers.keys().map(HeaderName::as_str).collect::<Vec<_>>(), ["x-other"]);
     }
 

@@ -35,14 +35,14 @@ pub enum ListenScope {
 /// Another program uses the port, or the system denies access to it.
 pub async fn bind_port(
     port: u16,
-    flag: &str,
+    flag_name: &str,
     scope: ListenScope,
 ) -> anyhow::Result<Vec<TcpListener>> {
     // A port that is free on one address can be in use on another. With port 0, try other ports.
     let mut tries = if port == 0 { 20 } else { 1 };
     loop {
         tries -= 1;
-        match bind_all_addresses(port, flag, scope).await {
+        match bind_all_addresses(port, flag_name, scope).await {
             Err(_) if tries > 0 => {}
             result => return result,
         }
@@ -51,35 +51,38 @@ pub async fn bind_port(
 
 async fn bind_all_addresses(
     port: u16,
-    flag: &str,
+    flag_name: &str,
     scope: ListenScope,
 ) -> anyhow::Result<Vec<TcpListener>> {
     let (first, addresses) = match scope {
         ListenScope::Loopback(addresses) => (Ipv4Addr::LOCALHOST, addresses),
         ListenScope::AllInterfaces => (Ipv4Addr::UNSPECIFIED, 1),
     };
-    let first = bind_address((first, port).into(), flag).await?;
+    let first = bind_address((first, port).into(), flag_name).await?;
     let port = first.context("this system has no 127.0.0.1")?;
     let number = port.local_addr()?.port();
     let mut listeners = vec![port];
     let more = (2..=addresses).map(|address| IpAddr::from([127, 0, 0, address]));
     for address in more.chain([Ipv6Addr::LOCALHOST.into()]) {
-        listeners.extend(bind_address((address, number).into(), flag).await?);
+        listeners.extend(bind_address((address, number).into(), flag_name).await?);
     }
     Ok(listeners)
 }
 
 /// Opens a port on one address. `None` if the system does not have the address.
-async fn bind_address(address: SocketAddr, flag: &str) -> anyhow::Result<Option<TcpListener>> {
+async fn bind_address(address: SocketAddr, flag_name: &str) -> anyhow::Result<Option<TcpListener>> {
     match TcpListener::bind(address).await {
         Ok(listener) => Ok(Some(listener)),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => anyhow::bail!(
-            "port {} of {} is taken by another program; choose another with {flag}",
+            "port {} of {} is taken by another program; choose another with {flag_name}",
             address.port(),
             address.ip()
         ),
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
-            anyhow::bail!("port {} is not for everyone; choose another with {flag}", address.port())
+            anyhow::bail!(
+                "port {} is not for everyone; choose another with {flag_name}",
+                address.port()
+            )
         }
         Err(_) if address.ip() != IpAddr::V4(Ipv4Addr::LOCALHOST) => Ok(None),
         Err(error) => Err(error).with_context(|| format!("cannot listen on {address}")),

@@ -87,16 +87,16 @@ impl GatewayState {
     pub async fn handle_request(
         &self,
         proxied: &ProxiedNode,
-        local: IpAddr,
+        local_ip: IpAddr,
         request: Request<Incoming>,
     ) -> Response<Body> {
         let (head, body) = request.into_parts();
-        let allowed_origin = self.policy.allowed_origin(&head.headers, local);
+        let allowed_origin = self.policy.allowed_origin(&head.headers, local_ip);
         let mut upstream_time = Duration::ZERO;
-        let result = match self.admit_request(&head, local) {
+        let result = match self.admit_request(&head, local_ip) {
             Ok(path) if head.method != Method::OPTIONS => {
                 let request = Request::from_parts(head, body);
-                self.forward_request(proxied, local, &path, request, &mut upstream_time).await
+                self.forward_request(proxied, local_ip, &path, request, &mut upstream_time).await
             }
             early => {
                 // Read the body to its end: many clients read the response only after they have
@@ -109,7 +109,7 @@ impl GatewayState {
             response::plain_text_response(denial.status, &self.redact_key(&denial.message))
         });
         if let Some(key) = &self.key {
-            key.remove_leaking_headers(response.headers_mut());
+            key.remove_headers_containing_key(response.headers_mut());
         }
         response::add_common_headers(response.headers_mut(), allowed_origin, upstream_time);
         response
@@ -120,8 +120,8 @@ impl GatewayState {
     }
 
     /// Checks a request, and returns the path for the node.
-    fn admit_request(&self, head: &Parts, local: IpAddr) -> Result<PathAndQuery, AccessDenial> {
-        let path = self.policy.admit_request(head, local)?;
+    fn admit_request(&self, head: &Parts, local_ip: IpAddr) -> Result<PathAndQuery, AccessDenial> {
+        let path = self.policy.admit_request(head, local_ip)?;
         let lines = head.headers.iter().map(|(name, value)| name.as_str().len() + value.len());
         if lines.sum::<usize>() + path.as_str().len() > MAX_HEADER_BYTES {
             return Err(AccessDenial {
@@ -151,7 +151,7 @@ impl GatewayState {
     async fn forward_request(
         &self,
         proxied: &ProxiedNode,
-        local: IpAddr,
+        local_ip: IpAddr,
         path: &PathAndQuery,
         mut request: Request<Incoming>,
         upstream_time: &mut Duration,
@@ -176,7 +176,7 @@ impl GatewayState {
             drain_body(response.into_body(), MAX_DRAIN_BYTES).await;
             return self.not_leader_response(
                 proxied,
-                local,
+                local_ip,
                 request_host.as_ref(),
                 &uri,
                 &location,
@@ -251,7 +251,7 @@ impl GatewayState {
     fn not_leader_response(
         &self,
         proxied: &ProxiedNode,
-        local: IpAddr,
+        local_ip: IpAddr,
         request_host: Option<&HeaderValue>,
         request_uri: &Uri,
         location: &HeaderValue,
@@ -266,7 +266,7 @@ impl GatewayState {
             // that the request used.
             Some(RedirectTarget::Node(index)) => self.nodes.get(index).map(|node| {
                 let name = request_host.and_then(|host| host.to_str().ok()).map(strip_port);
-                let name = name.filter(|_| !local.is_loopback()).unwrap_or("127.0.0.1");
+                let name = name.filter(|_| !local_ip.is_loopback()).unwrap_or("127.0.0.1");
                 node.gateway_url(name, &self.policy)
             }),
             Some(RedirectTarget::Origin(origin)) => Some(origin),

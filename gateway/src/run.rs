@@ -45,7 +45,7 @@ async fn serve_until_shutdown(
     key: Option<GatewayApiKey>,
     redact: &impl Fn(&str) -> String,
 ) -> anyhow::Result<()> {
-    let nodes = flags.validate()?;
+    let nodes = flags.validate_and_parse_nodes()?;
     let mut policy = AccessPolicy {
         origins: flags.allowed_origins()?,
         page_port: None,

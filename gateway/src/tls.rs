@@ -23,7 +23,7 @@ const CA_AS_END_ENTITY_ERROR: &str = "CaUsedAsEndEntity";
 ///
 /// # Errors
 /// When a file of `ca` contains no certificate, or there is no certificate to trust.
-pub fn build_client_config(ca: &[PathBuf], insecure: bool) -> anyhow::Result<ClientConfig> {
+pub fn build_client_config(ca_files: &[PathBuf], insecure: bool) -> anyhow::Result<ClientConfig> {
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
@@ -31,7 +31,7 @@ pub fn build_client_config(ca: &[PathBuf], insecure: bool) -> anyhow::Result<Cli
     let verifier: Arc<dyn ServerCertVerifier> = if insecure {
         Arc::new(InsecureCertVerifier(provider))
     } else {
-        Arc::new(TrustedCertVerifier::new(ca, provider)?)
+        Arc::new(TrustedCertVerifier::new(ca_files, provider)?)
     };
     Ok(builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }

@@ -8,7 +8,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, ImageData};
 
 use super::theme;
-use fwit_chart::colour::{ColourName, Fill, Palette};
+use fwit_chart::colour::{ColourName, ColourPalette, Fill};
 use fwit_chart::scene::{
     ChartSize, MarkerShape, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, StrokeWidth,
     TextAnchor, TextBaseline, TextLabel, TextSize,
@@ -52,10 +52,10 @@ impl CanvasSurface {
 
     /// Clears the canvas. Sets the size of the backing store only when the size or the ratio has
     /// changed, because that allocates it again.
-    fn clear(&self, size: ChartSize, ratio: f64) {
+    fn clear(&self, size: ChartSize, pixel_ratio: f64) {
         let new_size = (
-            (size.width * ratio).round().max(1.0) as u32,
-            (size.height * ratio).round().max(1.0) as u32,
+            (size.width * pixel_ratio).round().max(1.0) as u32,
+            (size.height * pixel_ratio).round().max(1.0) as u32,
         );
         if self.backing_size.get() == new_size {
             let _ = self.context.set_transform(1.0, 0.0, 0.0, 1.0, 0.0, 0.0);
@@ -72,7 +72,7 @@ impl CanvasSurface {
 /// images.
 #[derive(Debug)]
 pub struct CanvasPainter {
-    palette: RefCell<Palette>,
+    palette: RefCell<ColourPalette>,
     colors: RefCell<Vec<String>>,
     font_family: RefCell<String>,
     text_widths: RefCell<HashMap<(TextSize, String), f64>>,
@@ -87,7 +87,7 @@ impl CanvasPainter {
             web_sys::window().and_then(|w| w.document()).ok_or("this thread has no document")?;
         let canvas: HtmlCanvasElement = document.create_element("canvas")?.unchecked_into();
         let painter = Self {
-            palette: RefCell::new(Palette::light()),
+            palette: RefCell::new(ColourPalette::light()),
             colors: RefCell::default(),
             font_family: RefCell::default(),
             text_widths: RefCell::default(),
@@ -116,7 +116,7 @@ impl CanvasPainter {
     }
 
     /// Returns the colours in use, for an export that looks the same.
-    pub fn palette(&self) -> Palette {
+    pub fn palette(&self) -> ColourPalette {
         self.palette.borrow().clone()
     }
 
@@ -141,22 +141,22 @@ impl CanvasPainter {
     }
 
     /// Clears the canvas and paints the scene. The background stays transparent.
-    pub fn paint(&self, surface: &CanvasSurface, scene: &Scene, ratio: f64) {
+    pub fn paint(&self, surface: &CanvasSurface, scene: &Scene, pixel_ratio: f64) {
         let size = ChartSize::new(scene.width, scene.height);
-        surface.clear(size, ratio);
-        let _ = surface.context.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
+        surface.clear(size, pixel_ratio);
+        let _ = surface.context.set_transform(pixel_ratio, 0.0, 0.0, pixel_ratio, 0.0, 0.0);
         let brush = DrawContext {
             painter: self,
             context: &surface.context,
-            ratio,
+            pixel_ratio,
             colors: &self.colors.borrow(),
         };
         brush.draw_items(&scene.items);
     }
 
     /// Paints the scene on the background colour, for saving as an image.
-    pub fn paint_opaque(&self, surface: &CanvasSurface, scene: &Scene, ratio: f64) {
-        self.paint(surface, scene, ratio);
+    pub fn paint_opaque(&self, surface: &CanvasSurface, scene: &Scene, pixel_ratio: f64) {
+        self.paint(surface, scene, pixel_ratio);
         let c = &surface.context;
         let _ = c.set_global_composite_operation("destination-over");
         if let Some(background) = self.colors.borrow().get(ColourName::Surface.index()) {
@@ -170,7 +170,7 @@ impl CanvasPainter {
 struct DrawContext<'a> {
     painter: &'a CanvasPainter,
     context: &'a CanvasRenderingContext2d,
-    ratio: f64,
+    pixel_ratio: f64,
     colors: &'a [String],
 }
 
@@ -188,10 +188,10 @@ impl DrawContext<'_> {
     fn set_stroke(&self, stroke: Stroke) -> f64 {
         let device_width = match stroke.width {
             StrokeWidth::Hairline => 1.0,
-            StrokeWidth::Px(w) => (w * self.ratio).max(1.0),
+            StrokeWidth::Px(w) => (w * self.pixel_ratio).max(1.0),
         };
         self.context.set_stroke_style_str(self.css_color(stroke.colour));
-        self.context.set_line_width(device_width / self.ratio);
+        self.context.set_line_width(device_width / self.pixel_ratio);
         self.context.set_global_alpha(stroke.alpha);
         self.context.set_line_join("round");
         let dash: js_sys::Array =
@@ -273,7 +273,7 @@ impl DrawContext<'_> {
     /// one pixel is sharp.
     fn draw_segments(&self, ends: &[[PixelPoint; 2]], device_width: f64) {
         let half = if (device_width.round() as i64) % 2 == 1 { 0.5 } else { 0.0 };
-        let snap = |v: f64| ((v * self.ratio - half).round() + half) / self.ratio;
+        let snap = |v: f64| ((v * self.pixel_ratio - half).round() + half) / self.pixel_ratio;
         self.context.begin_path();
         for [a, b] in ends.iter().filter(|[a, b]| a.is_drawable() && b.is_drawable()) {
             let (mut a, mut b) = (*a, *b);

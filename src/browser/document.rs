@@ -84,7 +84,7 @@ pub fn set_title(title: &str) {
 }
 
 /// Sets `data-NAME` on the root element, or removes it.
-pub fn set_root_data(name: &str, value: Option<&str>) {
+pub fn set_root_data_attribute(name: &str, value: Option<&str>) {
     let Some(root) = root_element() else { return };
     let name = format!("data-{name}");
     let _ = match value {
@@ -169,7 +169,7 @@ pub fn scroll_to_top() {
 }
 
 /// Opens the `<dialog>` with this id as a modal.
-pub fn show_dialog(id: &str) {
+pub fn show_modal_dialog(id: &str) {
     let dialog = document().and_then(|d| d.get_element_by_id(id));
     if let Some(dialog) = dialog.and_then(|d| d.dyn_into::<web_sys::HtmlDialogElement>().ok())
         && !dialog.open()

@@ -24,7 +24,7 @@ impl Drop for ObjectUrl {
 }
 
 /// Offers the blob as a download called `name`.
-pub fn save_blob(name: &str, blob: &Blob) -> Result<(), JsValue> {
+pub fn download_blob(name: &str, blob: &Blob) -> Result<(), JsValue> {
     let document =
         web_sys::window().and_then(|w| w.document()).ok_or("this thread has no document")?;
     let url = ObjectUrl::new(blob)?;
@@ -51,28 +51,28 @@ impl ChunkedDownload {
     pub fn download(&self, name: &str, media_type: &str) -> Result<(), JsValue> {
         let options = BlobPropertyBag::new();
         options.set_type(media_type);
-        save_blob(name, &Blob::new_with_u8_array_sequence_and_options(&self.0, &options)?)
+        download_blob(name, &Blob::new_with_u8_array_sequence_and_options(&self.0, &options)?)
     }
 }
 
 /// Offers text as a download called `name`, of a media type such as `image/svg+xml`.
-pub fn save_text(name: &str, text: &str, media_type: &str) -> Result<(), JsValue> {
+pub fn download_text(name: &str, text: &str, media_type: &str) -> Result<(), JsValue> {
     let options = BlobPropertyBag::new();
     options.set_type(media_type);
     let parts = js_sys::Array::of1(&JsValue::from_str(text));
-    save_blob(name, &Blob::new_with_str_sequence_and_options(&parts, &options)?)
+    download_blob(name, &Blob::new_with_str_sequence_and_options(&parts, &options)?)
 }
 
 /// Offers the canvas's content as a PNG download called `name`.
 ///
 /// # Errors
 /// If the browser cannot create the image. Later errors are not reported.
-pub fn save_png(name: &str, canvas: &HtmlCanvasElement) -> Result<(), JsValue> {
+pub fn download_png(name: &str, canvas: &HtmlCanvasElement) -> Result<(), JsValue> {
     let name = name.to_owned();
     // The callback is called once. The browser keeps it until then.
     let on_encoded = Closure::once_into_js(move |blob: Option<Blob>| {
         if let Some(blob) = blob {
-            let _ = save_blob(&name, &blob);
+            let _ = download_blob(&name, &blob);
         }
     });
     canvas.to_blob(on_encoded.unchecked_ref())

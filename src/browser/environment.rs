@@ -9,7 +9,7 @@ pub fn now_rfc3339() -> String {
 }
 
 /// Returns the time in `days` days as RFC 3339 in UTC.
-pub fn rfc3339_in_days(days: u32) -> String {
+pub fn rfc3339_days_from_now(days: u32) -> String {
     let date = Date::new_0();
     date.set_time(date.get_time() + f64::from(days) * 86_400_000.0);
     String::from(date.to_iso_string())

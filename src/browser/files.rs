@@ -113,7 +113,7 @@ extern "C" {
     #[wasm_bindgen(js_name = entriesOf)]
     fn entries_of(transfer: &DataTransfer) -> Array;
     #[wasm_bindgen(js_name = filesOf)]
-    async fn files_of(entries: &Array, most: u32) -> Array;
+    async fn files_of(entries: &Array, max_files: u32) -> Array;
 }
 
 impl From<File> for InputFile {
@@ -127,7 +127,7 @@ impl From<File> for InputFile {
 
 /// Saves text as a file, as if the user had clicked a download link.
 pub fn download_text_file(name: &str, mime: &str, text: &str) -> Result<(), String> {
-    super::download::save_text(name, text, mime).map_err(|error| {
+    super::download::download_text(name, text, mime).map_err(|error| {
         format!("The browser could not save “{name}”: {}.", super::describe_js_error(&error))
     })
 }

@@ -13,7 +13,7 @@ use super::observers::MutationWatcher;
 /// The focused element, and the fallbacks that receive the focus when it is removed: the last
 /// element focused within `main`, then its ancestors.
 #[derive(Default)]
-struct FocusState {
+struct FocusWithFallbacks {
     element: Option<HtmlElement>,
     fallbacks: Vec<HtmlElement>,
 }
@@ -30,7 +30,7 @@ impl FocusKeeper {
     /// focus, the focus returns to the element that had it before. Returns `None` if the browser
     /// cannot observe the page.
     pub fn install(main: &Element) -> Option<FocusKeeper> {
-        let state = Rc::new(RefCell::new(FocusState::default()));
+        let state = Rc::new(RefCell::new(FocusWithFallbacks::default()));
         let (listener_state, root) = (state.clone(), main.clone());
         let focused = EventListener::on_document("focusin", move |event| {
             let element = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
@@ -50,7 +50,7 @@ impl FocusKeeper {
             if !lost {
                 return;
             }
-            let FocusState { fallbacks: next, .. } = state.take();
+            let FocusWithFallbacks { fallbacks: next, .. } = state.take();
             let document = root.owner_document();
             let active = document.and_then(|document| document.active_element());
             // Another element already has the focus.

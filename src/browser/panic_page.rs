@@ -9,7 +9,7 @@ pub fn install_panic_hook() {
         console_error_panic_hook::hook(info);
         super::worker_link::terminate_all_workers();
         show_panic_message(&info.to_string());
-        super::document::set_root_data("fwit", Some("error"));
+        super::document::set_root_data_attribute("fwit", Some("error"));
     }));
 }
 

@@ -5,7 +5,7 @@ use wasm_bindgen_futures::JsFuture;
 
 /// Returns the state (`granted`, `denied` or `prompt`) of the first of these permissions that the
 /// browser supports, or `None` if it supports none.
-pub async fn permission_state(names: &[&str]) -> Option<String> {
+pub async fn first_supported_permission_state(names: &[&str]) -> Option<String> {
     for name in names {
         if let Some(state) = query_permission(name).await {
             return Some(state);

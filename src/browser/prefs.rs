@@ -28,12 +28,12 @@ fn session_storage() -> Option<web_sys::Storage> {
 }
 
 /// Returns a value from this tab's session storage.
-pub fn get_tab_value(name: &str) -> Option<String> {
+pub fn get_session_value(name: &str) -> Option<String> {
     session_storage()?.get_item(&format!("{KEY_PREFIX}{name}")).ok().flatten()
 }
 
 /// Saves a value in this tab's session storage. It survives a reload.
-pub fn set_tab_value(name: &str, value: &str) {
+pub fn set_session_value(name: &str, value: &str) {
     if let Some(storage) = session_storage() {
         // Errors are ignored, as in `set_preference`.
         let _ = storage.set_item(&format!("{KEY_PREFIX}{name}"), value);

@@ -249,7 +249,7 @@ impl RunStore {
         &self,
         id: &str,
         head: &str,
-        number: u32,
+        part_number: u32,
         part: &str,
     ) -> Result<(), RunStoreError> {
         let transaction = self.database.transaction(
@@ -257,7 +257,7 @@ impl RunStore {
             TransactionMode::ReadWrite,
         )?;
         let (key, part_key) =
-            (JsValue::from_str(id), JsValue::from_str(&format!("{id}/{number:06}")));
+            (JsValue::from_str(id), JsValue::from_str(&format!("{id}/{part_number:06}")));
         let head = transaction
             .object_store(CHECKPOINT_HEADS_STORE)?
             .put(&JsValue::from_str(head), Some(&key))?;
@@ -292,7 +292,7 @@ impl RunStore {
         let head = transaction.object_store(CHECKPOINT_HEADS_STORE)?.get(JsValue::from_str(id))?;
         let parts = transaction
             .object_store(CHECKPOINT_PARTS_STORE)?
-            .get_all(Some(part_key_range(id, first_part)?.into()), None)?;
+            .get_all(Some(checkpoint_parts_key_range(id, first_part)?.into()), None)?;
         let (head, parts) = (head.await?, parts.await?);
         let parts = parts.iter().filter_map(JsValue::as_string).collect();
         let head = head.and_then(|head| head.as_string());
@@ -306,8 +306,9 @@ impl RunStore {
         )?;
         let head =
             transaction.object_store(CHECKPOINT_HEADS_STORE)?.delete(JsValue::from_str(id))?;
-        let parts =
-            transaction.object_store(CHECKPOINT_PARTS_STORE)?.delete(part_key_range(id, 0)?)?;
+        let parts = transaction
+            .object_store(CHECKPOINT_PARTS_STORE)?
+            .delete(checkpoint_parts_key_range(id, 0)?)?;
         head.await?;
         parts.await?;
         ensure_committed(transaction.await)
@@ -344,7 +345,7 @@ impl RunStore {
 }
 
 /// Returns the key range of a run's checkpoint parts, from number `first_part` on.
-fn part_key_range(id: &str, first_part: u32) -> Result<KeyRange, RunStoreError> {
+fn checkpoint_parts_key_range(id: &str, first_part: u32) -> Result<KeyRange, RunStoreError> {
     // "0" is the character after "/".
     let (from, to) = (format!("{id}/{first_part:06}"), format!("{id}0"));
     Ok(KeyRange::bound(&from.into(), &to.into(), None, Some(true))?)

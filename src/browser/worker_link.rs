@@ -47,11 +47,11 @@ type MessageCallback = Rc<dyn Fn(Result<FromWorker, WorkerLinkError>)>;
 /// A running worker.
 #[derive(Debug)]
 pub struct WorkerLink {
-    shared: Rc<LinkInner>,
+    shared: Rc<WorkerLinkInner>,
     _listeners: [EventListener; 3],
 }
 
-struct LinkInner {
+struct WorkerLinkInner {
     worker: Worker,
     state: RefCell<LinkState>,
     /// The id of the next request.
@@ -60,7 +60,7 @@ struct LinkInner {
     pending_requests: RefCell<HashMap<u32, oneshot::Sender<Result<QueryReply, String>>>>,
 }
 
-impl std::fmt::Debug for LinkInner {
+impl std::fmt::Debug for WorkerLinkInner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Shared").finish_non_exhaustive()
     }
@@ -86,7 +86,7 @@ impl WorkerLink {
         let loader = worker_module::asset_url(LOADER_FILE).map_err(spawn_error)?;
         let worker = Worker::new_with_options(&loader, &options).map_err(spawn_error)?;
         LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
-        let shared = Rc::new(LinkInner {
+        let shared = Rc::new(WorkerLinkInner {
             worker,
             state: RefCell::new(LinkState::Starting(Vec::new())),
             next_request_id: Cell::new(0),
@@ -95,7 +95,7 @@ impl WorkerLink {
         let callback: MessageCallback = Rc::new(on_message);
         let (on_failure, link) = (callback.clone(), Rc::downgrade(&shared));
         wasm_bindgen_futures::spawn_local(async move {
-            let start = worker_module::load_start_message().await;
+            let start = worker_module::load_module_as_start_message().await;
             let Some(link) = link.upgrade() else { return };
             if let Err(error) = start.and_then(|start| link.worker.post_message(&start)) {
                 link.terminate_with_error(spawn_error(error), &on_failure);
@@ -190,7 +190,7 @@ impl Drop for WorkerLink {
     }
 }
 
-impl LinkInner {
+impl WorkerLinkInner {
     fn post_message(&self, message: &ToWorker, file: Option<&Blob>) -> Result<(), WorkerLinkError> {
         if matches!(*self.state.borrow(), LinkState::Failed) {
             return Err(WorkerLinkError::Died("it is gone".into()));
@@ -224,10 +224,10 @@ impl LinkInner {
                     callback,
                 );
             }
-            Ok(FromWorker::QueryResponse { number, reply: answer }) => {
+            Ok(FromWorker::QueryResponse { number, reply }) => {
                 let pending = self.pending_requests.borrow_mut().remove(&number);
                 // The view that sent the request may no longer exist.
-                let _ = pending.map(|send| send.send(Ok(answer)));
+                let _ = pending.map(|send| send.send(Ok(reply)));
             }
             Ok(message) => callback(Ok(message)),
             Err(error) => self.terminate_with_error(error.into(), callback),

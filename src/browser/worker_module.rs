@@ -40,7 +40,7 @@ pub fn is_loaded() -> bool {
 
 /// Loads the module and returns the start message for a worker's loader: the glue code's URL and
 /// the compiled module. After an error, the next call retries.
-pub async fn load_start_message() -> Result<Array, JsValue> {
+pub async fn load_module_as_start_message() -> Result<Array, JsValue> {
     let loading = COMPILE_PROMISE.with_borrow_mut(|loading| {
         loading.get_or_insert_with(|| future_to_promise(fetch_and_compile())).clone()
     });
@@ -79,6 +79,6 @@ pub async fn load_when_idle() {
         TimeoutFuture::new(IDLE_POLL_INTERVAL_MS).await;
     }
     // A failure is reported when the first worker starts.
-    let _ = load_start_message().await;
+    let _ = load_module_as_start_message().await;
     let _ = Event::new("fwit-loaded").and_then(|event| document.dispatch_event(&event));
 }

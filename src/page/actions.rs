@@ -14,13 +14,13 @@ use leptos::prelude::*;
 
 use super::state::{
     CurrentRoute, EngineClient, ExperimentFormState, ImportQueue, LibraryItem, NoticeQueue,
-    PlanFormState, ProgressCheckpoint, RunLibrary, RunMode, RunOutcome, navigate_to,
+    PlanFormState, ProgressCheckpoint, RunLibrary, RunOutcome, RunStartOptions, navigate_to,
 };
 use crate::browser::{clipboard, document};
-use fwit_analysis::experiment::format::{ExperimentFile, PeriodFile};
+use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
 use fwit_analysis::experiment::{self, Experiment};
 use fwit_plan::plan::{Plan, ValidationProblem, encode_plan_link};
-use fwit_plan::secret::api_key_problem;
+use fwit_plan::secret::invalid_api_key_message;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::messages::{self, trust_origins_prompt};
 use fwit_worker_protocol::RunFailure;
@@ -33,11 +33,11 @@ pub type RunEndCallback = Rc<dyn Fn(RunOutcome)>;
 
 /// Retries a run that failed to start, now trusting these origins. It outlives the view that
 /// started the run.
-type RetryWithTrust = Arc<dyn Fn(&[String]) + Send + Sync>;
+type RetryWithTrustedOrigins = Arc<dyn Fn(&[String]) + Send + Sync>;
 
 /// Rejects an API key that cannot be sent in a header.
 fn validate_api_key(key: Option<&str>) -> Result<(), String> {
-    match key.and_then(api_key_problem) {
+    match key.and_then(invalid_api_key_message) {
         Some(problem) => Err(format!("The API key {problem}.")),
         None => Ok(()),
     }
@@ -86,13 +86,19 @@ impl PageActions {
         on_end: Option<RunEndCallback>,
         allow_concurrent: bool,
     ) -> Result<(), String> {
-        self.start_run_in_mode(RunMode::default(), plan, api_key, on_end, allow_concurrent)
+        self.start_run_with_options(
+            RunStartOptions::default(),
+            plan,
+            api_key,
+            on_end,
+            allow_concurrent,
+        )
     }
 
     /// Like [`PageActions::start_run`], with a start time or a capacity search.
-    pub fn start_run_in_mode(
+    pub fn start_run_with_options(
         self,
-        mode: RunMode,
+        mode: RunStartOptions,
         plan: Plan,
         api_key: Option<String>,
         on_end: Option<RunEndCallback>,
@@ -110,18 +116,18 @@ impl PageActions {
 
     fn launch_run(
         self,
-        mode: RunMode,
+        mode: RunStartOptions,
         plan: Plan,
         api_key: Option<String>,
         on_end: Option<RunEndCallback>,
     ) -> Result<(), String> {
         let (retry_plan, key, retry_mode) = (plan.clone(), api_key.clone(), mode.clone());
-        let retry_with_trust: RetryWithTrust = Arc::new(move |origins| {
+        let retry_with_trust: RetryWithTrustedOrigins = Arc::new(move |origins| {
             let mut plan = retry_plan.clone();
             if plan.cluster.add_trusted_origins(origins).is_ok() {
                 self.plan_form.add_trusted_origins(origins);
                 self.plan_form.save_as_last_plan(&plan);
-                self.notices.ok_or_show_error(self.start_run_in_mode(
+                self.notices.ok_or_show_error(self.start_run_with_options(
                     retry_mode.clone(),
                     plan,
                     key.clone(),
@@ -131,7 +137,7 @@ impl PageActions {
             }
         });
         let on_finished = Box::new(move |end| self.handle_run_end(end, on_end, retry_with_trust));
-        self.library.reset_checkpoint_state();
+        self.library.reset_checkpoint_counters();
         let on_checkpoint =
             Box::new(move |on_checkpoint: &ProgressCheckpoint| self.save_checkpoint(on_checkpoint));
         self.engine.start_run(plan, api_key, mode, on_checkpoint, on_finished)?;
@@ -257,7 +263,7 @@ impl PageActions {
     fn start_or_resume_experiment(
         self,
         experiment: Experiment,
-        periods: Vec<PeriodFile>,
+        periods: Vec<PeriodRecord>,
         api_key: Option<String>,
         on_end: Option<RunEndCallback>,
         allow_concurrent: bool,
@@ -275,13 +281,13 @@ impl PageActions {
     fn launch_experiment(
         self,
         experiment: Experiment,
-        periods: Vec<PeriodFile>,
+        periods: Vec<PeriodRecord>,
         api_key: Option<String>,
         on_end: Option<RunEndCallback>,
     ) -> Result<(), String> {
         let (retry_experiment, key, earlier_periods) =
             (experiment.clone(), api_key.clone(), periods.clone());
-        let retry_with_trust: RetryWithTrust = Arc::new(move |origins| {
+        let retry_with_trust: RetryWithTrustedOrigins = Arc::new(move |origins| {
             if let Ok(experiment) = retry_experiment.with_trusted_origins(origins) {
                 self.plan_form.add_trusted_origins(origins);
                 let (earlier_periods, key) = (earlier_periods.clone(), key.clone());
@@ -308,12 +314,12 @@ impl PageActions {
     /// `retry_with_trust`.
     fn handle_run_end(
         self,
-        end: RunOutcome,
+        outcome: RunOutcome,
         on_end: Option<RunEndCallback>,
-        retry_with_trust: RetryWithTrust,
+        retry_with_trust: RetryWithTrustedOrigins,
     ) {
         leptos::task::spawn_local(async move {
-            let end = match end {
+            let outcome = match outcome {
                 Ok(item) => {
                     let saved = self.add_to_library(item).await;
                     // A run that could not be saved keeps its checkpoint.
@@ -330,13 +336,13 @@ impl PageActions {
                 }
                 Err(failure) => Err(failure),
             };
-            match &end {
+            match &outcome {
                 // If the run is only in memory, the browser still warns before the user leaves the
                 // page.
-                Ok((item, saved)) => self.engine.mark_finished(item.id(), *saved),
-                Err(failure) => self.engine.mark_failed(failure.messages.clone()),
+                Ok((item, saved)) => self.engine.mark_run_finished(item.id(), *saved),
+                Err(failure) => self.engine.mark_run_failed(failure.messages.clone()),
             }
-            if let Err(RunFailure { untrusted_origins: untrusted, .. }) = &end
+            if let Err(RunFailure { untrusted_origins: untrusted, .. }) = &outcome
                 && !untrusted.is_empty()
                 && on_end.is_none()
             {
@@ -346,14 +352,14 @@ impl PageActions {
                 let no = ("Cancel".to_string(), Callback::new(|()| {}));
                 self.notices.show_question(text, vec![(label, yes), no]);
             }
-            let end = end.map(|(item, _)| item);
+            let outcome = outcome.map(|(item, _)| item);
             if let (Ok(item), Route::Live | Route::Experiment(None)) =
-                (&end, self.route.get_untracked())
+                (&outcome, self.route.get_untracked())
             {
-                self.route.replace(item.route());
+                self.route.replace_route(item.route());
             }
             if let Some(on_end) = on_end {
-                on_end(end);
+                on_end(outcome);
             }
         });
     }

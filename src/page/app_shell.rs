@@ -7,8 +7,8 @@ use super::actions::PageActions;
 use super::compare::CompareView;
 use super::components::{Icon, ManualLink};
 use super::drop_zone::DropZone;
-use super::experiment::{ExperimentPage, ExperimentResultView};
-use super::import::{ImportLinksView, ImportProgressBar};
+use super::experiment::{ExperimentResultView, ExperimentSetupOrProgress};
+use super::import::{ImportFromUrlsView, ImportProgressBar};
 use super::library::LibraryView;
 use super::live::LiveView;
 use super::notices::NoticeList;
@@ -59,7 +59,7 @@ fn App() -> impl IntoView {
     leptos::task::spawn_local(async move { library.refresh_cards().await });
     expect_context::<PageActions>().recover_interrupted_runs();
     let view_title = current_view_title();
-    sync_document_with_state(view_title);
+    sync_title_theme_and_status(view_title);
     // These views track their URL parameters themselves, so they are not recreated when those
     // change.
     let view = Memo::new(move |_| match route.get() {
@@ -102,11 +102,11 @@ fn App() -> impl IntoView {
                 Route::Library(_) => view! { <LibraryView /> }.into_any(),
                 Route::Result(id) => view! { <RunResultView id /> }.into_any(),
                 Route::Linked(run) => view! { <LinkedRunView run /> }.into_any(),
-                Route::Experiment(None) => view! { <ExperimentPage /> }.into_any(),
+                Route::Experiment(None) => view! { <ExperimentSetupOrProgress /> }.into_any(),
                 Route::Experiment(Some(id)) => view! { <ExperimentResultView id /> }.into_any(),
                 Route::Compare(_) => view! { <CompareView /> }.into_any(),
                 Route::Trend(_) => view! { <TrendView /> }.into_any(),
-                Route::Open { runs, titles } => view! { <ImportLinksView runs titles /> }.into_any(),
+                Route::Open { runs, titles } => view! { <ImportFromUrlsView runs titles /> }.into_any(),
                 Route::Unknown(hash) => view! { <NotFoundView hash /> }.into_any(),
             }}
         </main>
@@ -138,17 +138,17 @@ fn current_view_title() -> Memo<String> {
 }
 
 /// Updates the document's title, theme and `data-fwit` when the state changes.
-fn sync_document_with_state(view_title: Memo<String>) {
+fn sync_title_theme_and_status(view_title: Memo<String>) {
     let (engine, ThemeSetting(theme)) = (expect_context::<EngineClient>(), expect_context());
     Effect::new(move |_| {
-        document::set_root_data(
+        document::set_root_data_attribute(
             "fwit",
             Some(engine.status.with(EngineStatus::data_attribute_value)),
         );
     });
     Effect::new(move |_| {
-        let theme = theme.get().attribute_value();
-        document::set_root_data("theme", theme);
+        let theme = theme.get().data_theme_value();
+        document::set_root_data_attribute("theme", theme);
         prefs::set_preference("theme", theme);
     });
     let title = Memo::new(move |_| {
@@ -306,7 +306,7 @@ fn focus_library_search(route: CurrentRoute) {
 }
 
 fn show_help_dialog() {
-    crate::browser::document::show_dialog("keys");
+    crate::browser::document::show_modal_dialog("keys");
 }
 
 #[component]

@@ -11,10 +11,10 @@ use wasm_bindgen_futures::future_to_promise;
 
 use super::actions::{PageActions, RunEndCallback};
 use super::state::{
-    EngineClient, EngineStatus, PlanFormState, RunLibrary, RunMode, RunOutcome, navigate_to,
+    EngineClient, EngineStatus, PlanFormState, RunLibrary, RunOutcome, RunStartOptions, navigate_to,
 };
 use crate::browser::files::InputFile;
-use fwit_analysis::experiment::{self, ExperimentError};
+use fwit_analysis::experiment::{self, ExperimentReadError};
 use fwit_analysis::live_summary::LiveSummary;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::view::Measure;
@@ -34,7 +34,7 @@ pub fn install_window_api() {
         let _ = Reflect::set(&api, &name.into(), value);
     };
     set("version", &env!("CARGO_PKG_VERSION").into());
-    set("preset", &unary_js_function(|name| preset_to_js(&name)));
+    set("preset", &unary_js_function(|name| preset_plan_to_js(&name)));
     set(
         "start",
         &binary_js_function(move |plan, options| start_run(actions, &plan, &options).into()),
@@ -106,7 +106,7 @@ fn binary_js_function(f: impl Fn(JsValue, JsValue) -> JsValue + 'static) -> Func
     Closure::<dyn Fn(JsValue, JsValue) -> JsValue>::new(f).into_js_value().unchecked_into()
 }
 
-fn preset_to_js(name: &JsValue) -> Result<JsValue, JsValue> {
+fn preset_plan_to_js(name: &JsValue) -> Result<JsValue, JsValue> {
     let plan = name.as_string().and_then(|name| preset_plan(&name)).ok_or_else(|| {
         let sims = fwit_plan::plan::SIM_PRESETS.iter().map(|p| p.name);
         let known: Vec<_> =
@@ -169,8 +169,8 @@ fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Promise
         Err(error) => return Promise::reject(&error),
     };
     promise_of_result_file(&move |on_end| {
-        actions.start_run_in_mode(
-            RunMode { begin_at_ms: start_time_ms, ..RunMode::default() },
+        actions.start_run_with_options(
+            RunStartOptions { begin_at_ms: start_time_ms, ..RunStartOptions::default() },
             plan.clone(),
             api_key.clone(),
             Some(on_end),
@@ -193,10 +193,10 @@ fn live_summary_to_js(engine: EngineClient) -> Result<JsValue, JsValue> {
 
 /// Returns a promise of the current run's checkpoint: its head, and its parts after the first
 /// `known_parts`. Resolves to null if there is no checkpoint.
-fn load_checkpoint(engine: EngineClient, library: RunLibrary, known_parts: &JsValue) -> Promise {
-    let known_parts = known_parts.as_f64().unwrap_or(0.0) as u32;
+fn load_checkpoint(engine: EngineClient, library: RunLibrary, parts_to_skip: &JsValue) -> Promise {
+    let parts_to_skip = parts_to_skip.as_f64().unwrap_or(0.0) as u32;
     future_to_promise(async move {
-        let checkpoint = library.load_checkpoint(&engine.run_id(), known_parts).await;
+        let checkpoint = library.load_checkpoint(&engine.run_id(), parts_to_skip).await;
         let Some(checkpoint) = checkpoint.map_err(|m| js_error_from_messages(&[m]))? else {
             return Ok(JsValue::NULL);
         };
@@ -211,7 +211,7 @@ fn load_checkpoint(engine: EngineClient, library: RunLibrary, known_parts: &JsVa
 fn start_experiment(actions: PageActions, experiment: &JsValue, options: &JsValue) -> Promise {
     let read = to_json_text(experiment).and_then(|json| {
         experiment::read_experiment(json.as_bytes()).map_err(|error| match error {
-            ExperimentError::Invalid(problems) => js_error_from_problems(&problems),
+            ExperimentReadError::Invalid(problems) => js_error_from_problems(&problems),
             other => js_error_from_messages(&[other.to_string()]),
         })
     });
@@ -263,10 +263,10 @@ fn extend_experiment(actions: PageActions, id: &JsValue, options: &JsValue) -> P
 
 /// Resolves a promise with the run's or experiment's file as an object, or rejects it with the
 /// failure.
-fn settle_promise(end: RunOutcome, resolve: &Function, reject: &Function) {
-    let file = end
+fn settle_promise(outcome: RunOutcome, resolve: &Function, reject: &Function) {
+    let file = outcome
         .map_err(|f| js_error_from_messages(&f.messages))
-        .and_then(|item| JSON::parse(item.json()));
+        .and_then(|item| JSON::parse(item.file_json()));
     let _ = match file {
         Ok(file) => resolve.call1(&JsValue::NULL, &file),
         Err(error) => reject.call1(&JsValue::NULL, &error),
@@ -458,7 +458,7 @@ fn load_saved_run(library: RunLibrary, id: JsValue) -> Promise {
         };
         library.ensure_cards_loaded().await;
         let item = library.open_item(&id).await.map_err(|m| js_error_from_messages(&[m]))?;
-        JSON::parse(item.json())
+        JSON::parse(item.file_json())
     })
 }
 
@@ -499,7 +499,7 @@ fn compare_runs(library: RunLibrary, ids: JsValue) -> Promise {
         let mut control = comparison.control.clone();
         let mut all = runs.clone();
         if control.is_none()
-            && let Some(run) = library.find_control_run(&runs).await
+            && let Some(run) = library.find_run_with_same_settings(&runs).await
         {
             control = Some(super::intervals::control_from_saved_run(&run));
             all.push(run);

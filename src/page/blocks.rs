@@ -81,13 +81,13 @@ fn render_block(block: Memo<Option<Block>>, interaction: DocumentInteraction) ->
         Some(Block::Charts(_)) => {
             render_charts(block_content!(block, Block::Charts(list) => list), interaction)
         }
-        Some(Block::Alternatives(label, _)) => render_choice(
+        Some(Block::Alternatives(label, _)) => render_selectable_blocks(
             label,
             block_content!(block, Block::Alternatives(_, list) => list),
             interaction,
         ),
         Some(Block::Note(first)) if !first.reasons.iter().all(Block::is_empty) => {
-            render_note(block_content!(block, Block::Note(note) => note), interaction)
+            render_status_note(block_content!(block, Block::Note(note) => note), interaction)
         }
         Some(Block::Collapsible(..)) => {
             let fold = block_content!(block, Block::Collapsible(summary, list) => (summary, list));
@@ -106,7 +106,7 @@ fn render_block(block: Memo<Option<Block>>, interaction: DocumentInteraction) ->
     }
 }
 
-fn render_note(note: Memo<StatusNote>, interaction: DocumentInteraction) -> AnyView {
+fn render_status_note(note: Memo<StatusNote>, interaction: DocumentInteraction) -> AnyView {
     view! {
         <details
             class=move || note.with(html::note_css_class)
@@ -120,7 +120,7 @@ fn render_note(note: Memo<StatusNote>, interaction: DocumentInteraction) -> AnyV
     .into_any()
 }
 
-fn render_choice(
+fn render_selectable_blocks(
     label: &'static str,
     options: Memo<Vec<(String, Vec<Block>)>>,
     interaction: DocumentInteraction,
@@ -150,11 +150,11 @@ fn render_choice(
     .into_any()
 }
 
-fn render_charts(pictures: Memo<Vec<ChartPanel>>, interaction: DocumentInteraction) -> AnyView {
+fn render_charts(panels: Memo<Vec<ChartPanel>>, interaction: DocumentInteraction) -> AnyView {
     let shapes =
-        Memo::new(move |_| pictures.read().iter().map(|p| (p.height, p.link)).collect::<Vec<_>>());
+        Memo::new(move |_| panels.read().iter().map(|p| (p.height, p.link)).collect::<Vec<_>>());
     let slot = move |(i, (height, link)): (usize, (f64, ChartSync))| {
-        let make = move || pictures.with(|list| list.get(i).map_or(Ok(None), |p| p.chart.clone()));
+        let make = move || panels.with(|list| list.get(i).map_or(Ok(None), |p| p.chart.clone()));
         let DocumentInteraction { cursor, time_range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
         let on_pick = interaction.on_client.filter(|_| link == ChartSync::Clients);

@@ -47,7 +47,7 @@ pub fn ImportProgressBar() -> impl IntoView {
 
 /// Imports and shows the files that the URL names.
 #[component]
-pub fn ImportLinksView(runs: Vec<String>, titles: Vec<String>) -> impl IntoView {
+pub fn ImportFromUrlsView(runs: Vec<String>, titles: Vec<String>) -> impl IntoView {
     let actions = expect_context::<PageActions>();
     let lines = runs.clone();
     // Not cancelled with the view, so that downloaded files are kept.

@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::state::{ComparisonUpdate, PendingComparison, RunLibrary};
+use super::state::{ComparisonHandle, ComparisonUpdate, RunLibrary};
 use fwit_analysis::run::compare::ControlRun;
-use fwit_analysis::run::intervals::RunIntervals;
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::view::Measure;
 use fwit_view_model::charts::time_series_measure;
 use fwit_worker_protocol::OpenedRun;
 
 /// The state of the computation.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub enum ComputationState {
+pub enum IntervalComputationStatus {
     #[default]
     NotStarted,
     /// In progress, with the completed fraction from 0 to 1.
@@ -25,11 +25,11 @@ pub enum ComputationState {
 }
 
 #[derive(Clone, Copy)]
-pub struct IntervalComputation {
+pub struct ConfidenceIntervalComputation {
     /// The latest result.
-    pub latest: RwSignal<Option<Arc<RunIntervals>>>,
+    pub latest: RwSignal<Option<Arc<ComparisonIntervals>>>,
     /// The state of their computation.
-    pub state: RwSignal<ComputationState>,
+    pub state: RwSignal<IntervalComputationStatus>,
     /// The saved run that serves as the control. The outer option is `None` until the search for it
     /// has finished.
     control: RwSignal<Option<Option<Arc<OpenedRun>>>>,
@@ -40,7 +40,7 @@ pub struct IntervalComputation {
 /// The opened runs of a comparison, the baseline first.
 pub type OpenedRuns = Arc<Vec<Arc<OpenedRun>>>;
 
-impl IntervalComputation {
+impl ConfidenceIntervalComputation {
     /// Computes the intervals for these runs, and recomputes them when the user selects another
     /// latency measure or time range.
     pub fn new(
@@ -48,11 +48,11 @@ impl IntervalComputation {
         is_partial: Signal<bool>,
         has_own_control: bool,
         measure: RwSignal<Measure>,
-    ) -> IntervalComputation {
+    ) -> ConfidenceIntervalComputation {
         let library = expect_context::<RunLibrary>();
-        let computation = IntervalComputation {
+        let computation = ConfidenceIntervalComputation {
             latest: RwSignal::new(None),
-            state: RwSignal::new(ComputationState::NotStarted),
+            state: RwSignal::new(IntervalComputationStatus::NotStarted),
             control: RwSignal::new(has_own_control.then_some(None)),
             is_partial,
         };
@@ -60,12 +60,12 @@ impl IntervalComputation {
             let runs = runs.get_untracked();
             // Not cancelled with the view: the store calls back even if the future was dropped.
             leptos::task::spawn_local(async move {
-                let found = library.find_control_run(&runs).await;
+                let found = library.find_run_with_same_settings(&runs).await;
                 computation.control.try_set(Some(found));
             });
         }
         // Dropped with the view, which cancels the request.
-        let pending = StoredValue::new_local(None::<PendingComparison>);
+        let pending = StoredValue::new_local(None::<ComparisonHandle>);
         let selected_measure = Memo::new(move |_| time_series_measure(measure.get()));
         Effect::new(move |before: Option<OpenedRuns>| {
             let (measure, runs) = (selected_measure.get(), runs.get());
@@ -76,13 +76,13 @@ impl IntervalComputation {
                 computation.latest.set(None);
             }
             pending.update_value(|pending| drop(pending.take()));
-            computation.state.set(ComputationState::InProgress(0.0));
+            computation.state.set(IntervalComputationStatus::InProgress(0.0));
             let request = library.compare_separate_runs(list, measure, move |update| {
                 computation.apply_update(update);
             });
             match request {
                 Ok(request) => pending.set_value(Some(request)),
-                Err(error) => computation.state.set(ComputationState::Failed(error)),
+                Err(error) => computation.state.set(IntervalComputationStatus::Failed(error)),
             }
             runs
         });
@@ -92,23 +92,23 @@ impl IntervalComputation {
     fn apply_update(self, update: ComparisonUpdate) {
         match update {
             ComparisonUpdate::Progress(done) => {
-                self.state.try_set(ComputationState::InProgress(done));
+                self.state.try_set(IntervalComputationStatus::InProgress(done));
             }
             ComparisonUpdate::Intervals(intervals, is_final) => {
                 self.latest.try_set(Some(intervals));
                 if is_final {
-                    self.state.try_set(ComputationState::Done);
+                    self.state.try_set(IntervalComputationStatus::Done);
                 }
             }
             ComparisonUpdate::Failed(error) => {
-                self.state.try_set(ComputationState::Failed(error));
+                self.state.try_set(IntervalComputationStatus::Failed(error));
             }
         }
     }
 
     /// Returns the comparison's control: one of its own runs if there is one, otherwise a run from
     /// the library.
-    pub fn resolve_control(self, own_control: Option<ControlRun>) -> Option<ControlRun> {
+    pub fn resolve_control_run(self, own_control: Option<ControlRun>) -> Option<ControlRun> {
         let chosen = || self.control.get().flatten().filter(|_| !self.is_partial.get());
         own_control.or_else(|| chosen().map(|run| control_from_saved_run(&run)))
     }

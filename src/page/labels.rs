@@ -21,7 +21,7 @@ pub fn TagButtons(#[prop(into)] tags: Signal<Vec<String>>) -> impl IntoView {
                 let searched = tag.clone();
                 let find = move |_| {
                     navigate_to(&Route::Library(add_tag_filter(
-                        &untrack(|| route.library_query()),
+                        &untrack(|| route.library_search_text()),
                         &searched,
                     )));
                 };
@@ -113,7 +113,7 @@ pub fn TagsAndNoteDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
             expected_labels: Some(original.get_untracked()),
         };
         leptos::task::spawn_local(async move {
-            match library.edit_item(&id, edit).await {
+            match library.edit_name_or_labels(&id, edit).await {
                 Ok(()) => {
                     // The view may no longer exist.
                     if let Some(dialog) = dialog.try_get_untracked().flatten() {

@@ -9,10 +9,10 @@ mod table;
 
 use leptos::prelude::*;
 
-use self::bulk_actions::{BulkActionBar, CompareButton, TrendButton};
+use self::bulk_actions::{BulkActionBar, CompareOrCombineButton, TrendButton};
 pub(super) use self::search::SEARCH_FIELD_ID;
 use self::search::{LibrarySearchBar, NoSearchResults};
-use self::storage::StoragePanel;
+use self::storage::StorageUsagePanel;
 use self::table::LibraryTable;
 use super::import::OpenFilesButtons;
 use super::labels::TagsAndNoteDialog;
@@ -24,7 +24,7 @@ use fwit_view_model::library::search::LibraryQuery;
 pub fn LibraryView() -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let route = expect_context::<CurrentRoute>();
-    let search = Memo::new(move |_| route.library_query());
+    let search = Memo::new(move |_| route.library_search_text());
     let visible_ids = Memo::new(move |_| {
         let search = LibraryQuery::parse(&search.get());
         library.cards.with(|cards| {
@@ -53,7 +53,7 @@ pub fn LibraryView() -> impl IntoView {
                 </p>
             </div>
             <div class="row">
-                <CompareButton />
+                <CompareOrCombineButton />
                 <TrendButton search />
                 <OpenFilesButtons />
             </div>
@@ -72,7 +72,7 @@ pub fn LibraryView() -> impl IntoView {
                 >
                     <LibraryTable visible_ids labelling />
                 </Show>
-                <StoragePanel />
+                <StorageUsagePanel />
             </Show>
         </Show>
         <PublishedRunsSection />

@@ -4,8 +4,8 @@ use leptos::prelude::*;
 
 use super::blocks::{DocumentInteraction, memo_without_eq};
 use super::components::{Icon, render_error_list};
+use super::live_controls::LeaderFaultButton;
 use super::live_controls::LiveControls;
-use super::live_controls::QuickFaultButton;
 use super::sections::DocumentView;
 use super::state::{EngineClient, EngineStatus, PlanFormState};
 use fwit_analysis::run::view::LiveRunPhase;
@@ -177,7 +177,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
     };
     let expected_duration = engine
         .plan
-        .with_untracked(|p| p.as_ref().and_then(simulated::describe_simulation_duration));
+        .with_untracked(|p| p.as_ref().and_then(simulated::describe_simulation_wall_time));
     // In a simulated experiment, do not show the remaining time of a single period: it says little
     // about the total.
     let is_experiment = engine.experiment.with_untracked(Option::is_some);
@@ -199,7 +199,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
             (None, LiveRunPhase::Draining) => "a few seconds left".to_string(),
             _ => format!(
                 "{} left",
-                number_format::format_clock_time(l.total_us.saturating_sub(l.elapsed_us))
+                number_format::format_stopwatch_time(l.total_us.saturating_sub(l.elapsed_us))
             ),
         })
     });
@@ -224,7 +224,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
                 {phase_label}
             </span>
             <span class="progress-left">{time_left}</span>
-            {can_change.then(|| view! { <QuickFaultButton engine /> })}
+            {can_change.then(|| view! { <LeaderFaultButton engine /> })}
             <button
                 type="button"
                 class="button button-stop"

@@ -8,7 +8,7 @@ use super::state::EngineClient;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_plan::protocol::ProtocolFault;
-use fwit_quantities::units::{format_three_digits, parse_decimal};
+use fwit_quantities::units::{format_three_significant_digits, parse_decimal};
 
 #[component]
 pub fn LiveControls(engine: EngineClient) -> impl IntoView {
@@ -49,7 +49,7 @@ pub fn LiveControls(engine: EngineClient) -> impl IntoView {
 
 /// A button that injects the protocol's first reversible fault into the leader for 5 seconds.
 #[component]
-pub fn QuickFaultButton(engine: EngineClient) -> impl IntoView {
+pub fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
     let protocol = engine.plan.get_untracked()?.cluster.protocol;
     let fault = protocol.faults().iter().find(|fault| fault.has_undo() && !fault.at_leader);
     let name = &fault.filter(|_| protocol.supports_leader_discovery())?.name;
@@ -68,7 +68,7 @@ fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
     let current_level = Memo::new(move |_| {
         engine.live.with(|l| match l.target_load {
             whole if whole.fract() == 0.0 => whole.to_string(),
-            other => format_three_digits(other),
+            other => format_three_significant_digits(other),
         })
     });
     let set = move || {

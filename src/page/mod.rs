@@ -58,7 +58,7 @@ pub fn start() {
         app_shell::mount_app();
     }
 
-    let preview = preview::mount_preview();
+    let preview = preview::mount_linked_run_preview();
     wasm_bindgen_futures::spawn_local(async move {
         whole_page().await;
         drop(preview);

@@ -22,7 +22,7 @@ use fwit_view_model::run::verdict::NEAR_READS_BUTTON_LABEL;
 
 /// Shows the run that is encoded in the URL until the returned value is dropped. Errors and
 /// selections are left to the full page.
-pub fn mount_preview() -> Option<impl Sized> {
+pub fn mount_linked_run_preview() -> Option<impl Sized> {
     let hash = document::location_hash();
     let (Route::Linked(link), state) = (Route::parse(&hash), ResultViewState::from_fragment(&hash))
     else {

@@ -8,13 +8,13 @@ use crate::browser::document;
 use crate::browser::environment::format_local_time;
 use crate::browser::fetch::fetch_text;
 use fwit_view_model::library::published::{
-    MAX_INDEX_BYTES, PublishedRun, PublishedRuns, runs_offered_for_comparison,
+    MAX_INDEX_BYTES, PublishedRunEntry, PublishedRunIndex, runs_offered_for_comparison,
 };
 use fwit_view_model::number_format;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
 
-type PublishedListResult = Result<Vec<PublishedRun>, String>;
+type PublishedListResult = Result<Vec<PublishedRunEntry>, String>;
 
 /// Returns the list of published runs and the folder of its files, or `None` if the page has no
 /// list. `cargo xtask dist` adds the list's URL to the page's head, so that other pages do not
@@ -26,14 +26,17 @@ fn load_published_list() -> Option<(LocalResource<PublishedListResult>, String)>
         let url = url.clone();
         async move {
             let text = fetch_text(&url, MAX_INDEX_BYTES).await?;
-            PublishedRuns::from_json(&text).map(|list| list.runs)
+            PublishedRunIndex::from_json(&text).map(|list| list.runs)
         }
     });
     Some((list, folder))
 }
 
 /// Returns the link that opens these published runs.
-fn open_runs_href<'a>(folder: &str, runs: impl IntoIterator<Item = &'a PublishedRun>) -> String {
+fn open_runs_href<'a>(
+    folder: &str,
+    runs: impl IntoIterator<Item = &'a PublishedRunEntry>,
+) -> String {
     let (runs, titles) =
         runs.into_iter().map(|run| (format!("{folder}{}", run.file), run.name.clone())).unzip();
     Route::Open { runs, titles }.to_string()
@@ -54,7 +57,7 @@ pub fn SampleResultLinks() -> impl IntoView {
                 <a class="button" href=open_runs_href(&folder, comparable)>"Side by side"</a>
             }
         });
-        let link = |run: &PublishedRun| {
+        let link = |run: &PublishedRunEntry| {
             view! {
                 <a class="button" title=run.about.clone() href=open_runs_href(&folder, [run])>
                     {run.name.clone()}
@@ -78,7 +81,7 @@ pub fn SampleResultLinks() -> impl IntoView {
 #[component]
 pub fn PublishedRunsSection() -> impl IntoView {
     let Some((list, folder)) = load_published_list() else { return ().into_any() };
-    let line = move |run: PublishedRun| {
+    let line = move |run: PublishedRunEntry| {
         let href = open_runs_href(&folder, [&run]);
         let when = if has_start_time(&run.started_at) {
             format_local_time(&run.started_at)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::blocks::{DocumentInteraction, render_blocks};
-use super::components::{Icon, MethodLink};
+use super::components::{Icon, StatisticalMethodLink};
 use super::state::NoticeQueue;
 use crate::browser::environment::format_local_time_with_zone;
 use crate::browser::files;
@@ -74,7 +74,7 @@ pub fn DocumentView(
         view! {
             <div class:tab-off=move || ![Some(tab), Some(ResultTab::All)].contains(&open.get())>
                 <section class="panel" class:of-run=ignores_selection id=id>
-                    <h2>{heading} {method.map(|method| view! { <MethodLink method /> })}</h2>
+                    <h2>{heading} {method.map(|method| view! { <StatisticalMethodLink method /> })}</h2>
                     {render_blocks(Arc::new(content), interaction)}
                 </section>
             </div>

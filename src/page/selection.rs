@@ -124,7 +124,7 @@ fn FilterChips(
 ) -> impl IntoView {
     (!names.is_empty()).then(|| {
         let chip = |name: String| {
-            let (this_name, shown) = (name.clone(), name.clone());
+            let (this_name, chip_label) = (name.clone(), name.clone());
             let on = Memo::new(move |_| chosen.with(|list| list.contains(&this_name)));
             let toggle = move |_| {
                 chosen.update(|list| match list.iter().position(|n| *n == name) {
@@ -139,7 +139,7 @@ fn FilterChips(
                     aria-pressed=move || on.get().to_string()
                     on:click=toggle
                 >
-                    {shown}
+                    {chip_label}
                 </button>
             }
         };

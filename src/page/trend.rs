@@ -4,10 +4,10 @@
 use leptos::prelude::*;
 
 use super::chart::ChartOrPlaceholder;
-use super::components::{MethodLink, SimulatedBadge};
+use super::components::{SimulatedBadge, StatisticalMethodLink};
 use super::state::{CurrentRoute, RunLibrary, navigate_to};
 use crate::browser::environment::{format_local_time, local_epoch_seconds};
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::search::LibraryQuery;
 use fwit_view_model::library::trend::{LocalTime, RunTrend, TrendRun};
@@ -19,11 +19,11 @@ use fwit_view_model::statistical_methods::SECTIONS;
 #[component]
 pub fn TrendView() -> impl IntoView {
     let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
-    let trend_of = Memo::new(move |_| route.trend_selection());
+    let trend_query = Memo::new(move |_| route.trend_query());
     let trend = Memo::new(move |_| {
-        let trend_of = trend_of.get();
-        let search = LibraryQuery::parse(&trend_of.search);
-        let is_included = |card: &&LibraryCard| match trend_of.ids.as_slice() {
+        let trend_query = trend_query.get();
+        let search = LibraryQuery::parse(&trend_query.search);
+        let is_included = |card: &&LibraryCard| match trend_query.ids.as_slice() {
             [] => search.matches(card),
             ids => ids.contains(&card.id),
         };
@@ -33,7 +33,7 @@ pub fn TrendView() -> impl IntoView {
         };
         library.cards.with(|cards| {
             let cards: Vec<&LibraryCard> = cards.iter().flatten().filter(is_included).collect();
-            RunTrend::from_cards(&cards, trend_of.by_time, moment)
+            RunTrend::from_cards(&cards, trend_query.by_time, moment)
         })
     });
     let is_loaded = Memo::new(move |_| library.cards.with(Option::is_some));
@@ -43,9 +43,9 @@ pub fn TrendView() -> impl IntoView {
             <div class="view-head view-head-row">
                 <div>
                     <h1>"Trend"</h1>
-                    {move || trend_of.with(describe_search).map(|text| view! { <p class="lead">{text}</p> })}
+                    {move || trend_query.with(describe_search).map(|text| view! { <p class="lead">{text}</p> })}
                 </div>
-                <RunSpacingSwitch trend_of />
+                <RunSpacingSwitch trend_query />
             </div>
             <Show when=move || is_loaded.get() fallback=|| view! { <p class="busy">"Reading the library…"</p> }>
                 <Show when=move || { count.get() > 0 } fallback=|| view! { <EmptyTrendMessage /> }>
@@ -58,14 +58,14 @@ pub fn TrendView() -> impl IntoView {
 }
 
 /// Describes the search query, if the runs were found by one.
-fn describe_search(trend_of: &TrendQuery) -> Option<String> {
-    (trend_of.ids.is_empty() && !trend_of.search.is_empty())
-        .then(|| format!("All runs that “{}” finds, also those to come.", trend_of.search))
+fn describe_search(trend_query: &TrendQuery) -> Option<String> {
+    (trend_query.ids.is_empty() && !trend_query.search.is_empty())
+        .then(|| format!("All runs that “{}” finds, also those to come.", trend_query.search))
 }
 
 /// Selects whether the runs are spaced evenly, or by their start times.
 #[component]
-fn RunSpacingSwitch(trend_of: Memo<TrendQuery>) -> impl IntoView {
+fn RunSpacingSwitch(trend_query: Memo<TrendQuery>) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     let choice = move |by_time: bool, label: &'static str| {
         view! {
@@ -73,9 +73,9 @@ fn RunSpacingSwitch(trend_of: Memo<TrendQuery>) -> impl IntoView {
                 <input
                     type="radio"
                     name="spread"
-                    prop:checked=move || trend_of.with(|trend_of| trend_of.by_time == by_time)
+                    prop:checked=move || trend_query.with(|trend_query| trend_query.by_time == by_time)
                     on:change=move |_| {
-                        route.replace(Route::Trend(TrendQuery { by_time, ..trend_of.get_untracked() }));
+                        route.replace_route(Route::Trend(TrendQuery { by_time, ..trend_query.get_untracked() }));
                     }
                 />
                 <span>{label}</span>
@@ -133,7 +133,7 @@ fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
             <p class="hint">
                 "A click on a point opens its run, and so does Enter. Vertical bars are 95 % \
                  intervals of the noise within each run."
-                <MethodLink method=SECTIONS />
+                <StatisticalMethodLink method=SECTIONS />
             </p>
             <div class="charts">
                 <ChartOrPlaceholder
@@ -217,7 +217,7 @@ fn render_trend_row((run, previous): (&TrendRun, Option<&TrendRun>)) -> impl Int
                     {card.simulated.then(|| view! { <SimulatedBadge /> })}
                 </small>
             </th>
-            <td class="number">{format_three_digits(card.rate_per_s)}</td>
+            <td class="number">{format_three_significant_digits(card.rate_per_s)}</td>
             <td class="number">{latency(card.p50_us)}</td>
             <td class="number">{latency(card.p95_us)}</td>
             <td class="number">{latency(card.p99_us)}</td>

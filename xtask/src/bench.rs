@@ -19,7 +19,7 @@ pub struct BenchOptions {
 ///
 /// # Errors
 /// If a build or a run fails, or there is no browser.
-pub fn run_bench_task(options: &BenchOptions) -> Result<()> {
+pub fn run_benchmarks_as_task(options: &BenchOptions) -> Result<()> {
     process::install_signal_handler()?;
     run_benchmarks(options)
 }

@@ -115,7 +115,7 @@ pub fn ensure_python_venv() -> Result<()> {
 
 /// In CI, installs the other programs that the tests use: etcd, Redis, webdis, nginx, Caddy, npm.
 /// Outside CI, the tests skip what needs a missing program.
-pub fn install_test_systems_in_ci() -> Result<()> {
+pub fn install_test_programs_in_ci() -> Result<()> {
     let packages = [
         ("etcd", "etcd-server"),
         ("etcdctl", "etcd-client"),

@@ -69,7 +69,7 @@ pub fn cluster_build_command() -> Command {
 
 /// Returns the commands that build the page's module and `fwit-bindgen`, which converts it for the
 /// web.
-pub fn page_build_commands(profile: PageBuildProfile) -> Result<[Command; 2]> {
+pub fn page_and_bindgen_build_commands(profile: PageBuildProfile) -> Result<[Command; 2]> {
     Ok([
         page_compile_command(profile)?,
         bindgen_build_command(&workspace::root_dir()?, &page_target_dir()?, profile),

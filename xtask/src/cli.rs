@@ -327,12 +327,12 @@ fn parse_screenshots_args(mut args: lexopt::Parser) -> Result<Task> {
 mod tests {
     use super::*;
 
-    fn parse_line(line: &str) -> Result<Task> {
+    fn parse_command_line(line: &str) -> Result<Task> {
         parse_args(line.split_whitespace().map(OsString::from))
     }
 
     fn parse_error_message(line: &str) -> String {
-        format!("{:#}", parse_line(line).unwrap_err())
+        format!("{:#}", parse_command_line(line).unwrap_err())
     }
 
     #[test]
@@ -347,7 +347,7 @@ mod tests {
             for block in text.split("```").skip(1).step_by(2).filter(|b| b.starts_with("sh\n")) {
                 for line in block.lines().filter_map(|line| line.strip_prefix("cargo xtask ")) {
                     let line = line.split(" #").next().unwrap_or_default();
-                    if let Err(error) = parse_line(line) {
+                    if let Err(error) = parse_command_line(line) {
                         panic!("{}: cargo xtask {line}: {error:#}", page.display());
                     }
                     found += 1;
@@ -360,7 +360,7 @@ mod tests {
     #[test]
     fn demo_passes_flags_after_double_dash_to_the_cluster() {
         let Task::Demo(demo) =
-            parse_line("demo --nodes 5 --no-open -- --hop-ms 2 --port 1").unwrap()
+            parse_command_line("demo --nodes 5 --no-open -- --hop-ms 2 --port 1").unwrap()
         else {
             panic!("not a demo");
         };
@@ -371,18 +371,21 @@ mod tests {
     #[test]
     fn parses_bench_rounds_and_seconds() {
         for (line, rounds, seconds) in [("bench", 10, 8), ("bench --seconds 2 --rounds 1", 1, 2)] {
-            let Task::Bench(options) = parse_line(line).unwrap() else { panic!("{line}") };
+            let Task::Bench(options) = parse_command_line(line).unwrap() else { panic!("{line}") };
             assert_eq!(options, BenchOptions { rounds, seconds });
         }
     }
 
     #[test]
     fn parses_dist_and_publish_options() {
-        let Task::Dist(options) = parse_line("dist").unwrap() else { panic!("no dist") };
+        let Task::Dist(options) = parse_command_line("dist").unwrap() else { panic!("no dist") };
         assert_eq!(options, DistOptions { out: None, path_segment: "fwit".to_owned() });
-        let Task::Dist(options) = parse_line("dist --out a --at load").unwrap() else { panic!() };
+        let Task::Dist(options) = parse_command_line("dist --out a --at load").unwrap() else {
+            panic!()
+        };
         assert_eq!(options, DistOptions { out: Some("a".into()), path_segment: "load".to_owned() });
-        let Task::Publish(options) = parse_line("publish a.json --dist b c.gz").unwrap() else {
+        let Task::Publish(options) = parse_command_line("publish a.json --dist b c.gz").unwrap()
+        else {
             panic!("no publish");
         };
         let files = vec!["a.json".into(), "c.gz".into()];
@@ -393,7 +396,7 @@ mod tests {
 
     #[test]
     fn test_steps_are_sorted_in_pipeline_order() {
-        let steps = |line| match parse_line(line).unwrap() {
+        let steps = |line| match parse_command_line(line).unwrap() {
             Task::Test(steps) => steps,
             other => panic!("{other:?}"),
         };
@@ -404,9 +407,9 @@ mod tests {
 
     #[test]
     fn prove_runs_named_proofs_or_lists_all() {
-        assert!(matches!(parse_line("prove").unwrap(), Task::ListProofs));
-        assert!(matches!(parse_line("prove --subset ci").unwrap(), Task::ProveSubset));
-        let Task::Prove(proofs) = parse_line("prove verdicts groups").unwrap() else {
+        assert!(matches!(parse_command_line("prove").unwrap(), Task::ListProofs));
+        assert!(matches!(parse_command_line("prove --subset ci").unwrap(), Task::ProveSubset));
+        let Task::Prove(proofs) = parse_command_line("prove verdicts groups").unwrap() else {
             panic!("no proofs")
         };
         assert_eq!(

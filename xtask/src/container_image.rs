@@ -72,10 +72,10 @@ pub fn write_oci_image(program: &Path, folder: &Path) -> Result<PathBuf> {
     Ok(archive)
 }
 
-fn populate_rootfs(root: &Path, program: &Path) -> Result<()> {
+fn populate_rootfs(rootfs: &Path, program: &Path) -> Result<()> {
     let copy = |from: &Path, to: &Path| {
-        let to = root.join(to.strip_prefix("/")?);
-        fs::create_dir_all(to.parent().unwrap_or(root))?;
+        let to = rootfs.join(to.strip_prefix("/")?);
+        fs::create_dir_all(to.parent().unwrap_or(rootfs))?;
         fs::copy(from, to).with_context(|| format!("cannot copy {}", from.display()))
     };
     copy(program, "/usr/bin/fwit".as_ref())?;
@@ -103,9 +103,10 @@ fn populate_rootfs(root: &Path, program: &Path) -> Result<()> {
         )?;
     }
     for (path, text) in ETC_FILES {
-        fs::write(root.join(path), text)?;
+        fs::write(rootfs.join(path), text)?;
     }
-    process::run_checked(Command::new("mkdir").args(["-m", "1777"]).arg(root.join("tmp"))).map(drop)
+    process::run_checked(Command::new("mkdir").args(["-m", "1777"]).arg(rootfs.join("tmp")))
+        .map(drop)
 }
 
 /// Creates a tar archive. The same files always give the same bytes.

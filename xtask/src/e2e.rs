@@ -35,11 +35,11 @@ pub fn set_e2e_env<'a>(
 ///
 /// # Errors
 /// When something does not build, there is no browser, or the program fails.
-pub fn build_and_run_study(name: &str, runs: &[Vec<String>]) -> Result<()> {
+pub fn build_and_run_study(name: &str, args_per_run: &[Vec<String>]) -> Result<()> {
     build::build_page(PageBuildProfile::Page)?;
     process::run_checked(&mut build::cluster_build_command())?;
     let browser = ChromeInstallation::find_or_install()?;
-    runs.iter().try_for_each(|arguments| {
+    args_per_run.iter().try_for_each(|arguments| {
         process::run_checked(set_e2e_env(study_command(name, "dev").args(arguments), &browser)?)
             .map(drop)
     })
@@ -54,38 +54,38 @@ pub fn example_command(name: &str) -> Command {
 }
 
 /// Builds the page (with the hosted profile) and runs the end-to-end tests whose name contains
-/// `name`, including ignored ones. The environment variable makes the tests run longer.
+/// `name_filter`, including ignored ones. The environment variable makes the tests run longer.
 ///
 /// # Errors
 /// When something does not build, there is no browser, or a test fails.
-pub fn run_tests_with_env(name: &str, (variable, value): (&str, &str)) -> Result<()> {
+pub fn run_tests_with_env(name_filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     build::build_page(PageBuildProfile::Page)?;
-    run_matching_tests(name, |command| command.env(variable, value))
+    compile_and_run_tests(name_filter, |command| command.env(variable, value))
 }
 
 /// Like [`run_tests_with_env`], as a standalone task and without a variable.
-pub fn run_e2e_task(name: &str) -> Result<()> {
+pub fn run_e2e_tests_matching(name_filter: &str) -> Result<()> {
     process::install_signal_handler()?;
     build::build_page(PageBuildProfile::Page)?;
-    run_matching_tests(name, |command| command)
+    compile_and_run_tests(name_filter, |command| command)
 }
 
-/// Runs the end-to-end tests whose name contains `name` with the page in this folder.
-pub fn run_tests_against_page(page: &Path, name: &str) -> Result<()> {
-    run_matching_tests(name, |command| command.env("FWIT_DIST", page))
+/// Runs the end-to-end tests whose name contains `name_filter` with the page in this folder.
+pub fn run_tests_against_page(page: &Path, name_filter: &str) -> Result<()> {
+    compile_and_run_tests(name_filter, |command| command.env("FWIT_DIST", page))
 }
 
-fn run_matching_tests(
-    name: &str,
+fn compile_and_run_tests(
+    name_filter: &str,
     configure: impl FnOnce(&mut Command) -> &mut Command,
 ) -> Result<()> {
     process::echo_and_run(&mut compile_tests_command())?;
-    let found = process::capture_stdout(test_command().args(["--", "--list", name]));
+    let found = process::capture_stdout(e2e_test_command().args(["--", "--list", name_filter]));
     if !found.is_some_and(|list| list.contains(": test")) {
-        bail!("no end-to-end test has `{name}` in its name");
+        bail!("no end-to-end test has `{name_filter}` in its name");
     }
-    let mut command = test_command();
-    command.args(["--", "--test-threads=1", "--nocapture", "--include-ignored", name]);
+    let mut command = e2e_test_command();
+    command.args(["--", "--test-threads=1", "--nocapture", "--include-ignored", name_filter]);
     process::echo_and_run(configure(set_e2e_env(
         &mut command,
         &ChromeInstallation::find_or_install()?,
@@ -93,7 +93,7 @@ fn run_matching_tests(
 }
 
 /// The command that runs the end-to-end tests.
-pub fn test_command() -> Command {
+pub fn e2e_test_command() -> Command {
     let mut command = workspace_cargo_command("test");
     command.args(["--test", "e2e"]);
     command
@@ -102,7 +102,7 @@ pub fn test_command() -> Command {
 /// Returns the command that compiles the end-to-end tests and the binaries that they run. Cargo
 /// builds a package's binaries with its tests.
 pub fn compile_tests_command() -> Command {
-    let mut command = test_command();
+    let mut command = e2e_test_command();
     command.args(["--test", "cluster", "--test", "gateway", "--test", "cli", "--no-run"]);
     command
 }

@@ -25,9 +25,9 @@ fn main() -> ExitCode {
         }
         Task::Prove(proofs) => xtask::prove::run_proofs(&proofs),
         Task::ProveSubset => xtask::prove::run_ci_subset_task(),
-        Task::Bench(options) => xtask::bench::run_bench_task(&options),
+        Task::Bench(options) => xtask::bench::run_benchmarks_as_task(&options),
         Task::Dist(options) => xtask::dist::build_hosted_page(&options),
-        Task::E2e(name) => xtask::e2e::run_e2e_task(&name),
+        Task::E2e(name) => xtask::e2e::run_e2e_tests_matching(&name),
         Task::Package => xtask::package::run_package_task(),
         Task::Publish(options) => xtask::publish::publish_runs(&options),
         Task::Screenshots(options) => xtask::screenshots::take_screenshots(&options),

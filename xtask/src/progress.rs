@@ -22,15 +22,15 @@ pub struct CargoBuild {
 }
 
 #[derive(Debug)]
-struct BuildState {
+struct SingleBuildProgress {
     build: CargoBuild,
     compiled_crates: u32,
     is_finished: bool,
 }
 
 #[derive(Debug)]
-struct BuildProgress {
-    builds: Vec<BuildState>,
+struct CombinedBuildProgress {
+    builds: Vec<SingleBuildProgress>,
     started: Instant,
     last_printed: Option<Instant>,
 }
@@ -44,11 +44,18 @@ pub fn run_builds_with_progress(
 ) -> Result<()> {
     let parts = builds
         .iter()
-        .map(|(part, ..)| BuildState { build: *part, compiled_crates: 0, is_finished: false })
+        .map(|(part, ..)| SingleBuildProgress {
+            build: *part,
+            compiled_crates: 0,
+            is_finished: false,
+        })
         .collect();
-    let progress =
-        Mutex::new(BuildProgress { builds: parts, started: Instant::now(), last_printed: None });
-    let change = |change: &dyn Fn(&mut BuildProgress)| {
+    let progress = Mutex::new(CombinedBuildProgress {
+        builds: parts,
+        started: Instant::now(),
+        last_printed: None,
+    });
+    let change = |change: &dyn Fn(&mut CombinedBuildProgress)| {
         let mut progress = progress.lock().unwrap_or_else(PoisonError::into_inner);
         change(&mut progress);
         progress.print_if_due();
@@ -57,7 +64,7 @@ pub fn run_builds_with_progress(
         let ended = process::run_command(command, |line| {
             let line = line.unwrap_or_default().trim_start();
             let compiled = u32::from(line.starts_with("Compiling "));
-            change(&|progress: &mut BuildProgress| {
+            change(&|progress: &mut CombinedBuildProgress| {
                 progress.builds[index].compiled_crates += compiled;
             });
         });
@@ -71,7 +78,7 @@ pub fn run_builds_with_progress(
             );
         }
         post_build.map_or(Ok(()), |post_build| post_build())?;
-        change(&|progress: &mut BuildProgress| progress.builds[index].is_finished = true);
+        change(&|progress: &mut CombinedBuildProgress| progress.builds[index].is_finished = true);
         Ok(())
     };
     let outcome = thread::scope(|scope| {
@@ -94,7 +101,7 @@ pub fn run_builds_with_progress(
     outcome
 }
 
-impl BuildProgress {
+impl CombinedBuildProgress {
     fn print_if_due(&mut self) {
         let terminal = std::io::stderr().is_terminal();
         if self
@@ -119,7 +126,9 @@ impl BuildProgress {
         const BAR_WIDTH: usize = 20;
         let mut fraction = 0.0;
         let mut text = String::new();
-        for BuildState { build: part, compiled_crates: compiled, is_finished } in &self.builds {
+        for SingleBuildProgress { build: part, compiled_crates: compiled, is_finished } in
+            &self.builds
+        {
             let all = part.expected_crates.max(*compiled).max(1);
             if *is_finished {
                 text += &format!("{}: done, ", part.name);
@@ -151,10 +160,11 @@ mod tests {
     #[test]
     fn progress_line_summarizes_all_builds() {
         let parts = vec![
-            BuildState { build: PAGE_BUILD, compiled_crates: 100, is_finished: false },
-            BuildState { build: CLUSTER_BUILD, compiled_crates: 90, is_finished: true },
+            SingleBuildProgress { build: PAGE_BUILD, compiled_crates: 100, is_finished: false },
+            SingleBuildProgress { build: CLUSTER_BUILD, compiled_crates: 90, is_finished: true },
         ];
-        let progress = BuildProgress { builds: parts, started: Instant::now(), last_printed: None };
+        let progress =
+            CombinedBuildProgress { builds: parts, started: Instant::now(), last_printed: None };
         assert_eq!(
             progress.format_progress_line(Duration::from_secs(75)),
             "[###############.....]  73 %  page: 100 of about 200 crates, cluster: done, 1:15 min so far"

@@ -382,12 +382,12 @@ fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
         ProofMethod::Tests(package, filter, (name, value)) => {
             let mut command = cargo_command();
             command.args(["test", "--locked", "--release", "--package", package, filter]);
-            run_matching_tests(command.env(name, value))
+            run_tests_requiring_match(command.env(name, value))
         }
         ProofMethod::IgnoredTest(package, test) => {
             let mut command = cargo_command();
             command.args(["test", "--locked", "--package", package, test, "--", "--ignored"]);
-            run_matching_tests(&mut command)
+            run_tests_requiring_match(&mut command)
         }
         ProofMethod::Sequence(list) => list.iter().try_for_each(|method| run_proof(name, method)),
         ProofMethod::Trunk => test_trunk_build(),
@@ -416,10 +416,10 @@ fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
 
 /// Runs a `cargo test` command. Cargo succeeds if a filter matches no test, for example after a
 /// rename, so that case is an error here.
-fn run_matching_tests(command: &mut Command) -> Result<()> {
+fn run_tests_requiring_match(command: &mut Command) -> Result<()> {
     let mut has_passed_test = false;
     let outcome = process::run_command(command, |line| {
-        has_passed_test |= line.is_some_and(reports_passed_tests);
+        has_passed_test |= line.is_some_and(is_passed_tests_summary);
         line.inspect(|line| eprintln!("{line}"));
     })?;
     let name = process::format_command(command);
@@ -429,7 +429,7 @@ fn run_matching_tests(command: &mut Command) -> Result<()> {
 }
 
 /// Whether a line is the test harness's summary of at least one passed test.
-fn reports_passed_tests(line: &str) -> bool {
+fn is_passed_tests_summary(line: &str) -> bool {
     line.strip_prefix("test result: ok. ").is_some_and(|counts| !counts.starts_with("0 passed"))
 }
 
@@ -476,7 +476,7 @@ mod tests {
 
     #[test]
     fn every_referenced_study_exists() {
-        fn assert_exists(method: &ProofMethod) {
+        fn assert_proof_target_exists(method: &ProofMethod) {
             let folder = workspace::root_dir().unwrap().join("studies");
             let assert_binary_exists = |name: &str| {
                 let path = folder.join("src/bin").join(name);
@@ -490,20 +490,20 @@ mod tests {
                 ProofMethod::Script(name) => {
                     assert!(folder.join("scripts").join(name).is_file(), "{name}");
                 }
-                ProofMethod::Sequence(list) => list.iter().for_each(assert_exists),
+                ProofMethod::Sequence(list) => list.iter().for_each(assert_proof_target_exists),
                 _ => {}
             }
         }
         for proof in &ALL_PROOFS {
-            assert_exists(&proof.method);
-            proof.ci_method.iter().for_each(assert_exists);
+            assert_proof_target_exists(&proof.method);
+            proof.ci_method.iter().for_each(assert_proof_target_exists);
         }
     }
 
     #[cfg(unix)]
     #[test]
     fn filter_that_matches_no_test_fails_the_proof() {
-        let run = |summary| run_matching_tests(Command::new("echo").arg(summary));
+        let run = |summary| run_tests_requiring_match(Command::new("echo").arg(summary));
         run("test result: ok. 10 passed; 0 failed").unwrap();
         let error = run("test result: ok. 0 passed; 0 failed; 9 filtered out").unwrap_err();
         assert!(error.to_string().contains("ran no test"), "{error}");

@@ -76,9 +76,9 @@ pub fn tools_cache_dir() -> Result<PathBuf> {
 }
 
 /// Finds geckodriver on PATH if it has the right version, or else in the cache. If it is missing
-/// and `install` is set, installs it into the cache: with micromamba if available, which saves a
-/// minute, or else from source.
-pub fn find_geckodriver(install: bool) -> Result<Option<PathBuf>> {
+/// and `install_if_missing` is set, installs it into the cache: with micromamba if available, which
+/// saves a minute, or else from source.
+pub fn find_geckodriver(install_if_missing: bool) -> Result<Option<PathBuf>> {
     let cache = tools_cache_dir()?;
     let program = format!("bin/geckodriver{}", env::consts::EXE_SUFFIX);
     let (built, packaged) = (cache.join(&program), cache.join("conda").join(&program));
@@ -89,7 +89,7 @@ pub fn find_geckodriver(install: bool) -> Result<Option<PathBuf>> {
     };
     let candidates = [find_on_path("geckodriver"), Some(built.clone()), Some(packaged.clone())];
     let found = candidates.into_iter().flatten().find(has_right_version);
-    if found.is_some() || !install {
+    if found.is_some() || !install_if_missing {
         return Ok(found);
     }
     if let Some(micromamba) = find_on_path("micromamba") {

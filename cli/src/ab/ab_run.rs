@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_analysis::experiment::format::{ExperimentDesign, ExperimentFile, VariantFile};
+use fwit_analysis::experiment::format::{ExperimentDesign, ExperimentFile, VariantSpec};
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{Experiment, default_experiment_file};
 use fwit_engine::environment::FaultInjector as _;
@@ -18,7 +18,7 @@ use super::benchmark::{self, DecimalCommaResolver};
 
 use super::command;
 use super::output::BenchmarkOutputParser;
-use super::process_faults::{self, ProcessFaults};
+use super::process_faults::{self, SignalFaultInjector};
 use super::readiness;
 use super::variant_build::{PORTS_PER_BUILD, VariantBuild};
 use crate::flags::BenchmarkFlags;
@@ -74,7 +74,7 @@ pub fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option
     );
     // Check the faults here: the engine's own message for an unsupported fault names a flag of
     // another subcommand.
-    let problems = plan.unsupported_fault_problems(|name| ProcessFaults.can_undo(name));
+    let problems = plan.unsupported_fault_problems(|name| SignalFaultInjector.can_undo(name));
     ensure!(
         problems.is_empty(),
         "{}\n{SUPPORTED_FAULTS_HINT}",
@@ -114,7 +114,7 @@ pub fn create_ab_experiment(
             file.base.cluster.nodes = build.remap_plan_nodes(&nodes);
             changes.insert("cluster.nodes".into(), json!(file.base.cluster.nodes));
         }
-        file.variants.push(VariantFile { name: build.name.clone(), changes });
+        file.variants.push(VariantSpec { name: build.name.clone(), changes });
     }
     let period_s = f64::from(design.period_s);
     file.design = ExperimentDesign {
@@ -142,7 +142,7 @@ impl<'a> AbRun<'a> {
             experiment.map_err(|problems| files::validation_error("the plan", &problems))?.variants;
         let has_faults = variants.iter().any(|variant| has_process_faults(&variant.plan));
         ensure!(
-            !has_faults || builds.iter().all(VariantBuild::is_managed),
+            !has_faults || builds.iter().all(VariantBuild::is_started_by_fwit),
             "`fwit ab` pauses and kills only the builds that it starts: use `fwit experiment --fault` for running clusters"
         );
         let clusters: Vec<ClusterConfig> =
@@ -164,12 +164,12 @@ impl<'a> AbRun<'a> {
         })
     }
 
-    /// Ensures that both builds are running, or with `one_at_a_time` only the `active` one. Called
+    /// Ensures that both builds are running, or with `one_at_a_time` only `active_variant`. Called
     /// before each period.
-    pub fn ensure_running(&self, active: usize) -> Result<()> {
+    pub fn ensure_builds_running(&self, active_variant: usize) -> Result<()> {
         let mut builds = self.builds.borrow_mut();
         for (i, (build, cluster)) in builds.iter_mut().zip(&self.clusters).enumerate() {
-            if self.one_at_a_time && i != active {
+            if self.one_at_a_time && i != active_variant {
                 build.stop();
                 continue;
             }
@@ -193,7 +193,8 @@ impl<'a> AbRun<'a> {
         build: &mut VariantBuild,
         cluster: &ClusterConfig,
     ) -> Result<()> {
-        let (variables, host, port) = (build.env_vars(), build.host.clone(), build.port);
+        let (variables, host, port) =
+            (build.env_vars_for_commands(), build.host.clone(), build.port);
         let is_ready = || match (&self.load.ready, &self.load.load) {
             (Some(ready), _) => command::run_shell_command(
                 ready,
@@ -206,7 +207,7 @@ impl<'a> AbRun<'a> {
             (None, Some(_)) => readiness::check_port_accepts_connections(&host, port),
             (None, None) => readiness::check_cluster_ready(cluster, self.client_config),
         };
-        if build.is_managed() || self.load.ready.is_some() {
+        if build.is_started_by_fwit() || self.load.ready.is_some() {
             self.progress.announce_step(&format!("{} starts", build.name));
             let is_alive = || {
                 ensure!(!self.interrupt.is_interrupted(), "stopped while {} started", build.name);
@@ -236,7 +237,7 @@ impl<'a> AbRun<'a> {
         &self,
         file: &ExperimentFile,
     ) -> Result<(ExperimentFile, ExperimentView)> {
-        let start = |active: usize| self.ensure_running(active);
+        let start = |active: usize| self.ensure_builds_running(active);
         let Some(load) = &self.load.load else {
             return native::run_experiment_natively(
                 file,
@@ -248,7 +249,7 @@ impl<'a> AbRun<'a> {
         };
         let reader = BenchmarkOutputParser::new(&self.load.number, &self.load.better)?;
         let measure = |variant: usize| {
-            let mut variables = self.builds.borrow()[variant].env_vars();
+            let mut variables = self.builds.borrow()[variant].env_vars_for_commands();
             variables.push(("FWIT_PERIOD", file.design.period_s.to_string()));
             command::run_shell_command(load, &variables, self.command_timeout(), self.interrupt)?
                 .parse_metrics(&reader)

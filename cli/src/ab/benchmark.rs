@@ -11,7 +11,7 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{Experiment, analyze_experiment};
 use fwit_run_file::timeline::RunEndReason;
 
-use super::output::{CommaUse, PeriodOutput};
+use super::output::{CommaUse, ParsedBenchmarkOutput};
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
 use crate::{files, run_metadata};
@@ -41,16 +41,16 @@ impl DecimalCommaResolver {
     }
 }
 
-/// Runs the periods that are not yet in the file. `start` and `measure` receive the variant's
-/// index. Decisions are made only after a complete pair, so that it does not matter which build ran
-/// first.
+/// Runs the periods that are not yet in the file. `start_variant` and `measure_variant` receive the
+/// variant's index. Decisions are made only after a complete pair, so that it does not matter which
+/// build ran first.
 ///
 /// # Errors
 /// When both periods of the first pair fail, which is usually a mistake in the command.
 pub fn run_benchmark_periods(
     mut file: ExperimentFile,
-    start: &dyn Fn(usize) -> Result<()>,
-    measure: &dyn Fn(usize) -> Result<PeriodOutput>,
+    start_variant: &dyn Fn(usize) -> Result<()>,
+    measure_variant: &dyn Fn(usize) -> Result<ParsedBenchmarkOutput>,
     commas: &mut DecimalCommaResolver,
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
@@ -70,13 +70,13 @@ pub fn run_benchmark_periods(
     for (pair, variant) in order.skip(benchmark.periods.len()) {
         let period = format!("pair {} of {pairs}, {}", pair + 1, names[variant]);
         progress.update(f64::from(pair) / f64::from(pairs), &period);
-        if let Err(error) = start(variant) {
-            file.trouble = Some(format!("{error:#}"));
+        if let Err(error) = start_variant(variant) {
+            file.problem = Some(format!("{error:#}"));
             break;
         }
         std::thread::sleep(PAUSE_BETWEEN_PERIODS);
         let started_s = before_s + started.elapsed().as_secs_f64();
-        let (values, failure) = match measure(variant) {
+        let (values, failure) = match measure_variant(variant) {
             _ if interrupt.is_interrupted() => break,
             Ok(output) => {
                 let values = register_metrics(&mut benchmark, &output, commas)?;
@@ -99,15 +99,15 @@ pub fn run_benchmark_periods(
             .metrics
             .publish(|| fwit_export::openmetrics::format_benchmark_for_scrape(&names, &benchmark));
         if let (2, Some(output)) = (benchmark.periods.len(), &first_output) {
-            progress.line_printer()(&output.describe_compared_metrics(&benchmark.numbers));
+            progress.line_printer()(&output.describe_compared_metrics(&benchmark.metrics));
         }
         let failures = benchmark.periods.iter().filter(|period| period.failure.is_some()).count();
         if benchmark.periods.len().is_multiple_of(2) && failures >= MAX_FAILED_PERIODS as usize {
-            file.trouble = Some(format!("--load failed {failures} times"));
+            file.problem = Some(format!("--load failed {failures} times"));
             break;
         }
     }
-    let count = benchmark.numbers.len();
+    let count = benchmark.metrics.len();
     benchmark.periods.iter_mut().for_each(|period| period.values.resize(count, None));
     let is_complete = benchmark.periods.len() == 2 * pairs as usize;
     file.ended = Some(if is_complete { RunEndReason::Completed } else { RunEndReason::Stopped });
@@ -123,7 +123,7 @@ pub fn run_benchmark_periods(
 /// `benchmark.numbers`.
 fn register_metrics(
     benchmark: &mut BenchmarkResults,
-    output: &PeriodOutput,
+    output: &ParsedBenchmarkOutput,
     commas: &mut DecimalCommaResolver,
 ) -> Result<Vec<Option<f64>>> {
     ensure!(
@@ -131,14 +131,14 @@ fn register_metrics(
         "--load prints {} numbers, and {MAX_BENCHMARK_METRICS} can be compared: choose some with --number",
         output.values.len()
     );
-    let mut values = vec![None; benchmark.numbers.len()];
+    let mut values = vec![None; benchmark.metrics.len()];
     for found in &output.values {
-        let index = match benchmark.numbers.iter().position(|known| *known == found.number) {
+        let index = match benchmark.metrics.iter().position(|known| *known == found.number) {
             Some(index) => index,
             // Names that change from period to period, as in a log, must not end the comparison.
             None if values.len() >= MAX_BENCHMARK_METRICS => continue,
             None => {
-                benchmark.numbers.push(found.number.clone());
+                benchmark.metrics.push(found.number.clone());
                 values.push(None);
                 values.len() - 1
             }

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use tempfile::TempDir;
 
 use super::guard;
-use super::output::{BenchmarkOutputParser, PeriodOutput};
+use super::output::{BenchmarkOutputParser, ParsedBenchmarkOutput};
 use crate::interrupt::InterruptFlag;
 use crate::terminal;
 
@@ -27,7 +27,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const OUTPUT_FILES: [&str; 3] = ["result", "out", "err"];
 
 /// A temporary folder with a command's result file, standard output and standard error.
-pub struct CommandOutput(TempDir);
+pub struct CommandOutputFolder(TempDir);
 
 /// Runs the command in the current directory. Its child processes are terminated when it or `fwit`
 /// exits.
@@ -36,12 +36,12 @@ pub fn run_shell_command(
     variables: &[(&str, String)],
     timeout: Duration,
     interrupt: &InterruptFlag,
-) -> Result<CommandOutput> {
-    let output = CommandOutput(
+) -> Result<CommandOutputFolder> {
+    let output = CommandOutputFolder(
         TempDir::with_prefix("fwit-load-").context("cannot make a temporary folder")?,
     );
     let [result, out, err] = OUTPUT_FILES.map(|name| output.0.path().join(name));
-    let mut guard = guard::guarded_command(command, &output.0.path().join("data"))?;
+    let mut guard = guard::wrap_in_guard_process(command, &output.0.path().join("data"))?;
     guard.envs(variables.iter().cloned()).env("FWIT_RESULT", &result);
     let mut guard = guard.stdout(File::create(&out)?).stderr(File::create(&err)?).spawn()?;
     let started = Instant::now();
@@ -69,10 +69,10 @@ pub fn run_shell_command(
     Ok(output)
 }
 
-impl CommandOutput {
+impl CommandOutputFolder {
     /// Reads the result file if the command wrote one. Otherwise it reads standard output, and then
     /// standard error.
-    pub fn parse_metrics(&self, reader: &BenchmarkOutputParser) -> Result<PeriodOutput> {
+    pub fn parse_metrics(&self, reader: &BenchmarkOutputParser) -> Result<ParsedBenchmarkOutput> {
         let [result, out, err] =
             OUTPUT_FILES.map(|name| fs::read(self.0.path().join(name)).unwrap_or_default());
         let outputs: &[&[u8]] = if result.is_empty() { &[&out, &err] } else { &[&result] };

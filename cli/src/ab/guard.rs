@@ -23,9 +23,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Wraps a command in `fwit guard`. The guard has its own process group, so that Ctrl-C does not
 /// reach it. The parent stops it by closing its standard input.
-pub fn guarded_command(command: &str, data: &std::path::Path) -> Result<Command> {
+pub fn wrap_in_guard_process(command: &str, data_folder: &std::path::Path) -> Result<Command> {
     let mut guard = Command::new(std::env::current_exe()?);
-    guard.arg("guard").arg("--data").arg(data).arg("--").arg(command);
+    guard.arg("guard").arg("--data").arg(data_folder).arg("--").arg(command);
     use_new_process_group(&mut guard).stdin(Stdio::piped());
     Ok(guard)
 }

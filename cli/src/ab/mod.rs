@@ -33,11 +33,11 @@ use fwit_view_model::library::run_file_name;
 use fwit_webdriver::BrowserStopHandle;
 
 use self::ab_run::{AbRun, PeriodDesign};
-use self::process_faults::ProcessFaults;
+use self::process_faults::SignalFaultInjector;
 use self::variant_build::VariantBuild;
 use self::worktree::Worktree;
 use crate::exit::ExitOutcome;
-use crate::flags::{AbFlags, BuildFlags, NativeFlags};
+use crate::flags::{AbFlags, BuildFlags, NativeLoadFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
@@ -67,12 +67,12 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         !(in_browsers && plan.as_ref().is_some_and(ab_run::has_process_faults)),
         "a page can't pause or kill a build: leave --browsers out"
     );
-    let client_config = NativeClientConfig::new(&NativeFlags::default(), &flags.browsers)?
-        .with_faults(ProcessFaults);
+    let client_config = NativeClientConfig::new(&NativeLoadFlags::default(), &flags.browsers)?
+        .with_faults(SignalFaultInjector);
     run::check_stdout_conflict(flags.json, &flags.save)?;
     run::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
     let (progress, stop) =
-        (ProgressReporter::with_metrics(&flags.metrics)?, BrowserStopHandle::default());
+        (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
     let stop_handle = stop.clone();
     let interrupt = InterruptFlag::install_handler(
         progress.line_printer(),
@@ -91,7 +91,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         &interrupt,
         &progress,
     )?;
-    ab_run.ensure_running(0)?;
+    ab_run.ensure_builds_running(0)?;
     let (file, mut view) = if in_browsers {
         let outcome =
             browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
@@ -100,7 +100,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     } else {
         ab_run.run_remaining_periods(&file)?
     };
-    ab_run.stop_builds(view.trouble.is_none());
+    ab_run.stop_builds(view.problem.is_none());
     progress.finish_and_clear();
     let saved = run::save_result(
         &flags.save,
@@ -120,14 +120,14 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     flags.verdict.write_reports(&view)?;
     let saved = saved?;
     if flags.json {
-        gate::print_json(
+        gate::print_json_result(
             summary::result_json(&view, &summary, saved.as_deref()),
             &view.checks,
             exit,
         )?;
     }
     if !view.is_benchmark {
-        progress.metrics.publish_periods(&file.variants, &file.periods);
+        progress.metrics.publish_variant_totals(&file.variants, &file.periods);
     }
     progress.metrics.wait_for_final_scrape();
     Ok(exit)

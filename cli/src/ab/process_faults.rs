@@ -15,9 +15,9 @@ use rustix::process::{Pid, Signal, kill_process};
 
 /// Pauses and kills nodes of the builds.
 #[derive(Debug)]
-pub struct ProcessFaults;
+pub struct SignalFaultInjector;
 
-impl FaultInjector for ProcessFaults {
+impl FaultInjector for SignalFaultInjector {
     fn can_undo(&self, name: &str) -> Option<bool> {
         match name {
             // Finding the process that listens on a port needs Linux's `/proc`.
@@ -64,7 +64,7 @@ fn pids_listening_on(port: u16) -> Vec<Pid> {
     let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(fs::read_to_string);
     let lines = tables.iter().flatten().flat_map(|table| table.lines().skip(1));
     let sockets: BTreeSet<String> =
-        lines.filter_map(|line| listening_socket_link(line, port)).collect();
+        lines.filter_map(|line| listening_socket_fd_link(line, port)).collect();
     let listens = |id: &Pid| {
         let open = fs::read_dir(format!("/proc/{}/fd", id.as_raw_nonzero())).into_iter().flatten();
         let mut links = open.flatten().filter_map(|file| fs::read_link(file.path()).ok());
@@ -75,7 +75,7 @@ fn pids_listening_on(port: u16) -> Vec<Pid> {
 
 /// If this line of `/proc/net/tcp` is a socket listening on the port, returns it as it appears in
 /// `/proc/PID/fd` links.
-fn listening_socket_link(line: &str, port: u16) -> Option<String> {
+fn listening_socket_fd_link(line: &str, port: u16) -> Option<String> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let (_, local_port) = fields.get(1)?.rsplit_once(':')?;
     let listens = *fields.get(3)? == "0A" && u16::from_str_radix(local_port, 16) == Ok(port);

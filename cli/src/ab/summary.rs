@@ -5,14 +5,14 @@ use fwit_analysis::experiment::view::{
     ExperimentView, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
 };
 use fwit_quantities::ratio::{describe_ratio, is_shown_as_multiple};
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::experiment::format_metric_value;
 use fwit_view_model::run::checks::describe_worst_problem;
 
 /// The complete verdict: why the comparison ended early, the most serious problem that another
 /// check found, and the difference.
 pub fn summary_line(view: &ExperimentView) -> String {
-    let mut parts = Vec::from_iter(view.trouble.as_deref().map(condense_failure_message));
+    let mut parts = Vec::from_iter(view.problem.as_deref().map(condense_failure_message));
     parts.extend(describe_worst_problem(view.checks.iter().filter(|check| {
         !matches!(
             check.kind,
@@ -74,7 +74,10 @@ fn describe_comparison(c: &VariantComparison, list_metrics: bool) -> String {
     }
     let names: Vec<&str> = c.primaries.iter().map(|m| m.name.as_str()).collect();
     let names = if list_metrics { format!(" in {}", names.join(", ")) } else { String::new() };
-    format!("No difference larger than {} %{names}.", format_three_digits(100.0 * largest))
+    format!(
+        "No difference larger than {} %{names}.",
+        format_three_significant_digits(100.0 * largest)
+    )
 }
 
 /// Explains in one line why a build exited: `B has ended (exit status: 3): no such disk.` The
@@ -96,10 +99,10 @@ fn most_changed_metric(list: Vec<&MetricComparison>) -> Option<&MetricComparison
 }
 
 /// `B is 8.2 % slower (+5.1 % to +11 %): read p50 is 41.0 ms instead of 38.0 ms.`
-fn describe_difference(b: &str, m: &MetricComparison) -> String {
+fn describe_difference(variant_name: &str, m: &MetricComparison) -> String {
     if m.difference.is_some() {
         return format!(
-            "{b} is {}: {}.",
+            "{variant_name} is {}: {}.",
             if m.improves { "better" } else { "worse" },
             describe_difference_briefly(m)
         );
@@ -107,9 +110,9 @@ fn describe_difference(b: &str, m: &MetricComparison) -> String {
     let kind = m.unit.ratio_wording();
     let change = describe_ratio(m.ratio, kind);
     let subject = match (m.unit == MetricUnit::Micros, is_shown_as_multiple(m.ratio)) {
-        (true, true) => format!("{b} takes"),
-        (true, false) => format!("{b} is"),
-        (false, _) => format!("The {} of {b} is", m.name),
+        (true, true) => format!("{variant_name} takes"),
+        (true, false) => format!("{variant_name} is"),
+        (false, _) => format!("The {} of {variant_name} is", m.name),
     };
     let name = if m.unit == MetricUnit::Micros { format!("{} is ", m.name) } else { String::new() };
     let [now, before] = [m.b, m.a].map(|v| format_metric_value(m.unit, v));

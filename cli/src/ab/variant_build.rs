@@ -95,13 +95,13 @@ impl VariantBuild {
     }
 
     /// Whether fwit starts and stops it.
-    pub fn is_managed(&self) -> bool {
+    pub fn is_started_by_fwit(&self) -> bool {
         self.command.is_some()
     }
 
     /// The plan's nodes, with this build's ports.
     pub fn remap_plan_nodes(&self, nodes: &[NodeEntry]) -> Vec<NodeEntry> {
-        if !self.is_managed() {
+        if !self.is_started_by_fwit() {
             let node = |(i, url): (usize, &String)| NodeEntry {
                 name: nodes.get(i).map_or_else(|| format!("n{}", i + 1), |node| node.name.clone()),
                 url: url.clone(),
@@ -131,13 +131,17 @@ impl VariantBuild {
             return Ok(false);
         }
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
-        let mut guard = super::guard::guarded_command(command, &self.data_folder)?;
-        guard.current_dir(&self.folder).envs(self.env_vars()).stdout(log.try_clone()?).stderr(log);
+        let mut guard = super::guard::wrap_in_guard_process(command, &self.data_folder)?;
+        guard
+            .current_dir(&self.folder)
+            .envs(self.env_vars_for_commands())
+            .stdout(log.try_clone()?)
+            .stderr(log);
         self.guard_process = Some(guard.spawn().context("cannot start the build")?);
         Ok(true)
     }
 
-    pub fn env_vars(&self) -> Vec<(&'static str, String)> {
+    pub fn env_vars_for_commands(&self) -> Vec<(&'static str, String)> {
         vec![
             ("FWIT_HOST", self.host.clone()),
             ("FWIT_NODES", self.addresses.join(",")),
@@ -152,7 +156,7 @@ impl VariantBuild {
         progress.line_printer()(&format!("Building {}", self.name));
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
         let mut build = shell_command(command);
-        build.current_dir(&self.folder).envs(self.env_vars());
+        build.current_dir(&self.folder).envs(self.env_vars_for_commands());
         let status = build.stdout(log.try_clone()?).stderr(log).status();
         let status = status.context("cannot run sh")?;
         ensure!(
@@ -197,7 +201,7 @@ impl VariantBuild {
 
     /// Deletes the build's temporary folder, which is not needed after a successful run.
     pub fn delete_logs(&self) {
-        if let Some(temp_folder) = self.log.parent().filter(|_| self.is_managed()) {
+        if let Some(temp_folder) = self.log.parent().filter(|_| self.is_started_by_fwit()) {
             let _ = fs::remove_dir_all(temp_folder);
         }
     }

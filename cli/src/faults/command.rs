@@ -19,9 +19,9 @@ const TAIL_BYTES: i64 = 2_000;
 const MAX_MESSAGE_CHARS: usize = 100;
 
 /// Kills a command's process group when dropped, unless the command has already exited.
-struct ProcessGroupGuard(Option<u32>);
+struct KillGroupOnDrop(Option<u32>);
 
-impl Drop for ProcessGroupGuard {
+impl Drop for KillGroupOnDrop {
     fn drop(&mut self) {
         self.0.into_iter().for_each(kill_process_group);
     }
@@ -32,7 +32,7 @@ pub fn kill_process_group(id: u32) {
 }
 
 /// Builds the command with its own process group, so that Ctrl-C does not reach it.
-fn fault_command(text: &str) -> Command {
+fn shell_command_in_own_group(text: &str) -> Command {
     let mut command = fwit_process::shell_command(text);
     use_new_process_group(&mut command);
     command
@@ -42,7 +42,7 @@ fn fault_command(text: &str) -> Command {
 /// running after it exits.
 pub struct RunningCommand {
     child: Child,
-    group: ProcessGroupGuard,
+    group: KillGroupOnDrop,
     output: File,
 }
 
@@ -56,10 +56,10 @@ impl RunningCommand {
             // Use a file: a pipe would close when fwit exits, which would kill the processes that
             // write to it.
             let output = tempfile::tempfile()?;
-            let mut command = fault_command(text);
+            let mut command = shell_command_in_own_group(text);
             command.stdout(output.try_clone()?).stderr(output.try_clone()?);
             let child = tokio::process::Command::from(command).spawn()?;
-            Ok(RunningCommand { group: ProcessGroupGuard(child.id()), child, output })
+            Ok(RunningCommand { group: KillGroupOnDrop(child.id()), child, output })
         };
         spawn().map_err(|error| spawn_error_message(&error))
     }
@@ -87,7 +87,9 @@ impl RunningCommand {
 
 /// Starts a command without waiting for it.
 pub fn spawn_detached(text: &str) {
-    if let Err(error) = fault_command(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
+    if let Err(error) =
+        shell_command_in_own_group(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn()
+    {
         terminal::print_stderr_line(&format!("fwit: a fault stays: {error}"));
     }
 }

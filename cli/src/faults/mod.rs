@@ -28,7 +28,7 @@ const NODE_PLACEHOLDER: &str = "${node}";
 
 /// The faults defined on the command line. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub struct ShellFaults {
+pub struct ShellFaultInjector {
     definitions: Arc<BTreeMap<String, FaultCommands>>,
     state: Arc<Mutex<InjectionState>>,
 }
@@ -53,9 +53,9 @@ struct InjectionState {
     is_exiting: bool,
 }
 
-impl ShellFaults {
+impl ShellFaultInjector {
     /// Parses flag values such as `kill=docker kill ${node}`.
-    pub fn from_flags(faults: &[String], undos: &[String]) -> Result<ShellFaults> {
+    pub fn from_flags(faults: &[String], undos: &[String]) -> Result<ShellFaultInjector> {
         let mut definitions = BTreeMap::new();
         for text in faults {
             let (name, inject) = split_name_and_command("--fault", text)?;
@@ -70,7 +70,7 @@ impl ShellFaults {
             let fault = fault.ok_or_else(|| anyhow!("--undo {name} has no --fault {name}"))?;
             ensure!(fault.undo.replace(undo).is_none(), "--undo {name} is there twice");
         }
-        Ok(ShellFaults { definitions: Arc::new(definitions), state: Arc::default() })
+        Ok(ShellFaultInjector { definitions: Arc::new(definitions), state: Arc::default() })
     }
 
     /// Checks that every fault in the plans can be injected, and that every command is used.
@@ -184,7 +184,7 @@ impl ShellFaults {
     }
 }
 
-impl FaultInjector for ShellFaults {
+impl FaultInjector for ShellFaultInjector {
     fn can_undo(&self, name: &str) -> Option<bool> {
         Some(self.definitions.get(name)?.undo.is_some())
     }
@@ -238,9 +238,10 @@ mod tests {
 
     use super::*;
 
-    fn parse_fault_flags(faults: &[&str], undos: &[&str]) -> Result<ShellFaults, String> {
+    fn parse_fault_flags(faults: &[&str], undos: &[&str]) -> Result<ShellFaultInjector, String> {
         let owned = |list: &[&str]| list.iter().map(ToString::to_string).collect::<Vec<_>>();
-        ShellFaults::from_flags(&owned(faults), &owned(undos)).map_err(|error| error.to_string())
+        ShellFaultInjector::from_flags(&owned(faults), &owned(undos))
+            .map_err(|error| error.to_string())
     }
 
     fn plan_with_fault_line(line: &str) -> Plan {
@@ -277,7 +278,7 @@ mod tests {
     #[test]
     fn rejects_mismatched_plan_and_commands() {
         let kill = parse_fault_flags(&["kill=true ${node}"], &[]).unwrap();
-        let validation_error = |commands: &ShellFaults, plan: &Plan| {
+        let validation_error = |commands: &ShellFaultInjector, plan: &Plan| {
             commands.validate_for_plans([plan]).map_err(|error| error.to_string()).unwrap_err()
         };
         kill.validate_for_plans([&plan_with_fault_line("at 1s: kill leader")]).unwrap();
@@ -306,7 +307,7 @@ mod tests {
         // Without the flags, any name will do.
         let mut odd = plan_with_fault_line("at 1s: pause any");
         odd.cluster.nodes[0].name = "Node 1 (Zürich)".into();
-        ShellFaults::default().validate_for_plans([&odd]).unwrap();
+        ShellFaultInjector::default().validate_for_plans([&odd]).unwrap();
     }
 
     #[test]

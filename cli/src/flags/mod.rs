@@ -226,7 +226,7 @@ pub struct BrowserFlags {
 /// Load that this program sends itself.
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "Without a browser")]
-pub struct NativeFlags {
+pub struct NativeLoadFlags {
     /// Send the load from this program instead of a browser: many more requests per second
     #[arg(long, conflicts_with_all = ["browsers", "webdriver", "driver", "browser", "firefox", "page", "page_url", "sim"])]
     pub native: bool,
@@ -294,11 +294,11 @@ pub struct RunFlags {
     #[command(flatten)]
     pub metrics: MetricsFlags,
     #[command(flatten)]
-    pub way: SimAndSaveFlags,
+    pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
     #[command(flatten)]
-    pub native: NativeFlags,
+    pub native: NativeLoadFlags,
     #[command(flatten)]
     pub gate: RunGateFlags,
 }
@@ -324,7 +324,7 @@ pub struct CapacityFlags {
     #[command(flatten)]
     pub policy: ExitPolicyFlags,
     #[command(flatten)]
-    pub way: SimAndSaveFlags,
+    pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
     pub sent: ConnectionFlags,
 }
@@ -348,9 +348,9 @@ pub struct ConnectionFlags {
 
 impl ConnectionFlags {
     /// The same settings as flags of `run --native`.
-    pub fn into_native_flags(self) -> (NativeFlags, BrowserFlags) {
+    pub fn into_native_flags(self) -> (NativeLoadFlags, BrowserFlags) {
         let ConnectionFlags { key_env, trust, ca, insecure } = self;
-        let native = NativeFlags { native: true, ca, insecure, ..NativeFlags::default() };
+        let native = NativeLoadFlags { native: true, ca, insecure, ..NativeLoadFlags::default() };
         (native, BrowserFlags { key_env, trust, ..BrowserFlags::default() })
     }
 }
@@ -366,11 +366,11 @@ pub struct ExperimentFlags {
     #[command(flatten)]
     pub metrics: MetricsFlags,
     #[command(flatten)]
-    pub way: SimAndSaveFlags,
+    pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
     #[command(flatten)]
-    pub native: NativeFlags,
+    pub native: NativeLoadFlags,
     #[command(flatten)]
     pub verdict: ExperimentGateFlags,
 }
@@ -425,7 +425,7 @@ pub struct CompareFlags {
 pub struct ImportFlags {
     /// How to read what another tool's file leaves open: the unit of its times, the order of day
     /// and month, the decimal separator. May be repeated
-    #[arg(long, value_name = "READING", value_parser = import_option_parser())]
+    #[arg(long, value_name = "READING", value_parser = read_as_flag_parser())]
     pub read_as: Vec<String>,
 }
 
@@ -494,8 +494,8 @@ fn export_format_parser() -> clap::builder::PossibleValuesParser {
     ["fwit"].into_iter().chain(names).collect::<Vec<_>>().into()
 }
 
-fn import_option_parser() -> clap::builder::PossibleValuesParser {
-    fwit_import::Interpretation::ALL.map(|(name, _)| name).into()
+fn read_as_flag_parser() -> clap::builder::PossibleValuesParser {
+    fwit_import::ValueInterpretation::ALL.map(|(name, _)| name).into()
 }
 
 fn latency_measure_parser() -> clap::builder::PossibleValuesParser {
@@ -551,7 +551,7 @@ mod tests {
     #[test]
     fn sim_flag_takes_its_value_after_an_equals_sign() {
         let sim = |args: &[&str]| match Cli::parse_from(args).task {
-            CliCommand::Run(flags) => flags.way.sim,
+            CliCommand::Run(flags) => flags.sim_and_save.sim,
             other => panic!("{other:?}"),
         };
         assert_eq!(sim(&["fwit", "run", "--sim", "p.json"]).as_deref(), Some("three regions"));

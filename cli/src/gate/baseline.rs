@@ -40,7 +40,7 @@ impl BaselineRules {
     }
 
     /// A warning before the run, if its measured time is too short for the rules.
-    pub fn duration_warning(&self, measured: Micros) -> Option<String> {
+    pub fn short_run_warning(&self, measured: Micros) -> Option<String> {
         let needed = Micros::from_secs(MIN_SECONDS_FOR_INTERVAL as f64);
         (!self.rules.is_empty() && measured < needed).then(|| {
             format!(

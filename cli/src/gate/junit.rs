@@ -58,8 +58,8 @@ pub fn render_junit_xml(
 /// Some CI servers show a failure's attribute and others its text, so the message is in both. Some
 /// keep only the first of several cases with the same name and class, so the class is the run's
 /// name.
-fn render_test_case(run: &str, check: &Check, result: JunitStatus) -> String {
-    let (name, detail) = (escape_xml(&check.full_name()), escape_xml(&check.detail));
+fn render_test_case(run_name: &str, check: &Check, result: JunitStatus) -> String {
+    let (name, detail) = (escape_xml(&check.name_with_variant()), escape_xml(&check.detail));
     let (status, message) = (check.status.label(), escape_xml(&describe_check(check)));
     let body = match result {
         JunitStatus::Passed => format!("<system-out>{detail}</system-out>"),
@@ -69,8 +69,9 @@ fn render_test_case(run: &str, check: &Check, result: JunitStatus) -> String {
         }
         JunitStatus::Failure => format!("<failure message=\"{message}\">{message}</failure>"),
     };
-    let class =
-        Some(escape_xml(run)).filter(|run| !run.is_empty()).unwrap_or_else(|| "fwit".into());
+    let class = Some(escape_xml(run_name))
+        .filter(|run_name| !run_name.is_empty())
+        .unwrap_or_else(|| "fwit".into());
     format!("<testcase classname=\"{class}\" name=\"{name}\">{body}</testcase>\n")
 }
 

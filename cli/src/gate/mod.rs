@@ -101,9 +101,9 @@ impl ExperimentGateFlags {
 }
 
 /// Prints the result of `--json`: a command's own fields, and those that all commands have.
-pub fn print_json(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Result<()> {
+pub fn print_json_result(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Result<()> {
     fields["status"] = json!(overall_status(checks));
-    fields["exit_code"] = json!(exit.code());
+    fields["exit_code"] = json!(exit.exit_code());
     fields["checks"] = json!(checks);
     Ok(terminal::print_stdout(&format!("{fields}\n"))?)
 }
@@ -142,7 +142,7 @@ mod tests {
         let exit = |policy: ExitPolicyFlags, kind, status| {
             let mut checks = [Check::new(kind, "x").with_result(status, "")];
             policy.apply_waivers(&mut checks);
-            policy.exit_outcome(&checks).code()
+            policy.exit_outcome(&checks).exit_code()
         };
         let plain = ExitPolicyFlags::default();
         let codes = |policy, kind| {

@@ -38,8 +38,8 @@ fn to_terminal_tone(tone: tone::ColorTone) -> TerminalTone {
     }
 }
 
-pub fn write_blocks(sheet: &mut TerminalTextBuilder, list: &[Block]) {
-    for block in list.iter().filter(|block| !block.is_empty()) {
+pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
+    for block in blocks.iter().filter(|block| !block.is_empty()) {
         match block {
             Block::Text(TextStyle::Verdict | TextStyle::Heading, text) => {
                 sheet.add_paragraph(TerminalTone::Strong, text);
@@ -107,7 +107,7 @@ fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTabl
         .with_hide_priority(head.hide_priority)
     });
     let mut table = TerminalTable::new(columns.collect());
-    let (rows, omitted) = content.brief_rows();
+    let (rows, omitted) = content.truncated_rows_and_note();
     for row in rows.iter().chain(&content.total) {
         for line in 0..row.iter().map(|cell| cell.text_lines().count()).max().unwrap_or(0) {
             let texts = row.iter().map(|cell| cell.text_lines().nth(line).unwrap_or_default());

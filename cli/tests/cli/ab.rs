@@ -31,7 +31,7 @@ fn ab_command(folder: &Path, args: &[&str]) -> Command {
 }
 
 /// Ports and data folders of the builds that were started.
-fn started_builds(folder: &Path) -> Vec<(u16, String)> {
+fn started_build_ports_and_folders(folder: &Path) -> Vec<(u16, String)> {
     let text = fs::read_to_string(folder.join("seen")).unwrap_or_default();
     let line = |line: &str| {
         let (port, data) = line.split_once(' ').unwrap();
@@ -74,13 +74,13 @@ fn reports_slower_build_and_cleans_up() {
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(last.contains("B ") && last.contains("read p50"), "{text}\n{stderr}");
     assert_eq!(output.status.code(), Some(99), "{text}");
-    let builds = started_builds(folder.path());
+    let builds = started_build_ports_and_folders(folder.path());
     assert_eq!(builds.len(), 2, "{builds:?}");
     assert_builds_cleaned_up(&builds);
     // The file can be opened, and does not contain the commands.
     let saved = fs::read_to_string(folder.path().join("ab.fwit.json")).unwrap();
     assert!(!saved.contains("read-ms") && !saved.contains("192.0.2.1"));
-    fwit_analysis::experiment::open_experiment(saved.as_bytes()).unwrap();
+    fwit_analysis::experiment::read_and_analyze_experiment(saved.as_bytes()).unwrap();
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn nodes_are_paused_and_killed_without_a_command() {
     let output = command.output().unwrap();
     // 4: no pair counts, because this machine is busy.
     assert!(matches!(output.status.code(), Some(0 | 4)), "{output:?}");
-    let (file, _) = fwit_analysis::experiment::open_experiment(
+    let (file, _) = fwit_analysis::experiment::read_and_analyze_experiment(
         &fs::read(folder.path().join("ab.fwit.json")).unwrap(),
     )
     .unwrap();
@@ -128,8 +128,8 @@ fn nodes_are_paused_and_killed_without_a_command() {
         assert_eq!(events, ["pause n2 for 1.00 s", "kill n3"]);
     }
     // A build with a killed node is started again before the next period.
-    assert_eq!(started_builds(folder.path()).len(), file.periods.len() + 1);
-    assert_builds_cleaned_up(&started_builds(folder.path()));
+    assert_eq!(started_build_ports_and_folders(folder.path()).len(), file.periods.len() + 1);
+    assert_builds_cleaned_up(&started_build_ports_and_folders(folder.path()));
 
     plan["chaos"] = json!(["at 1s: cut n2"]);
     fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
@@ -187,11 +187,11 @@ fn the_slow_commit_is_found_and_an_interrupted_bisect_resumes() {
         output.status.success() && text.contains("“20 guilty”. Against the commit before: "),
         "{text}\n{stderr}"
     );
-    assert_builds_cleaned_up(&started_builds(folder.path()));
+    assert_builds_cleaned_up(&started_build_ports_and_folders(folder.path()));
     // All commits have saved verdicts, so no build starts.
-    let before = started_builds(folder.path()).len();
+    let before = started_build_ports_and_folders(folder.path()).len();
     assert_eq!(String::from_utf8_lossy(&bisect().output().unwrap().stdout), text);
-    assert_eq!(started_builds(folder.path()).len(), before);
+    assert_eq!(started_build_ports_and_folders(folder.path()).len(), before);
 }
 
 #[test]
@@ -230,7 +230,7 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
 
     // If `fwit ab` is killed while a build runs, its guard stops the build, and the next `fwit ab`
     // removes the worktrees.
-    let before = started_builds(folder.path()).len();
+    let before = started_build_ports_and_folders(folder.path()).len();
     let mut child = command().stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap());
     let mut line = String::new();
@@ -242,8 +242,8 @@ fn revisions_run_one_at_a_time_and_a_killed_comparison_leaves_nothing() {
     child.wait().unwrap();
     // Only the killed process held the pipe, so the read returns.
     lines.read_to_string(&mut line).unwrap();
-    assert!(started_builds(folder.path()).len() > before);
-    assert_builds_cleaned_up(&started_builds(folder.path()));
+    assert!(started_build_ports_and_folders(folder.path()).len() > before);
+    assert_builds_cleaned_up(&started_build_ports_and_folders(folder.path()));
     assert_eq!(run_git(&repo, &["worktree", "list"]).lines().count(), 3);
     let output = ab_command(&repo, &["--git", "no-such", "--run", "true"]).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);

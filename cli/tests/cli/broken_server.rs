@@ -8,7 +8,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use fwit_engine::environment::{
-    Clock, EventStream, StreamItem, Transport, TransportError, TransportRequest, TransportResponse,
+    Clock, EventStream, EventStreamItem, Transport, TransportError, TransportRequest,
+    TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_plan::plan::BaseUrl;
@@ -188,7 +189,7 @@ impl BrokenServer {
             let mut body = String::new();
             reader.by_ref().take(length.unwrap_or(0)).read_to_string(&mut body).ok()?;
             if path.starts_with("/events") {
-                return self.subscribe(path)?.write_to(stream);
+                return self.subscribe(path)?.stream_events_to(stream);
             }
             thread::sleep(Duration::from_micros(self.begin_request().0));
             let (status, body) =
@@ -218,7 +219,7 @@ impl Subscription {
         Some(format!("{{\"n\":{index},\"data\":{event}}}\n"))
     }
 
-    fn write_to(mut self, mut stream: &TcpStream) -> Option<()> {
+    fn stream_events_to(mut self, mut stream: &TcpStream) -> Option<()> {
         stream.write_all(b"HTTP/1.1 200 S\r\nConnection: close\r\n\r\n").ok()?;
         stream.set_read_timeout(Some(Duration::from_micros(STREAM_POLL_INTERVAL.0))).ok()?;
         while self.remaining_events > 0 {
@@ -235,13 +236,13 @@ impl Subscription {
 
 /// The server in virtual time. A node's URL ends with its index.
 #[derive(Clone)]
-pub struct VirtualServer(pub BrokenServer, pub VirtualClock);
+pub struct VirtualTimeServer(pub BrokenServer, pub VirtualClock);
 
-impl Transport for VirtualServer {
+impl Transport for VirtualTimeServer {
     type Events = VirtualEventStream;
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
-        let VirtualServer(server, clock) = self;
+        let VirtualTimeServer(server, clock) = self;
         clock.sleep_until(clock.now() + server.begin_request()).await;
         let (node, request) = (usize::from(call.base.ends_with('1')), call.request);
         let (status, text) = server.respond(node, clock.now(), &request.path, &request.body);
@@ -274,15 +275,15 @@ pub struct VirtualEventStream {
 }
 
 impl EventStream for VirtualEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         let subscription = self.subscription.as_mut().filter(|open| open.remaining_events > 0);
         let subscription = subscription.ok_or_else(|| TransportError("closed".into()))?;
         if !std::mem::replace(&mut self.is_open, true) {
-            return Ok(StreamItem::Open);
+            return Ok(EventStreamItem::Open);
         }
         loop {
             if let Some(message) = subscription.next_message() {
-                return Ok(StreamItem::Message(message, self.clock.now()));
+                return Ok(EventStreamItem::Message(message, self.clock.now()));
             }
             self.clock.sleep_until(self.clock.now() + STREAM_POLL_INTERVAL).await;
         }

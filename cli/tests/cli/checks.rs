@@ -23,11 +23,11 @@ use fwit_plan::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::broken_server::{BrokenServer, ServerDefect, VirtualServer, server_protocol_json};
+use crate::broken_server::{BrokenServer, ServerDefect, VirtualTimeServer, server_protocol_json};
 
 /// The server's defect, fields that override the plan's, the check that detects the defect, its
 /// expected status, and the expected verdict.
@@ -69,14 +69,14 @@ const CASES: &[DefectCase] = &[
 ];
 
 /// Returns the checks of a plan on a server.
-type InProcessCommand = fn(&Value, ServerDefect) -> Vec<Check>;
+type PlanChecksRunner = fn(&Value, ServerDefect) -> Vec<Check>;
 
-const IN_PROCESS_COMMANDS: &[(&str, InProcessCommand)] = &[
+const IN_PROCESS_COMMANDS: &[(&str, PlanChecksRunner)] = &[
     ("run", |plan, defect| {
         summary::build_run_view(&run_plan(parse_plan(plan), defect, None)).file.checks
     }),
     ("saved run", checks_of_saved_run),
-    ("link", checks_of_linked_run),
+    ("link", checks_after_link_round_trip),
     ("experiment", |plan, defect| checks_of_experiment(plan, [ServerDefect::None, defect])),
     ("capacity", checks_of_capacity_search),
 ];
@@ -90,7 +90,7 @@ const CLI_COMMANDS: &[&[&str]] = &[
     ],
 ];
 
-fn plan_json(url: &str, fields: &str) -> Value {
+fn plan_json(url: &str, field_overrides: &str) -> Value {
     let mut plan = json!({
         "format": "fwit-plan", "name": "checks",
         "cluster": { "dialect": "custom", "custom": server_protocol_json(), "nodes": [{ "name": "n1", "url": url }] },
@@ -99,8 +99,8 @@ fn plan_json(url: &str, fields: &str) -> Value {
         "keys": { "space": 30 }, "mix": { "put": 1, "get": 1, "publish": 1 },
         "subscribers": 1, "verify": true,
     });
-    let fields: Value = serde_json::from_str(&format!("{{{fields}}}")).unwrap();
-    plan.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    let field_overrides: Value = serde_json::from_str(&format!("{{{field_overrides}}}")).unwrap();
+    plan.as_object_mut().unwrap().extend(field_overrides.as_object().unwrap().clone());
     plan
 }
 
@@ -120,22 +120,22 @@ fn run_plan(
         }
         None => (plan, None),
     };
-    let server = VirtualServer(BrokenServer::new(defect), clock.clone());
+    let server = VirtualTimeServer(BrokenServer::new(defect), clock.clone());
     let run = LiveRun::new(plan, server, clock.clone(), "r1".into(), None, StopHandle::default());
     run.capacity.replace(search);
     let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
-    RunReport::new(&run).to_run_file(ended, &RunMetadata::default())
+    RunReporter::new(&run).to_run_file(ended, &RunMetadata::default())
 }
 
 fn checks_of_saved_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
-    run::open_run(&serde_json::to_vec(&run_plan(parse_plan(plan), defect, None)).unwrap())
+    run::read_run_with_view(&serde_json::to_vec(&run_plan(parse_plan(plan), defect, None)).unwrap())
         .unwrap()
         .1
         .file
         .checks
 }
 
-fn checks_of_linked_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
+fn checks_after_link_round_trip(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     let link = link::encode_run_link(&run_plan(parse_plan(plan), defect, None)).unwrap();
     summary::build_run_view(&link::decode_run_link(&link).unwrap()).file.checks
 }
@@ -176,7 +176,7 @@ fn checks_of_experiment(plan: &Value, defects: [ServerDefect; 2]) -> Vec<Check> 
     let (mut file, _) = experiment::read_experiment(text.as_bytes()).unwrap();
     let (clock, servers) = (VirtualClock::default(), defects.map(BrokenServer::new));
     let environment = ExperimentEnvironment {
-        transport: &|variant| VirtualServer(servers[variant].clone(), clock.clone()),
+        transport: &|variant| VirtualTimeServer(servers[variant].clone(), clock.clone()),
         clock: clock.clone(),
         api_key: None,
         stop: StopHandle::default(),
@@ -189,14 +189,17 @@ fn checks_of_experiment(plan: &Value, defects: [ServerDefect; 2]) -> Vec<Check> 
     let experiment = Experiment::from_file(&file).unwrap();
     let result =
         clock.block_on(run_experiment(&experiment, environment, &|_| ())).unwrap().unwrap();
-    (file.periods, file.ended, file.trouble) = (result.periods, Some(result.ended), result.error);
-    without_comparisons(
-        experiment::open_experiment(&serde_json::to_vec(&file).unwrap()).unwrap().1.checks,
+    (file.periods, file.ended, file.problem) = (result.periods, Some(result.ended), result.error);
+    without_comparison_checks(
+        experiment::read_and_analyze_experiment(&serde_json::to_vec(&file).unwrap())
+            .unwrap()
+            .1
+            .checks,
     )
 }
 
 /// Two pairs are enough for the plan's checks, but not for comparing speed.
-fn without_comparisons(checks: Vec<Check>) -> Vec<Check> {
+fn without_comparison_checks(checks: Vec<Check>) -> Vec<Check> {
     checks.into_iter().filter(|check| check.kind != CheckKind::Comparison).collect()
 }
 
@@ -210,8 +213,9 @@ fn describe_mismatch(command: &str, case: &DefectCase, checks: &[Check]) -> Opti
     let counted = checks.iter().filter(|check| check.detail != SKIPPED_DETAIL);
     let is_right =
         check.map(|check| check.status) == Some(status) && overall_status(counted) == overall;
-    let lines =
-        checks.iter().map(|c| format!("\n  {} {:?}: {}", c.full_name(), c.status, c.detail));
+    let lines = checks
+        .iter()
+        .map(|c| format!("\n  {} {:?}: {}", c.name_with_variant(), c.status, c.detail));
     (!is_right).then(|| format!("{command}, {case:?}{}", lines.collect::<String>()))
 }
 
@@ -231,7 +235,7 @@ fn each_defect_is_found_in_process() {
 }
 
 /// Runs command lines in a new folder, and compares all their outputs with the case.
-fn run_cli_and_collect_mismatches(lines: &[&str], case: &DefectCase) -> Vec<String> {
+fn run_cli_and_collect_mismatches(command_lines: &[&str], case: &DefectCase) -> Vec<String> {
     let folder = TempDir::new().unwrap();
     let [healthy, broken] =
         [ServerDefect::None, case.0].map(|defect| BrokenServer::new(defect).listen());
@@ -265,7 +269,7 @@ fn run_cli_and_collect_mismatches(lines: &[&str], case: &DefectCase) -> Vec<Stri
         let letters =
             |text: &str| text.chars().filter(char::is_ascii_alphabetic).collect::<String>();
         let terminal = String::from_utf8_lossy(&output.stderr);
-        let checks = without_comparisons(checks);
+        let checks = without_comparison_checks(checks);
         let summary = json["answer"].as_str().unwrap();
         let names_problem = summary.starts_with("Failed: ") || summary.starts_with("Not checked: ");
         assert_eq!(
@@ -280,7 +284,7 @@ fn run_cli_and_collect_mismatches(lines: &[&str], case: &DefectCase) -> Vec<Stri
         }
         describe_mismatch(line, case, &checks)
     };
-    lines.iter().filter_map(run_line).collect()
+    command_lines.iter().filter_map(run_line).collect()
 }
 
 /// Only the first case of each check and status runs in real time.

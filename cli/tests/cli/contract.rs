@@ -55,7 +55,7 @@ impl BinaryUnderTest {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    fn write_inputs(&self) {
+    fn write_input_files(&self) {
         let mut plan: Value = serde_json::from_str(&self.run_script("$FWIT plan quick")).unwrap();
         plan["load"]["duration_s"] = json!(60);
         plan["load"]["entities"] = json!(3);
@@ -99,7 +99,7 @@ impl BinaryUnderTest {
     fn collect_public_names(&self) -> BTreeSet<String> {
         let mut names = BTreeSet::new();
         self.collect_flag_names("", &mut names);
-        self.write_inputs();
+        self.write_input_files();
         for (output, script) in JSON_OUTPUTS {
             let json = serde_json::from_str(&self.run_script(script)).unwrap();
             collect_json_field_paths(&format!("{output}: "), &json, &mut names);

@@ -20,19 +20,20 @@ fn run_fwit(folder: &Path, args: &[&str]) -> (Option<i32>, String, String) {
     exit_code_and_output(&fwit_command(folder, args).output().unwrap())
 }
 
-/// A plan of the simulated cluster without followers, whose reads take `factor` times as long.
+/// A plan of the simulated cluster without followers, whose reads take `read_latency_factor` times
+/// as long.
 fn write_simulated_plan(
     folder: &Path,
     name: &str,
     seconds: f64,
-    factor: f64,
+    read_latency_factor: f64,
     thresholds: &[&str],
 ) -> PathBuf {
     let (code, text, stderr) = run_fwit(folder, &["plan", "no difference"]);
     assert_eq!(code, Some(0), "{stderr}");
     let mut plan: Value = serde_json::from_str(&text).unwrap();
     let mean_ms = &mut plan["cluster"]["sim"]["nodes"][0]["read"]["mean_ms"];
-    *mean_ms = json!(mean_ms.as_f64().unwrap() * factor);
+    *mean_ms = json!(mean_ms.as_f64().unwrap() * read_latency_factor);
     plan["load"]["duration_s"] = json!(seconds);
     plan["load"]["warmup_s"] = json!(2);
     plan["load"]["entities"] = json!(12);

@@ -80,7 +80,7 @@ const MAX_PAGE_SIZE: usize = 1000;
 
 impl PrefixQuery {
     /// The page. Both numbers are required.
-    pub fn try_into_page(self) -> Result<KeyPageRequest, Box<Response>> {
+    pub fn try_into_page_request(self) -> Result<KeyPageRequest, Box<Response>> {
         let offset: i64 = self
             .offset
             .parse()

@@ -49,7 +49,7 @@ enum RoutingTarget {
     LeaderGone,
 }
 
-fn choose_target(
+fn choose_routing_target(
     view: LeadershipView,
     is_transferring: bool,
     kind: DataRouteKind,
@@ -73,12 +73,12 @@ fn choose_target(
     }
 }
 
-fn current_target(
+fn current_routing_target(
     node: &ClusterNode,
     kind: DataRouteKind,
     reads: FollowerReadMode,
 ) -> RoutingTarget {
-    choose_target(*node.leader.borrow(), node.is_transferring_leadership(), kind, reads)
+    choose_routing_target(*node.leader.borrow(), node.is_transferring_leadership(), kind, reads)
 }
 
 /// Decides where a request of `kind` goes.
@@ -87,7 +87,7 @@ pub fn route_request(
     kind: DataRouteKind,
     request: &Request,
 ) -> RequestDispatch {
-    let rejection = match current_target(node, kind, node.flags.reads) {
+    let rejection = match current_routing_target(node, kind, node.flags.reads) {
         RoutingTarget::Local if kind == DataRouteKind::Read && !node.is_caught_up() => {
             catching_up_response(node)
         }
@@ -119,8 +119,8 @@ pub async fn wait_for_fresh_read(node: &ClusterNode) -> Result<(), Response> {
 
 /// The rejection of a request that another node forwarded, if this node can't process it. Such a
 /// request is not forwarded again.
-pub fn reject_unservable_forwarded(node: &ClusterNode, kind: DataRouteKind) -> Option<Response> {
-    match current_target(node, kind, FollowerReadMode::Forward) {
+pub fn reject_forwarded_if_unservable(node: &ClusterNode, kind: DataRouteKind) -> Option<Response> {
+    match current_routing_target(node, kind, FollowerReadMode::Forward) {
         RoutingTarget::Local => None,
         RoutingTarget::Stopped => Some(consensus_stopped_response(node)),
         RoutingTarget::NoMajority => Some(no_majority_response(node)),
@@ -269,15 +269,21 @@ mod tests {
 
     #[test]
     fn writes_go_to_the_leader_or_are_rejected_with_a_reason() {
-        let write =
-            |view| choose_target(view, false, DataRouteKind::Write, FollowerReadMode::Local);
+        let write = |view| {
+            choose_routing_target(view, false, DataRouteKind::Write, FollowerReadMode::Local)
+        };
         assert_eq!(write(view_as_leader()), RoutingTarget::Local);
         assert_eq!(
             write(LeadershipView { has_quorum: false, ..view_as_leader() }),
             RoutingTarget::NoMajority
         );
         assert_eq!(
-            choose_target(view_as_leader(), true, DataRouteKind::Write, FollowerReadMode::Local),
+            choose_routing_target(
+                view_as_leader(),
+                true,
+                DataRouteKind::Write,
+                FollowerReadMode::Local
+            ),
             RoutingTarget::NoLeader
         );
         assert_eq!(write(view_as_follower()), RoutingTarget::Leader(2));
@@ -294,7 +300,7 @@ mod tests {
 
     #[test]
     fn reads_are_served_locally_unless_forwarding_is_on() {
-        let read = |view, reads| choose_target(view, false, DataRouteKind::Read, reads);
+        let read = |view, reads| choose_routing_target(view, false, DataRouteKind::Read, reads);
         for view in [
             view_as_leader(),
             view_as_follower(),
@@ -328,7 +334,7 @@ mod tests {
             let view = LeadershipView { has_quorum: followed, stopped, ..view_as_leader() };
             for kind in [DataRouteKind::Read, DataRouteKind::Write, DataRouteKind::Event] {
                 for reads in [FollowerReadMode::Local, FollowerReadMode::Forward] {
-                    let choice = choose_target(view, is_transferring, kind, reads);
+                    let choice = choose_routing_target(view, is_transferring, kind, reads);
                     assert!(
                         !matches!(choice, RoutingTarget::Leader(_)),
                         "{view:?} {kind:?}: {choice:?}"

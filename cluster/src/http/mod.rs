@@ -63,21 +63,20 @@ pub fn public_router(node: &ClusterNode) -> Router {
         .route("/db/api/v1/events/subscribe", any(events::handle_subscribe))
         .route("/db/api/v1/ping", any(status::handle_ping))
         .route("/ping", any(status::handle_ping))
-        .route("/db/api/v1/limits", any(status::handle_limits))
+        .route("/db/api/v1/limits", any(status::handle_usage_and_limits))
         .route("/metrics", any(status::handle_metrics))
         .route("/fault/{what}", any(fault::handle_fault))
         .with_state(node.clone());
-    data_routes(node)
-        .merge(node_routes)
-        .fallback(responses::handle_unknown_route)
-        .layer(middleware::from_fn_with_state(node.clone(), request_pipeline::public_middleware))
+    data_routes(node).merge(node_routes).fallback(responses::handle_unknown_route).layer(
+        middleware::from_fn_with_state(node.clone(), request_pipeline::public_port_middleware),
+    )
 }
 
 /// The peer port: for nodes of this cluster only. No CORS, no key.
 pub fn peer_router(node: &ClusterNode) -> Router {
     let forwarded = data_routes(node).layer(middleware::from_fn_with_state(
         node.clone(),
-        request_pipeline::forwarded_middleware,
+        request_pipeline::forwarded_request_middleware,
     ));
     peer::raft_routes(node)
         .merge(forwarded)

@@ -24,7 +24,7 @@ use crate::secret;
 const BODY_READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The outermost layer of the public port.
-pub async fn public_middleware(
+pub async fn public_port_middleware(
     State(node): State<ClusterNode>,
     request: Request,
     next: Next,
@@ -67,7 +67,7 @@ pub async fn public_middleware(
 }
 
 /// The layer around data routes on the peer port: requests that other nodes forwarded.
-pub async fn forwarded_middleware(
+pub async fn forwarded_request_middleware(
     State(node): State<ClusterNode>,
     request: Request,
     next: Next,
@@ -77,7 +77,7 @@ pub async fn forwarded_middleware(
     node.metrics.record_request(route, RequestSource::peer);
     let began = Instant::now();
     let rejection = match route {
-        PublicRoute::Data(_, kind) => leader_routing::reject_unservable_forwarded(&node, kind),
+        PublicRoute::Data(_, kind) => leader_routing::reject_forwarded_if_unservable(&node, kind),
         _ => None,
     };
     let mut response = match rejection {

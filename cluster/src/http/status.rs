@@ -37,7 +37,7 @@ pub async fn handle_ping(State(node): State<ClusterNode>) -> Response {
 }
 
 /// Usage and limits. 0 means no limit; only the rates can have one.
-pub async fn handle_limits(State(node): State<ClusterNode>) -> Response {
+pub async fn handle_usage_and_limits(State(node): State<ClusterNode>) -> Response {
     let usage = node.machine.clone_state().storage_usage();
     let body = json!({
         "usage": {
@@ -61,7 +61,7 @@ pub async fn handle_limits(State(node): State<ClusterNode>) -> Response {
 /// Prometheus text (OpenMetrics 1.0).
 pub async fn handle_metrics(State(node): State<ClusterNode>) -> Response {
     let applied = node.raft.metrics().borrow().last_applied.map_or(0, |id| id.index);
-    match node.metrics.encode_text(*node.leader.borrow(), applied) {
+    match node.metrics.encode_prometheus_text(*node.leader.borrow(), applied) {
         Ok(text) => {
             ([(CONTENT_TYPE, "application/openmetrics-text; version=1.0.0; charset=utf-8")], text)
                 .into_response()

@@ -66,7 +66,7 @@ pub async fn handle_list_keys(
     State(node): State<ClusterNode>,
     Query(query): Query<PrefixQuery>,
 ) -> Response {
-    match query.try_into_page() {
+    match query.try_into_page_request() {
         Ok(page) => {
             let keys = node.machine.with_state(|s| {
                 s.list_keys(Keyspace::Values, &page.prefix, page.offset, page.limit)

@@ -113,7 +113,7 @@ impl LeadershipTenure {
 ///
 /// `peer_address` returns the peer address of a node. `on_leader_change` is called at each change
 /// of leader.
-pub fn watch_leader(
+pub fn spawn_leadership_watcher(
     raft: &Raft,
     peer_address: impl Fn(NodeId) -> SocketAddr + Send + Sync + 'static,
     on_leader_change: impl Fn(LeadershipView) + Send + 'static,
@@ -163,7 +163,7 @@ async fn track_leadership(
             alive_sender.send_replace(true);
             view.leader_alive = true;
             if let Some(leader) = target {
-                probe = Some(tokio::spawn(probe_leader_liveness(
+                probe = Some(tokio::spawn(monitor_leader_liveness(
                     peer_address(leader),
                     alive_sender.clone(),
                 )));
@@ -188,7 +188,7 @@ async fn track_leadership(
 }
 
 /// Keeps a connection to the leader open, and sets `alive` to whether that is possible.
-async fn probe_leader_liveness(peer: SocketAddr, alive: Arc<watch::Sender<bool>>) {
+async fn monitor_leader_liveness(peer: SocketAddr, alive: Arc<watch::Sender<bool>>) {
     loop {
         match TcpStream::connect(peer).await {
             Ok(mut stream) => {
@@ -214,7 +214,7 @@ mod tests {
     const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
     /// Metrics of node 1 in term 3, which has voted for `leader`.
-    fn node_1_metrics(state: ServerState, leader: Option<NodeId>) -> RaftMetrics {
+    fn raft_metrics_of_node_1(state: ServerState, leader: Option<NodeId>) -> RaftMetrics {
         let mut metrics = RaftMetrics::new_initial(1);
         (metrics.state, metrics.current_leader, metrics.current_term) = (state, leader, 3);
         metrics
@@ -228,10 +228,10 @@ mod tests {
     fn node_reports_itself_as_leader_only_while_leading() {
         use ServerState::{Candidate, Follower, Leader, Learner, Shutdown};
         for state in [Candidate, Follower, Leader, Learner, Shutdown] {
-            let itself = view_from_metrics(&node_1_metrics(state, Some(1)));
+            let itself = view_from_metrics(&raft_metrics_of_node_1(state, Some(1)));
             assert_eq!(itself.leader, (state == Leader).then_some(1), "{state:?}");
             assert_eq!(itself.leading, state == Leader);
-            let other = view_from_metrics(&node_1_metrics(state, Some(2)));
+            let other = view_from_metrics(&raft_metrics_of_node_1(state, Some(2)));
             assert_eq!(other.leader, Some(2), "{state:?}");
             assert!(!other.leading);
         }
@@ -240,7 +240,7 @@ mod tests {
     #[test]
     fn stopped_consensus_has_no_leader() {
         for (state, leader) in [(ServerState::Shutdown, 1), (ServerState::Leader, 1)] {
-            let mut metrics = node_1_metrics(state, Some(leader));
+            let mut metrics = raft_metrics_of_node_1(state, Some(leader));
             metrics.running_state = Err(Fatal::Panicked);
             let view = view_from_metrics(&metrics);
             assert_eq!(
@@ -253,7 +253,7 @@ mod tests {
 
     #[test]
     fn leader_loses_quorum_after_the_timeout() {
-        let mut leading = node_1_metrics(ServerState::Leader, Some(1));
+        let mut leading = raft_metrics_of_node_1(ServerState::Leader, Some(1));
         let (mut tenure, start) = (LeadershipTenure::default(), Instant::now());
         let mut has_quorum = |metrics: &RaftMetrics, after: Duration| {
             let since_quorum_ack = tenure.time_since_quorum_ack(metrics, start + after);
@@ -270,14 +270,17 @@ mod tests {
         // After another election, the time starts again.
         (leading.millis_since_quorum_ack, leading.current_term) = (None, 4);
         assert!(has_quorum(&leading, QUORUM_TIMEOUT * 4));
-        assert!(!has_quorum(&node_1_metrics(ServerState::Follower, Some(2)), QUORUM_TIMEOUT * 4));
+        assert!(!has_quorum(
+            &raft_metrics_of_node_1(ServerState::Follower, Some(2)),
+            QUORUM_TIMEOUT * 4
+        ));
     }
 
     /// A panic in consensus is not reported in its metrics.
     #[tokio::test]
     async fn closed_metrics_channel_means_consensus_stopped() {
         let (metrics_sender, metrics) =
-            watch::channel(node_1_metrics(ServerState::Leader, Some(1)));
+            watch::channel(raft_metrics_of_node_1(ServerState::Leader, Some(1)));
         let (sender, mut views) = watch::channel(LeadershipView::default());
         let nowhere = Arc::new(|_| SocketAddr::from(([127, 0, 0, 1], 0)));
         tokio::spawn(track_leadership(metrics, QUORUM_TIMEOUT, sender, nowhere, |_| {}));

@@ -57,7 +57,7 @@ struct AppliedState {
 }
 
 #[derive(Debug, Default)]
-struct StateMachineData {
+struct AppliedStateWithBacklog {
     applied: AppliedState,
     /// Bytes and entries applied since the last snapshot.
     backlog: ReplayBacklog,
@@ -75,7 +75,7 @@ pub struct ReplayBacklog {
 /// The state machine of one node; clones share the state.
 #[derive(Debug, Clone)]
 pub struct StateMachine {
-    data: Arc<RwLock<StateMachineData>>,
+    data: Arc<RwLock<AppliedStateWithBacklog>>,
     folder: PathBuf,
     events: broadcast::Sender<PublishedEvent>,
 }
@@ -94,7 +94,7 @@ impl StateMachine {
             Err(source) => return Err(SnapshotError::File { path, source }),
         };
         let (events, _) = broadcast::channel(MAX_SUBSCRIBER_LAG_EVENTS);
-        let inner = StateMachineData { applied, backlog: ReplayBacklog::default() };
+        let inner = AppliedStateWithBacklog { applied, backlog: ReplayBacklog::default() };
         let machine = Self {
             data: Arc::new(RwLock::new(inner)),
             folder: folder.to_path_buf(),
@@ -121,15 +121,19 @@ impl StateMachine {
 
     // A poisoned lock means a panic while entries were applied, so the state may contain half a
     // batch. But openraft has stopped then, so nothing more is acknowledged from this state.
-    fn read_lock(&self) -> RwLockReadGuard<'_, StateMachineData> {
+    fn read_lock(&self) -> RwLockReadGuard<'_, AppliedStateWithBacklog> {
         self.data.read().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn write_lock(&self) -> RwLockWriteGuard<'_, StateMachineData> {
+    fn write_lock(&self) -> RwLockWriteGuard<'_, AppliedStateWithBacklog> {
         self.data.write().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn apply_entry(&self, inner: &mut StateMachineData, entry: Entry<TypeConfig>) -> BatchOutcomes {
+    fn apply_entry(
+        &self,
+        inner: &mut AppliedStateWithBacklog,
+        entry: Entry<TypeConfig>,
+    ) -> BatchOutcomes {
         inner.applied.last = Some(entry.log_id);
         inner.backlog.entries += 1;
         match entry.payload {
@@ -150,7 +154,7 @@ impl StateMachine {
 
     fn apply_command(
         &self,
-        inner: &mut StateMachineData,
+        inner: &mut AppliedStateWithBacklog,
         command: &WriteCommand,
     ) -> super::state::CommandOutcome {
         if let WriteCommand::Publish { topic, data } = command {
@@ -255,7 +259,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         applied.last = meta.last_log_id;
         applied.membership = meta.last_membership.clone();
         self.save_snapshot(applied.clone()).await.map_err(|e| to_storage_error(&e))?;
-        *self.write_lock() = StateMachineData { applied, backlog: ReplayBacklog::default() };
+        *self.write_lock() = AppliedStateWithBacklog { applied, backlog: ReplayBacklog::default() };
         Ok(())
     }
 

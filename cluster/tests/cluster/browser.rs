@@ -50,7 +50,7 @@ async fn every_response_is_readable_from_any_origin() {
     assert!(allowed.contains("Authorization") && allowed.contains("Content-Type"));
     assert_eq!(header_value(&preflight, "access-control-max-age"), "7200");
     assert_eq!(header_value(&preflight, "access-control-allow-private-network"), "true");
-    let plain = c.send_options(c.api_url(leader, "set")).await;
+    let plain = c.send_options_request(c.api_url(leader, "set")).await;
     assert_eq!(
         header_value(&plain, "access-control-allow-private-network"),
         "",

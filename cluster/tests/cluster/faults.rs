@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::harness::{CLUSTER_BINARY, TestCluster, header_value};
 
-fn run_cluster_command(args: &[&str]) -> (bool, String, String) {
+fn run_cluster_binary(args: &[&str]) -> (bool, String, String) {
     let output = Command::new(CLUSTER_BINARY).args(args).output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     (output.status.success(), text(output.stdout), text(output.stderr))
@@ -17,36 +17,36 @@ fn run_cluster_command(args: &[&str]) -> (bool, String, String) {
 async fn leadership_moves_by_step_down_and_by_pause() {
     let c = TestCluster::start(&["--faults"]);
     let first = c.wait_for_leader().await;
-    let (succeeded, _, error) = run_cluster_command(&["step-down", &c.nodes[first].url]);
+    let (succeeded, _, error) = run_cluster_binary(&["step-down", &c.nodes[first].url]);
     assert!(succeeded, "{error}");
     let second = c.wait_for_leader().await;
     assert_ne!(first, second);
     assert_eq!(c.post(second, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
-    let (succeeded, _, error) = run_cluster_command(&["step-down", &c.nodes[first].url]);
+    let (succeeded, _, error) = run_cluster_binary(&["step-down", &c.nodes[first].url]);
     assert!(!succeeded && error.contains("does not lead"), "{error}");
 
-    assert!(run_cluster_command(&["pause", &c.nodes[second].url]).0);
+    assert!(run_cluster_binary(&["pause", &c.nodes[second].url]).0);
     let mute =
         c.client.get(c.api_url(second, "ping")).timeout(Duration::from_millis(300)).send().await;
     assert!(mute.is_err_and(|error| error.is_timeout()), "a paused node does not answer");
     let others: Vec<usize> = (0..3).filter(|index| *index != second).collect();
     let third = c.wait_for_leader_among(&others).await;
     assert_eq!(c.post(third, "set", &json!({"key":"k","value":"w"})).await.status(), 200);
-    assert!(run_cluster_command(&["resume", &c.nodes[second].url]).0);
+    assert!(run_cluster_binary(&["resume", &c.nodes[second].url]).0);
     c.wait_for_value(second, "k", "w").await;
     c.wait_for_leader().await;
 
     let follower = c.find_follower().await;
-    assert!(run_cluster_command(&["crash", &c.nodes[follower].url]).0);
+    assert!(run_cluster_binary(&["crash", &c.nodes[follower].url]).0);
     let gone = format!("node: {} {} unreachable", c.nodes[follower].name, c.nodes[follower].url);
     crate::harness::poll_until("the node is gone", async || {
-        run_cluster_command(&["status", "--port", &c.port.to_string()])
+        run_cluster_binary(&["status", "--port", &c.port.to_string()])
             .1
             .lines()
             .any(|line| line == gone)
     })
     .await;
-    let lines = run_cluster_command(&["status", "--port", &c.port.to_string()]).1;
+    let lines = run_cluster_binary(&["status", "--port", &c.port.to_string()]).1;
     assert_eq!(lines.lines().count(), 3);
     assert_eq!(lines.lines().filter(|line| line.contains(" leader term ")).count(), 1, "{lines}");
 }
@@ -70,14 +70,14 @@ async fn only_the_configured_origin_may_inject_faults() {
     }
     assert_eq!(c.client.get(&url).send().await.unwrap().status(), 405);
     assert_eq!(c.client.post(c.public_url(0, "/fault/none")).send().await.unwrap().status(), 404);
-    let (succeeded, _, error) = run_cluster_command(&["step-down", &c.nodes[0].url]);
+    let (succeeded, _, error) = run_cluster_binary(&["step-down", &c.nodes[0].url]);
     assert!(!succeeded && error.contains("no other node"), "{error}");
 }
 
 #[tokio::test]
 async fn fault_routes_require_the_faults_flag() {
     let c = TestCluster::start(&["--nodes=1"]);
-    let (succeeded, _, error) = run_cluster_command(&["crash", &c.nodes[0].url]);
+    let (succeeded, _, error) = run_cluster_binary(&["crash", &c.nodes[0].url]);
     assert!(!succeeded && error.contains("--faults"), "{error}");
     assert!(c.ping(0).await.is_some());
 }

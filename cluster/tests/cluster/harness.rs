@@ -136,25 +136,26 @@ impl TestCluster {
     }
 
     /// Starts a single node, as a user would restart a killed one.
-    pub fn restart_node(&mut self, index: usize) {
-        let mut command = self.node_command(index, &self.data);
-        self.spawn_node(index, &mut command);
+    pub fn restart_node(&mut self, node_index: usize) {
+        let mut command = self.node_command(node_index, &self.data);
+        self.spawn_node(node_index, &mut command);
     }
 
     /// Starts a single node with another data folder, and returns the first line of its errors.
-    pub async fn start_node_expecting_error(&mut self, index: usize, data: &Path) -> String {
-        let mut command = self.node_command(index, data);
-        let errors = self.spawn_node(index, command.stderr(Stdio::piped())).stderr.take().unwrap();
+    pub async fn start_node_expecting_error(&mut self, node_index: usize, data: &Path) -> String {
+        let mut command = self.node_command(node_index, data);
+        let errors =
+            self.spawn_node(node_index, command.stderr(Stdio::piped())).stderr.take().unwrap();
         let line = tokio::task::spawn_blocking(|| BufReader::new(errors).lines().next());
         let line = tokio::time::timeout(Duration::from_secs(40), line).await.expect("it complains");
         line.unwrap().expect("it complains").unwrap()
     }
 
-    fn node_command(&self, index: usize, data: &Path) -> Command {
+    fn node_command(&self, node_index: usize, data: &Path) -> Command {
         let mut command = Command::new(CLUSTER_BINARY);
         command
             .arg("node")
-            .arg(format!("--id={}", index + 1))
+            .arg(format!("--id={}", node_index + 1))
             .args(&self.flags)
             .arg("--data")
             .arg(data)
@@ -163,45 +164,50 @@ impl TestCluster {
         command
     }
 
-    fn spawn_node(&mut self, index: usize, command: &mut Command) -> &mut Child {
-        let port = self.port + u16::try_from(index).unwrap();
+    fn spawn_node(&mut self, node_index: usize, command: &mut Command) -> &mut Child {
+        let port = self.port + u16::try_from(node_index).unwrap();
         wait_for_free_ports([port, port + 10].into_iter());
         let mut child = command.spawn().unwrap();
         let stdin = child.stdin.take();
-        self.nodes[index].pid = i32::try_from(child.id()).unwrap();
+        self.nodes[node_index].pid = i32::try_from(child.id()).unwrap();
         self.restarted_nodes.push((child, stdin));
         &mut self.restarted_nodes.last_mut().unwrap().0
     }
 
     /// Sends SIGKILL to a node.
-    pub fn kill_node(&self, index: usize) {
-        let pid = rustix::process::Pid::from_raw(self.nodes[index].pid).unwrap();
+    pub fn kill_node(&self, node_index: usize) {
+        let pid = rustix::process::Pid::from_raw(self.nodes[node_index].pid).unwrap();
         rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
     }
 
-    pub fn public_url(&self, index: usize, path: &str) -> String {
-        format!("{}{path}", self.nodes[index].url)
+    pub fn public_url(&self, node_index: usize, path: &str) -> String {
+        format!("{}{path}", self.nodes[node_index].url)
     }
 
-    pub fn api_url(&self, index: usize, path: &str) -> String {
-        format!("{}/db/api/v1/{path}", self.nodes[index].url)
+    pub fn api_url(&self, node_index: usize, path: &str) -> String {
+        format!("{}/db/api/v1/{path}", self.nodes[node_index].url)
     }
 
     /// A URL of the peer port.
-    pub fn peer_url(&self, index: usize, path: &str) -> String {
-        format!("http://127.0.0.1:{}{path}", self.port + 10 + u16::try_from(index).unwrap())
+    pub fn peer_url(&self, node_index: usize, path: &str) -> String {
+        format!("http://127.0.0.1:{}{path}", self.port + 10 + u16::try_from(node_index).unwrap())
     }
 
-    pub async fn post(&self, index: usize, path: &str, body: &Value) -> Response {
-        self.client.post(self.api_url(index, path)).body(body.to_string()).send().await.unwrap()
+    pub async fn post(&self, node_index: usize, path: &str, body: &Value) -> Response {
+        self.client
+            .post(self.api_url(node_index, path))
+            .body(body.to_string())
+            .send()
+            .await
+            .unwrap()
     }
 
-    pub async fn get(&self, index: usize, path: &str) -> Response {
-        self.client.get(self.api_url(index, path)).send().await.unwrap()
+    pub async fn get(&self, node_index: usize, path: &str) -> Response {
+        self.client.get(self.api_url(node_index, path)).send().await.unwrap()
     }
 
     /// Stores a blob with a multipart form, as a page does.
-    pub async fn put_blob(&self, index: usize, key: &str, bytes: &[u8]) -> Response {
+    pub async fn put_blob(&self, node_index: usize, key: &str, bytes: &[u8]) -> Response {
         let mut body = format!(
             "--edge\r\nContent-Disposition: form-data; name=\"key\"\r\n\r\n{key}\r\n--edge\r\n\
              Content-Disposition: form-data; name=\"blob\"; filename=\"b.bin\"\r\n\
@@ -210,7 +216,7 @@ impl TestCluster {
         .into_bytes();
         body.extend_from_slice(bytes);
         body.extend_from_slice(b"\r\n--edge--\r\n");
-        let request = self.client.post(self.api_url(index, "blob/set"));
+        let request = self.client.post(self.api_url(node_index, "blob/set"));
         request
             .header("content-type", "multipart/form-data; boundary=edge")
             .body(body)
@@ -219,12 +225,13 @@ impl TestCluster {
             .unwrap()
     }
 
-    pub async fn send_options(&self, url: String) -> Response {
+    pub async fn send_options_request(&self, url: String) -> Response {
         self.client.request(Method::OPTIONS, url).send().await.unwrap()
     }
 
-    pub async fn ping(&self, index: usize) -> Option<Value> {
-        let request = self.client.get(self.api_url(index, "ping")).timeout(Duration::from_secs(1));
+    pub async fn ping(&self, node_index: usize) -> Option<Value> {
+        let request =
+            self.client.get(self.api_url(node_index, "ping")).timeout(Duration::from_secs(1));
         request.send().await.ok()?.json().await.ok()
     }
 
@@ -262,10 +269,11 @@ impl TestCluster {
     }
 
     /// Waits until a node returns `value` for `key`.
-    pub async fn wait_for_value(&self, index: usize, key: &str, value: &str) {
+    pub async fn wait_for_value(&self, node_index: usize, key: &str, value: &str) {
         let expected = serde_json::json!({ "data": value });
-        poll_until(&format!("{} holds {key}", self.nodes[index].name), async || {
-            match self.client.get(self.api_url(index, &format!("get?key={key}"))).send().await {
+        poll_until(&format!("{} holds {key}", self.nodes[node_index].name), async || {
+            match self.client.get(self.api_url(node_index, &format!("get?key={key}"))).send().await
+            {
                 Ok(response) => response.json::<Value>().await.is_ok_and(|body| body == expected),
                 Err(_) => false,
             }
@@ -275,10 +283,10 @@ impl TestCluster {
 
     /// Reads `key` from a starting node until it succeeds, and checks that the node never returns a
     /// stale value.
-    pub async fn assert_first_read_is_fresh(&self, index: usize, key: &str, value: &str) {
-        poll_until(&format!("{} answers", self.nodes[index].name), async || {
+    pub async fn assert_first_read_is_fresh(&self, node_index: usize, key: &str, value: &str) {
+        poll_until(&format!("{} answers", self.nodes[node_index].name), async || {
             let Ok(response) =
-                self.client.get(self.api_url(index, &format!("get?key={key}"))).send().await
+                self.client.get(self.api_url(node_index, &format!("get?key={key}"))).send().await
             else {
                 return false;
             };
@@ -298,10 +306,10 @@ impl TestCluster {
     }
 
     /// The value of the metric whose line begins with `line`, or 0 without such a line.
-    pub async fn fetch_metric_value(&self, index: usize, line: &str) -> f64 {
+    pub async fn fetch_metric_value(&self, node_index: usize, line: &str) -> f64 {
         let text = self
             .client
-            .get(self.public_url(index, "/metrics"))
+            .get(self.public_url(node_index, "/metrics"))
             .send()
             .await
             .unwrap()

@@ -24,7 +24,7 @@ async fn counts_are_exact_and_forwarded_requests_count_at_both_nodes() {
     });
     futures_util::future::join_all(requests).await;
     for _ in 0..3 {
-        c.send_options(c.api_url(follower, "set")).await;
+        c.send_options_request(c.api_url(follower, "set")).await;
         assert_eq!(c.get(follower, "get?key=absent").await.status(), 404);
         assert_eq!(c.get(follower, "nonsense").await.status(), 404);
     }

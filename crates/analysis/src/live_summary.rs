@@ -22,7 +22,8 @@ pub struct LiveSummary {
     pub total_s: f64,
     /// Successful requests so far in the measured window, or in the warm-up while that is running.
     /// The same scope applies to the fields below.
-    pub answers: u64,
+    #[serde(rename = "answers")]
+    pub successes: u64,
     /// Successful requests per second.
     pub rate_per_s: f64,
     /// Requests that failed.
@@ -51,7 +52,7 @@ impl LiveSummary {
             phase: live.phase,
             elapsed_s: live.elapsed_us as f64 / 1e6,
             total_s: live.total_us as f64 / 1e6,
-            answers: live.view.total.successes(),
+            successes: live.view.total.successes(),
             rate_per_s: live.view.total.rate_per_s,
             errors: live.view.total.errors(),
             p50_us,
@@ -66,7 +67,7 @@ impl LiveSummary {
 /// p50 and p99, µs; `None` without samples.
 pub fn p50_and_p99(summary: &LatencySummary) -> [Option<u64>; 2] {
     [Percentile::P50, Percentile::P99]
-        .map(|p| (summary.sample_count() > 0).then_some(summary.at_us[p]))
+        .map(|p| (summary.count_including_censored() > 0).then_some(summary.at_us[p]))
 }
 
 #[cfg(test)]
@@ -86,7 +87,7 @@ mod tests {
             LiveSnapshot { elapsed_us: 1_500_000, in_flight: 3, ..LiveSnapshot::default() };
         live.view.total = total;
         let summary = LiveSummary::from_snapshot("r1".into(), &live, None);
-        assert_eq!((summary.answers, summary.errors, summary.elapsed_s), (20, 2, 1.5));
+        assert_eq!((summary.successes, summary.errors, summary.elapsed_s), (20, 2, 1.5));
         assert_eq!((summary.p50_us, summary.p99_us), (Some(1), Some(4)));
         let text = fwit_plan::json::to_compact_string(&summary);
         assert!(text.contains(r#""phase":"Starting""#), "{text}");

@@ -101,7 +101,7 @@ impl TimeAnnotations {
     /// Returns the highlights to draw behind the data, and adds labels and lanes to `unclipped`. If
     /// a raster fills the plot (`over_raster`), ranges are outlined instead, and excluded ranges
     /// fade the raster.
-    pub fn draw(
+    pub fn draw_highlights_and_lanes(
         &self,
         frame: &PlotFrame,
         measure: MeasureText<'_>,

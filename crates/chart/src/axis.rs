@@ -360,12 +360,12 @@ pub fn draw_crosshair(
     let (plot, x) = (frame.plot, frame.x.to_px(c.x));
     let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
     items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColourName::Accent) });
-    draw_badge(PixelPoint::new(x, plot.bottom() + 2.0), position_label, size, measure, items);
+    draw_label_badge(PixelPoint::new(x, plot.bottom() + 2.0), position_label, size, measure, items);
 }
 
 /// Draws a small label with a background. Its top centre is at `position`, unless it has to be
 /// moved to stay inside the chart.
-pub fn draw_badge(
+pub fn draw_label_badge(
     position: PixelPoint,
     label: &str,
     size: ChartSize,

@@ -161,12 +161,12 @@ impl Fill {
 
 /// The values of all colours, and the ramp made from three of them.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Palette {
+pub struct ColourPalette {
     colors: [RgbColor; ColourName::ALL.len()],
     ramp: ColorRamp,
 }
 
-impl Palette {
+impl ColourPalette {
     /// The palette of these colours, in the order of [`ColourName::ALL`].
     pub fn new(colors: [RgbColor; ColourName::ALL.len()]) -> Self {
         let lookup = |colour: ColourName| colors[colour.index()];
@@ -240,7 +240,7 @@ mod tests {
 
     #[test]
     fn colours_have_enough_contrast_with_the_background() {
-        for (name, p) in [("light", Palette::light()), ("dark", Palette::dark())] {
+        for (name, p) in [("light", ColourPalette::light()), ("dark", ColourPalette::dark())] {
             let background = p.color(ColourName::Surface);
             for colour in ColourName::ALL {
                 let min_contrast = match colour {
@@ -266,7 +266,7 @@ mod tests {
     #[test]
     fn css_tokens_match_built_in_palettes() {
         let css = include_str!("../../../style/tokens.css");
-        let (light, dark) = (Palette::light(), Palette::dark());
+        let (light, dark) = (ColourPalette::light(), ColourPalette::dark());
         for colour in ColourName::ALL {
             let [light, dark] = [&light, &dark].map(|palette| palette.color(colour).to_css_hex());
             let line = format!("  {}: light-dark({light}, {dark});\n", colour.css_property());
@@ -276,7 +276,7 @@ mod tests {
 
     #[test]
     fn series_colours_differ_visibly() {
-        for p in [Palette::light(), Palette::dark()] {
+        for p in [ColourPalette::light(), ColourPalette::dark()] {
             for i in 0..SERIES_COLOUR_COUNT {
                 for j in 0..i {
                     let d = p

@@ -226,11 +226,11 @@ mod tests {
             for column in 0..100i64 {
                 let all = || y.iter().enumerate().filter(|(i, _)| sx.to_px(*i as f64).floor() as i64 == column)
                     .map(|(_, v)| sy.to_px(*v));
-                let kept = || out.iter().filter(|p| p.x.floor() as i64 == column).map(|p| p.y);
-                prop_assert_eq!(all().fold(f64::MAX, f64::min), kept().fold(f64::MAX, f64::min));
-                prop_assert_eq!(all().fold(f64::MIN, f64::max), kept().fold(f64::MIN, f64::max));
-                prop_assert_eq!(all().next(), kept().next());
-                prop_assert_eq!(all().next_back(), kept().next_back());
+                let retained = || out.iter().filter(|p| p.x.floor() as i64 == column).map(|p| p.y);
+                prop_assert_eq!(all().fold(f64::MAX, f64::min), retained().fold(f64::MAX, f64::min));
+                prop_assert_eq!(all().fold(f64::MIN, f64::max), retained().fold(f64::MIN, f64::max));
+                prop_assert_eq!(all().next(), retained().next());
+                prop_assert_eq!(all().next_back(), retained().next_back());
             }
         }
 

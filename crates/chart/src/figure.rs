@@ -11,30 +11,32 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ChartError {
     /// Two lists that must have the same length do not.
-    #[error("“{what}” has {found} values where {expected} are needed: give one value for each")]
+    #[error("“{subject}” has {found} values where {expected} are needed: give one value for each")]
     LengthMismatch {
         /// Which list.
-        what: String,
+        subject: String,
         /// How long it is.
         found: usize,
         /// How long it must be.
         expected: usize,
     },
     /// Values that must be strictly ascending are not.
-    #[error("“{what}” must rise, but value {index} ({value}) does not: sort them and drop repeats")]
+    #[error(
+        "“{subject}” must rise, but value {index} ({value}) does not: sort them and drop repeats"
+    )]
     Unsorted {
         /// Which list.
-        what: String,
+        subject: String,
         /// Index of the first wrong value.
         index: usize,
         /// The wrong value.
         value: f64,
     },
     /// A value that can't be shown in the chart.
-    #[error("“{what}” must be {needed}, but is {value}")]
+    #[error("“{subject}” must be {needed}, but is {value}")]
     InvalidValue {
         /// Which value.
-        what: String,
+        subject: String,
         /// The condition that it must meet.
         needed: &'static str,
         value: f64,
@@ -42,11 +44,11 @@ pub enum ChartError {
 }
 
 /// Returns an error unless all values are finite and strictly ascending.
-pub fn check_ascending(what: &str, values: &[f64]) -> Result<(), ChartError> {
+pub fn check_ascending(subject: &str, values: &[f64]) -> Result<(), ChartError> {
     let mut last = f64::NEG_INFINITY;
     for (index, &value) in values.iter().enumerate() {
         if !value.is_finite() || value <= last {
-            return Err(ChartError::Unsorted { what: what.to_owned(), index, value });
+            return Err(ChartError::Unsorted { subject: subject.to_owned(), index, value });
         }
         last = value;
     }
@@ -54,11 +56,11 @@ pub fn check_ascending(what: &str, values: &[f64]) -> Result<(), ChartError> {
 }
 
 /// Returns an error unless both lengths are equal.
-pub fn check_length(what: &str, found: usize, expected: usize) -> Result<(), ChartError> {
+pub fn check_length(subject: &str, found: usize, expected: usize) -> Result<(), ChartError> {
     if found == expected {
         return Ok(());
     }
-    Err(ChartError::LengthMismatch { what: what.to_owned(), found, expected })
+    Err(ChartError::LengthMismatch { subject: subject.to_owned(), found, expected })
 }
 
 /// A drawn chart: its scene, and the frame that maps data to pixels.
@@ -208,16 +210,16 @@ pub trait Chart: CursorNavigation + Send + Sync {
 /// Moves the cursor through the ascending positions `x`. `First` and `Last` go to the first and
 /// last visible position.
 pub fn step_cursor_through(
-    x: &[f64],
+    positions: &[f64],
     view: &Viewport,
     frame: &PlotFrame,
     step: CursorStep,
 ) -> Option<ChartCursor> {
     let [lo, hi] = frame.x.domain();
-    let last = x.len().checked_sub(1)?;
-    let first_visible = x.partition_point(|v| *v < lo).min(last);
-    let last_visible = x.partition_point(|v| *v <= hi).saturating_sub(1).max(first_visible);
-    let current = view.cursor.and_then(|c| super::decimate::nearest_index(x, c.x));
+    let last = positions.len().checked_sub(1)?;
+    let first_visible = positions.partition_point(|v| *v < lo).min(last);
+    let last_visible = positions.partition_point(|v| *v <= hi).saturating_sub(1).max(first_visible);
+    let current = view.cursor.and_then(|c| super::decimate::nearest_index(positions, c.x));
     let i = match (step, current) {
         (CursorStep::First, _) | (CursorStep::Next | CursorStep::Up | CursorStep::Down, None) => {
             first_visible
@@ -227,7 +229,7 @@ pub fn step_cursor_through(
         (CursorStep::Next, Some(i)) => (i + 1).min(last),
         (CursorStep::Up | CursorStep::Down, Some(i)) => i,
     };
-    Some(ChartCursor { x: x[i], y: None })
+    Some(ChartCursor { x: positions[i], y: None })
 }
 
 #[cfg(test)]

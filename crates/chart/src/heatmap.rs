@@ -86,10 +86,10 @@ impl Heatmap {
             ("lowest bin", grid.lowest),
             ("bin ratio", grid.ratio - 1.0),
         ];
-        for (what, value) in positive {
+        for (subject, value) in positive {
             if !(value > 0.0 && value.is_finite()) {
                 return Err(ChartError::InvalidValue {
-                    what: what.into(),
+                    subject: subject.into(),
                     needed: "above zero and finite",
                     value,
                 });
@@ -97,7 +97,7 @@ impl Heatmap {
         }
         if !grid.start.is_finite() {
             return Err(ChartError::InvalidValue {
-                what: "start".into(),
+                subject: "start".into(),
                 needed: "finite",
                 value: grid.start,
             });
@@ -128,8 +128,8 @@ impl Heatmap {
 
     /// Derives the latency range only from the counts at time `x` and later, because earlier ones
     /// may be outliers.
-    pub fn with_y_range_starting_at(mut self, x: f64) -> Self {
-        let skipped = ((x - self.grid.start) / self.grid.step).ceil().max(0.0) as usize;
+    pub fn with_y_range_from_counts_after(mut self, time: f64) -> Self {
+        let skipped = ((time - self.grid.start) / self.grid.step).ceil().max(0.0) as usize;
         let later = self.counts.get(skipped * self.grid.bins..).unwrap_or_default();
         self.occupied_bins = occupied_bin_range(later, self.grid.bins).or(self.occupied_bins);
         self
@@ -160,8 +160,8 @@ impl Heatmap {
         items
     }
 
-    fn column_counts(&self, i: usize) -> &[u32] {
-        self.counts.get(i * self.grid.bins..(i + 1) * self.grid.bins).unwrap_or_default()
+    fn column_counts(&self, column: usize) -> &[u32] {
+        self.counts.get(column * self.grid.bins..(column + 1) * self.grid.bins).unwrap_or_default()
     }
 
     /// Returns the function that maps a count to a colour level. It is logarithmic, so that one
@@ -374,7 +374,8 @@ impl Chart for Heatmap {
             scene.items.push(SceneItem::Clip { rect: frame.plot, items: self.line_items(&frame) });
         }
         let mut unclipped = Vec::new();
-        let items = self.annotations.draw(&frame, measure, true, &mut unclipped);
+        let items =
+            self.annotations.draw_highlights_and_lanes(&frame, measure, true, &mut unclipped);
         scene.items.push(SceneItem::Clip { rect: frame.plot, items });
         scene.items.extend(unclipped);
         DrawnChart { scene, frame }

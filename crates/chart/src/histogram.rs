@@ -35,7 +35,7 @@ pub struct ValueMark {
 
 /// What the height of a bar represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BarHeight {
+pub enum BarHeightMode {
     /// The number of values.
     Count,
     /// The bin's fraction of all values in its distribution. Use it to compare distributions with
@@ -53,7 +53,7 @@ pub struct HistogramChart {
     bin_centers: Vec<f64>,
     series: Vec<HistogramSeries>,
     marks: Vec<ValueMark>,
-    height: BarHeight,
+    height: BarHeightMode,
 }
 
 impl HistogramChart {
@@ -68,12 +68,16 @@ impl HistogramChart {
         axis: ChartAxis,
         edges: Vec<f64>,
         series: Vec<HistogramSeries>,
-        height: BarHeight,
+        height: BarHeightMode,
     ) -> Result<Self, ChartError> {
         check_ascending("bin edges", &edges)?;
         if let (ScaleKind::Log, Some(&value)) = (axis.kind, edges.first().filter(|e| **e <= 0.0)) {
             let needed = "above zero on a logarithmic axis";
-            return Err(ChartError::InvalidValue { what: "first bin edge".into(), needed, value });
+            return Err(ChartError::InvalidValue {
+                subject: "first bin edge".into(),
+                needed,
+                value,
+            });
         }
         for s in &series {
             check_length(&s.label, s.counts.len(), edges.len().saturating_sub(1))?;
@@ -84,8 +88,10 @@ impl HistogramChart {
         };
         let bin_centers = edges.windows(2).map(middle).collect();
         let y_axis = match height {
-            BarHeight::Count => ChartAxis::linear("requests per bin", AxisQuantity::Count),
-            BarHeight::Fraction => ChartAxis::linear("share of requests", AxisQuantity::Fraction),
+            BarHeightMode::Count => ChartAxis::linear("requests per bin", AxisQuantity::Count),
+            BarHeightMode::Fraction => {
+                ChartAxis::linear("share of requests", AxisQuantity::Fraction)
+            }
         };
         let (title, marks) = (title.to_owned(), Vec::new());
         Ok(Self { title, x_axis: axis, y_axis, edges, bin_centers, series, marks, height })
@@ -100,15 +106,15 @@ impl HistogramChart {
     fn bar_value(&self, s: &HistogramSeries, bin: usize) -> f64 {
         let total: u64 = s.counts.iter().sum();
         match self.height {
-            BarHeight::Count => s.counts[bin] as f64,
-            BarHeight::Fraction if total == 0 => 0.0,
-            BarHeight::Fraction => s.counts[bin] as f64 / total as f64,
+            BarHeightMode::Count => s.counts[bin] as f64,
+            BarHeightMode::Fraction if total == 0 => 0.0,
+            BarHeightMode::Fraction => s.counts[bin] as f64 / total as f64,
         }
     }
 
     fn bar_values(&self, s: &HistogramSeries) -> Vec<f64> {
         let total: u64 = s.counts.iter().sum();
-        let unit = if self.height == BarHeight::Fraction { total.max(1) as f64 } else { 1.0 };
+        let unit = if self.height == BarHeightMode::Fraction { total.max(1) as f64 } else { 1.0 };
         s.counts.iter().map(|c| *c as f64 / unit).collect()
     }
 
@@ -291,8 +297,8 @@ impl Chart for HistogramChart {
             .map(|(n, s)| {
                 let count = AxisQuantity::Count.format_value(s.counts[i] as f64);
                 let value = match self.height {
-                    BarHeight::Count => count,
-                    BarHeight::Fraction => {
+                    BarHeightMode::Count => count,
+                    BarHeightMode::Fraction => {
                         format!(
                             "{} ({count})",
                             AxisQuantity::Fraction.format_value(self.bar_value(s, i))
@@ -335,7 +341,7 @@ mod tests {
     use super::super::scene::estimate_text_width;
     use super::*;
 
-    fn two_series_histogram(height: BarHeight) -> HistogramChart {
+    fn two_series_histogram(height: BarHeightMode) -> HistogramChart {
         let edges = (0..=10).map(|i| 100.0 * 2f64.powi(i)).collect();
         let spread = |n: usize, counts: [u64; 10]| HistogramSeries {
             label: ["A", "B"][n].into(),
@@ -350,13 +356,13 @@ mod tests {
 
     #[test]
     fn empty_bins_at_the_ends_are_not_shown() {
-        let [lo, hi] = two_series_histogram(BarHeight::Count).x_domain();
+        let [lo, hi] = two_series_histogram(BarHeightMode::Count).x_domain();
         assert!((lo - 400.0).abs() < 1e-9 && (hi - 25_600.0).abs() < 1e-9);
     }
 
     #[test]
     fn fraction_mode_normalizes_each_series() {
-        let c = two_series_histogram(BarHeight::Fraction);
+        let c = two_series_histogram(BarHeightMode::Fraction);
         let view =
             Viewport { cursor: Some(ChartCursor { x: 1000.0, y: None }), ..Viewport::default() };
         let f = c.draw(&view, ChartSize::new(400.0, 200.0), &estimate_text_width);
@@ -375,7 +381,7 @@ mod tests {
             label: "a group of clients".into(),
             colour: ColourName::Text,
         };
-        let c = two_series_histogram(BarHeight::Count)
+        let c = two_series_histogram(BarHeightMode::Count)
             .with_mark(mark(1000.0))
             .with_mark(mark(1100.0))
             .with_mark(mark(20_000.0));
@@ -398,9 +404,13 @@ mod tests {
     #[test]
     fn rejects_invalid_edges_and_draws_empty_histogram() {
         let axis = || ChartAxis::log("latency", AxisQuantity::Micros);
-        assert!(HistogramChart::new("", axis(), vec![0.0, 1.0], vec![], BarHeight::Count).is_err());
-        assert!(HistogramChart::new("", axis(), vec![2.0, 1.0], vec![], BarHeight::Count).is_err());
-        let c = HistogramChart::new("", axis(), vec![], vec![], BarHeight::Count).unwrap();
+        assert!(
+            HistogramChart::new("", axis(), vec![0.0, 1.0], vec![], BarHeightMode::Count).is_err()
+        );
+        assert!(
+            HistogramChart::new("", axis(), vec![2.0, 1.0], vec![], BarHeightMode::Count).is_err()
+        );
+        let c = HistogramChart::new("", axis(), vec![], vec![], BarHeightMode::Count).unwrap();
         let view =
             Viewport { cursor: Some(ChartCursor { x: 2.0, y: None }), ..Viewport::default() };
         let f = c.draw(&view, ChartSize::new(300.0, 200.0), &estimate_text_width);
@@ -410,7 +420,7 @@ mod tests {
     #[test]
     fn zoom_rescales_y_axis_to_visible_bins() {
         let view = Viewport { x_range: Some([400.0, 3000.0]), ..Viewport::default() };
-        let f = two_series_histogram(BarHeight::Count).draw(
+        let f = two_series_histogram(BarHeightMode::Count).draw(
             &view,
             ChartSize::new(400.0, 200.0),
             &estimate_text_width,

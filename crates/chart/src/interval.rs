@@ -60,7 +60,7 @@ impl IntervalChart {
             if !(lo.is_finite() && hi.is_finite() && lo <= r.value && r.value <= hi) {
                 let needed = "inside a finite interval";
                 return Err(ChartError::InvalidValue {
-                    what: r.label.clone(),
+                    subject: r.label.clone(),
                     needed,
                     value: r.value,
                 });
@@ -69,7 +69,7 @@ impl IntervalChart {
         let ends = margins.into_iter().flatten().chain([reference]);
         if let Some(value) = ends.into_iter().find(|v| !v.is_finite()) {
             return Err(ChartError::InvalidValue {
-                what: "reference or margin".into(),
+                subject: "reference or margin".into(),
                 needed: "finite",
                 value,
             });
@@ -220,7 +220,7 @@ impl Chart for IntervalChart {
             let up = |x: f64| [PixelPoint::new(x, y - cap), PixelPoint::new(x, y + cap)];
             let ends = vec![[PixelPoint::new(a, y), PixelPoint::new(b, y)], up(a), up(b)];
             data.push(SceneItem::Segments { ends, stroke: Stroke::solid(r.colour, 2.0) });
-            let points = vec![frame.to_point(r.value, i as f64 + rows.middle)];
+            let points = vec![frame.to_pixel_point(r.value, i as f64 + rows.middle)];
             let fill = Fill::solid(r.colour);
             data.push(SceneItem::Markers {
                 points,
@@ -399,12 +399,12 @@ mod tests {
     #[test]
     fn legend_lists_each_verdict_marker_once() {
         let legend = sample_chart().legend();
-        let signs: Vec<_> = legend
+        let marker_entries: Vec<_> = legend
             .iter()
             .filter(|e| e.symbol == LegendSymbol::Marker(MarkerShape::TriangleUp))
             .collect();
-        assert_eq!(signs.len(), 1, "{legend:?}");
-        assert_eq!(signs[0].label, "faster");
+        assert_eq!(marker_entries.len(), 1, "{legend:?}");
+        assert_eq!(marker_entries[0].label, "faster");
     }
 
     #[test]

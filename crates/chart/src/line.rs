@@ -100,7 +100,7 @@ impl LineChart {
     }
 
     /// Adds a series with the next colour. Values may be missing.
-    pub fn with_values(
+    pub fn with_series_from_values(
         self,
         label: &str,
         values: impl IntoIterator<Item = Option<f64>>,
@@ -129,7 +129,7 @@ impl LineChart {
     }
 
     /// Extends the y axis to include these values, so that several charts have the same scale.
-    pub fn with_min_y_range(mut self, span: Option<[f64; 2]>) -> Self {
+    pub fn with_y_range_including(mut self, span: Option<[f64; 2]>) -> Self {
         self.min_y_range = span;
         self
     }
@@ -151,8 +151,8 @@ impl LineChart {
 
     /// Interrupts the lines at these ascending indices into `x`, because the values on either side
     /// are not comparable.
-    pub fn with_breaks(mut self, breaks: Vec<usize>) -> Self {
-        self.breaks = breaks;
+    pub fn with_breaks(mut self, break_indices: Vec<usize>) -> Self {
+        self.breaks = break_indices;
         self
     }
 
@@ -328,7 +328,8 @@ impl Chart for LineChart {
         );
         let mut scene = Scene::new(size);
         let mut unclipped = Vec::new();
-        let mut data = self.annotations.draw(&frame, measure, false, &mut unclipped);
+        let mut data =
+            self.annotations.draw_highlights_and_lanes(&frame, measure, false, &mut unclipped);
         for (_, s) in self.visible_series(view) {
             match &s.band {
                 Some(band) if self.has_error_bars => {
@@ -407,7 +408,7 @@ impl Chart for LineChart {
         axis::draw_crosshair(&snapped, frame, &position_label, size, measure, &mut scene.items);
         if frame.x.contains(self.x[i]) {
             for (n, s) in self.visible_series(view) {
-                let p = frame.to_point(self.x[i], s.y[i]);
+                let p = frame.to_pixel_point(self.x[i], s.y[i]);
                 if p.is_drawable() && frame.plot.contains(p) {
                     let (points, fill) = (vec![p], Fill::solid(s.colour));
                     scene.items.push(SceneItem::Markers {

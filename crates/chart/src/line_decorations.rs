@@ -14,9 +14,9 @@ const MARKER_SPACING_PX: f64 = 110.0;
 pub(super) fn spaced_marker_positions(
     points: &[PixelPoint],
     frame: &PlotFrame,
-    n: usize,
+    series_index: usize,
 ) -> Vec<PixelPoint> {
-    let mut next = frame.plot.x + 14.0 + MARKER_SPACING_PX * (n % 7) as f64 / 7.0;
+    let mut next = frame.plot.x + 14.0 + MARKER_SPACING_PX * (series_index % 7) as f64 / 7.0;
     let mut out = Vec::new();
     for p in points.iter().filter(|p| p.is_drawable()) {
         if p.x >= next {
@@ -54,7 +54,7 @@ pub(super) fn error_bar_segments(
 ) -> Vec<[PixelPoint; 2]> {
     let mut out = Vec::new();
     for (x, (low, high)) in x.iter().zip(low.iter().zip(high.iter())) {
-        let [a, b] = [frame.to_point(*x, *low), frame.to_point(*x, *high)];
+        let [a, b] = [frame.to_pixel_point(*x, *low), frame.to_pixel_point(*x, *high)];
         if a.is_drawable() && b.is_drawable() {
             let cap =
                 |p: PixelPoint| [PixelPoint::new(p.x - 3.0, p.y), PixelPoint::new(p.x + 3.0, p.y)];

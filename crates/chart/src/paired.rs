@@ -54,16 +54,16 @@ impl PairedPeriodsChart {
         check_ascending("start of the periods", &starts)?;
         for (i, p) in periods.iter().enumerate() {
             if p.variant > 1 {
-                let what = format!("variant of period {}", i + 1);
+                let subject = format!("variant of period {}", i + 1);
                 return Err(ChartError::InvalidValue {
-                    what,
+                    subject,
                     needed: "0 or 1",
                     value: p.variant as f64,
                 });
             }
             if !p.value.is_finite() && p.exclusion_reason.is_none() {
-                let what = format!("value of period {}", i + 1);
-                return Err(ChartError::InvalidValue { what, needed: "finite", value: p.value });
+                let subject = format!("value of period {}", i + 1);
+                return Err(ChartError::InvalidValue { subject, needed: "finite", value: p.value });
             }
         }
         let x_axis = ChartAxis::linear("time since the experiment began", AxisQuantity::Elapsed);
@@ -75,8 +75,8 @@ impl PairedPeriodsChart {
     }
 
     /// The other period of the same pair, if neither is excluded.
-    fn other_period_of_pair(&self, i: usize) -> Option<&PeriodPoint> {
-        let p = &self.periods[i];
+    fn other_period_of_pair(&self, period_index: usize) -> Option<&PeriodPoint> {
+        let p = &self.periods[period_index];
         self.periods.iter().find(|o| {
             o.pair == p.pair
                 && o.variant != p.variant
@@ -173,7 +173,11 @@ impl Chart for PairedPeriodsChart {
         let (frame, axis_items) =
             axis::layout_xy_axes(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
         let project = |p: &PeriodPoint| {
-            if log && p.value <= 0.0 { PixelPoint::BREAK } else { frame.to_point(p.start, p.value) }
+            if log && p.value <= 0.0 {
+                PixelPoint::BREAK
+            } else {
+                frame.to_pixel_point(p.start, p.value)
+            }
         };
         let mut data = Vec::new();
         if view.hidden_series.is_empty() {

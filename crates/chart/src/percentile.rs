@@ -32,8 +32,12 @@ pub struct PercentileCurve {
 }
 
 /// The highest rank with at least `min_samples_above` of the `n` samples above it.
-pub fn max_reliable_rank(n: u64, min_samples_above: u64) -> f64 {
-    if n == 0 { 0.0 } else { (1.0 - min_samples_above as f64 / n as f64).max(0.0) }
+pub fn max_reliable_rank(sample_count: u64, min_samples_above: u64) -> f64 {
+    if sample_count == 0 {
+        0.0
+    } else {
+        (1.0 - min_samples_above as f64 / sample_count as f64).max(0.0)
+    }
 }
 
 /// A chart of latency over percentile rank.
@@ -71,8 +75,8 @@ impl PercentileChart {
             }
             for end in c.ranks.first().iter().chain(c.ranks.last().iter()) {
                 if !(0.0..1.0).contains(*end) {
-                    let (what, needed) = (format!("{} (rank)", c.label), "from 0 to below 1");
-                    return Err(ChartError::InvalidValue { what, needed, value: **end });
+                    let (subject, needed) = (format!("{} (rank)", c.label), "from 0 to below 1");
+                    return Err(ChartError::InvalidValue { subject, needed, value: **end });
                 }
             }
         }
@@ -283,7 +287,7 @@ impl Chart for PercentileChart {
         let Some(cursor) = view.cursor else { return scene };
         for (n, c) in self.visible_curves(view) {
             let Some(i) = index_at_rank(c, cursor.x) else { continue };
-            let p = frame.to_point(cursor.x, c.values[i]);
+            let p = frame.to_pixel_point(cursor.x, c.values[i]);
             if p.is_drawable() && frame.plot.contains(p) {
                 let colour =
                     if c.ranks[i] > c.max_reliable_rank { ColourName::Muted } else { c.colour };

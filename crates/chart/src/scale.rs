@@ -145,7 +145,7 @@ pub struct PlotFrame {
 
 impl PlotFrame {
     /// The position of a pair of values.
-    pub fn to_point(&self, x: f64, y: f64) -> PixelPoint {
+    pub fn to_pixel_point(&self, x: f64, y: f64) -> PixelPoint {
         PixelPoint::new(self.x.to_px(x), self.y.to_px(y))
     }
 }

@@ -59,7 +59,7 @@ impl TimelineChart {
             if !(span.from.is_finite() && end.is_finite() && span.from <= end) {
                 let needed = "finite and not before the start";
                 return Err(ChartError::InvalidValue {
-                    what: span.text.clone(),
+                    subject: span.text.clone(),
                     needed,
                     value: end,
                 });
@@ -67,7 +67,7 @@ impl TimelineChart {
             if span.row >= rows.len() {
                 let value = span.row as f64;
                 return Err(ChartError::InvalidValue {
-                    what: span.text.clone(),
+                    subject: span.text.clone(),
                     needed: "a row",
                     value,
                 });

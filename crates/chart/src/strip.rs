@@ -14,7 +14,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// A group of clients, for example those of one node. Groups are the chart's series.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ClientGroup {
+pub struct StripClientGroup {
     pub label: String,
     pub colour: ColourName,
 }
@@ -38,7 +38,7 @@ pub struct StripClient {
 
 /// The dot under the cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct HitDot {
+pub struct DotAtCursor {
     /// Index of the row.
     pub strip: usize,
     /// Index of the client.
@@ -49,7 +49,7 @@ pub struct HitDot {
 pub struct StripChart {
     title: String,
     x_axis: ChartAxis,
-    groups: Vec<ClientGroup>,
+    groups: Vec<StripClientGroup>,
     clients: Vec<StripClient>,
     strips: Vec<StripRow>,
     /// Clients that are highlighted.
@@ -67,7 +67,7 @@ impl StripChart {
     pub fn new(
         title: &str,
         axis: ChartAxis,
-        groups: Vec<ClientGroup>,
+        groups: Vec<StripClientGroup>,
         clients: Vec<StripClient>,
         strips: Vec<StripRow>,
     ) -> Result<Self, ChartError> {
@@ -75,9 +75,9 @@ impl StripChart {
             check_length(&s.label, s.means.len(), clients.len())?;
         }
         if let Some(e) = clients.iter().find(|e| e.group >= groups.len()) {
-            let what = format!("{} (group)", e.label);
+            let subject = format!("{} (group)", e.label);
             return Err(ChartError::InvalidValue {
-                what,
+                subject,
                 needed: "the number of a group",
                 value: e.group as f64,
             });
@@ -87,8 +87,8 @@ impl StripChart {
     }
 
     /// Highlights these clients, given by their indices.
-    pub fn with_highlighted(mut self, highlighted: Vec<usize>) -> Self {
-        self.highlighted = highlighted;
+    pub fn with_highlighted(mut self, client_indices: Vec<usize>) -> Self {
+        self.highlighted = client_indices;
         self
     }
 
@@ -129,10 +129,10 @@ impl StripChart {
     }
 
     /// The dot nearest to the cursor, if it is near enough.
-    pub fn hit_test(&self, view: &Viewport, frame: &PlotFrame) -> Option<HitDot> {
+    pub fn dot_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<DotAtCursor> {
         let c = view.cursor?;
         let row = (c.y?.floor() as usize).min(self.strips.len().checked_sub(1)?);
-        let at = frame.to_point(c.x, c.y?);
+        let at = frame.to_pixel_point(c.x, c.y?);
         let distance = |p: &PixelPoint| (p.x - at.x).hypot(p.y - at.y);
         let (dots, _) = self.layout_dots(row, view, frame);
         let (client, p) = dots
@@ -140,7 +140,7 @@ impl StripChart {
             .enumerate()
             .filter(|(_, p)| p.is_drawable())
             .min_by(|a, b| distance(a.1).total_cmp(&distance(b.1)))?;
-        (distance(p) <= HIT_RADIUS_PX).then_some(HitDot { strip: row, client })
+        (distance(p) <= HIT_RADIUS_PX).then_some(DotAtCursor { strip: row, client })
     }
 
     /// The clients in a row with their values, in ascending order.
@@ -183,7 +183,7 @@ impl CursorNavigation for StripChart {
         step: CursorStep,
     ) -> Option<ChartCursor> {
         let rows = self.strips.len();
-        let hit = self.hit_test(view, frame);
+        let hit = self.dot_at_cursor(view, frame);
         let row = hit.map_or(0, |h| h.strip);
         let row = match step {
             CursorStep::Up => row.saturating_sub(1),
@@ -234,7 +234,7 @@ impl Chart for StripChart {
     }
 
     fn legend(&self) -> Vec<LegendEntry> {
-        let entry = |(i, g): (usize, &ClientGroup)| LegendEntry {
+        let entry = |(i, g): (usize, &StripClientGroup)| LegendEntry {
             label: g.label.clone(),
             colour: g.colour,
             symbol: LegendSymbol::Marker(MarkerShape::for_series(i)),
@@ -244,7 +244,7 @@ impl Chart for StripChart {
     }
 
     fn item_index_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<usize> {
-        self.hit_test(view, frame).map(|hit| hit.client)
+        self.dot_at_cursor(view, frame).map(|hit| hit.client)
     }
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
@@ -299,7 +299,7 @@ impl Chart for StripChart {
     ) -> Scene {
         let mut scene = Scene::new(size);
         axis::draw_selection(view, frame, &mut scene.items);
-        let Some(hit) = self.hit_test(view, frame) else {
+        let Some(hit) = self.dot_at_cursor(view, frame) else {
             if let Some(c) = view.cursor {
                 axis::draw_crosshair(
                     view,
@@ -335,14 +335,20 @@ impl Chart for StripChart {
                 let text = format!("{} {v}", self.clients[hit.client].label);
                 let y =
                     if p.y + 30.0 > size.height { p.y - radius - 22.0 } else { p.y + radius + 5.0 };
-                axis::draw_badge(PixelPoint::new(p.x, y), &text, size, measure, &mut scene.items);
+                axis::draw_label_badge(
+                    PixelPoint::new(p.x, y),
+                    &text,
+                    size,
+                    measure,
+                    &mut scene.items,
+                );
             }
         }
         scene
     }
 
     fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout {
-        let Some(hit) = self.hit_test(view, frame) else { return CursorReadout::default() };
+        let Some(hit) = self.dot_at_cursor(view, frame) else { return CursorReadout::default() };
         let client = &self.clients[hit.client];
         let reading = |s: &StripRow| ReadoutValue {
             series: None,
@@ -383,7 +389,7 @@ mod tests {
 
     fn sample_chart() -> StripChart {
         let groups = ["n1", "n2"]
-            .map(|l| ClientGroup { label: l.into(), colour: ColourName::for_series(0) })
+            .map(|l| StripClientGroup { label: l.into(), colour: ColourName::for_series(0) })
             .to_vec();
         let clients: Vec<_> = (0..50)
             .map(|i| StripClient { label: format!("e{i}"), group: usize::from(i % 3 == 0) })
@@ -414,11 +420,14 @@ mod tests {
             for (client, p) in dots.iter().enumerate() {
                 view.cursor =
                     Some(ChartCursor { x: frame.x.to_value(p.x), y: Some(frame.y.to_value(p.y)) });
-                assert_eq!(c.hit_test(&view, &frame), Some(HitDot { strip: row, client }));
+                assert_eq!(
+                    c.dot_at_cursor(&view, &frame),
+                    Some(DotAtCursor { strip: row, client })
+                );
             }
         }
         view.cursor = Some(ChartCursor { x: frame.x.to_value(frame.plot.x + 1.0), y: Some(0.01) });
-        assert_eq!(c.hit_test(&view, &frame), None);
+        assert_eq!(c.dot_at_cursor(&view, &frame), None);
     }
 
     #[test]
@@ -429,7 +438,7 @@ mod tests {
         let mut seen = Vec::new();
         for _ in 0..50 {
             view.cursor = c.step_cursor(&view, &frame, CursorStep::Next);
-            seen.push(c.hit_test(&view, &frame).unwrap().client);
+            seen.push(c.dot_at_cursor(&view, &frame).unwrap().client);
         }
         let values: Vec<f64> = seen.iter().map(|e| c.strips[0].means[*e]).collect();
         assert!(values.windows(2).all(|w| w[0] <= w[1]), "{values:?}");
@@ -437,7 +446,7 @@ mod tests {
         seen.dedup();
         assert_eq!(seen.len(), 50);
         view.cursor = c.step_cursor(&view, &frame, CursorStep::Down);
-        assert_eq!(c.hit_test(&view, &frame).unwrap().strip, 1);
+        assert_eq!(c.dot_at_cursor(&view, &frame).unwrap().strip, 1);
     }
 
     #[test]
@@ -464,7 +473,7 @@ mod tests {
             Viewport { cursor: Some(ChartCursor { x: 2.0, y: Some(0.5) }), ..Viewport::default() };
         let frame = drawn_frame(&c, &view);
         assert_eq!(
-            (c.hit_test(&view, &frame), c.step_cursor(&view, &frame, CursorStep::Down)),
+            (c.dot_at_cursor(&view, &frame), c.step_cursor(&view, &frame, CursorStep::Down)),
             (None, None)
         );
     }

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use base64::Engine as _;
 
 use super::bitmap::encode_bmp;
-use super::colour::{ColourName, Fill, Palette};
+use super::colour::{ColourName, ColourPalette, Fill};
 use super::scene::{
     MarkerShape, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, StrokeWidth, TextAnchor,
     TextBaseline, TextLabel, TextSize,
@@ -14,7 +14,12 @@ use super::scene::{
 
 /// The scene as an SVG document with a background. `title` and `description` are for screen
 /// readers.
-pub fn render_document(scene: &Scene, palette: &Palette, title: &str, description: &str) -> String {
+pub fn render_document(
+    scene: &Scene,
+    palette: &ColourPalette,
+    title: &str,
+    description: &str,
+) -> String {
     let mut w = SvgWriter {
         out: String::new(),
         color_source: ColorSource::Palette(palette),
@@ -103,7 +108,7 @@ fn document_hash(title: &str, description: &str, scene: &Scene) -> u32 {
 /// Where colours come from.
 enum ColorSource<'a> {
     /// Written as values.
-    Palette(&'a Palette),
+    Palette(&'a ColourPalette),
     /// The page's CSS properties.
     CssProperties,
 }
@@ -306,13 +311,19 @@ impl SvgWriter<'_> {
         match self.color_source {
             ColorSource::Palette(palette) => self.write_bmp_image(rect, raster, palette, ""),
             ColorSource::CssProperties => {
-                self.write_bmp_image(rect, raster, &Palette::light(), " class=\"on-light\"");
-                self.write_bmp_image(rect, raster, &Palette::dark(), " class=\"on-dark\"");
+                self.write_bmp_image(rect, raster, &ColourPalette::light(), " class=\"on-light\"");
+                self.write_bmp_image(rect, raster, &ColourPalette::dark(), " class=\"on-dark\"");
             }
         }
     }
 
-    fn write_bmp_image(&mut self, rect: Rect, raster: &Raster, palette: &Palette, class: &str) {
+    fn write_bmp_image(
+        &mut self,
+        rect: Rect,
+        raster: &Raster,
+        palette: &ColourPalette,
+        class: &str,
+    ) {
         let Some(bytes) = encode_bmp(raster, palette) else { return };
         let data = base64::engine::general_purpose::STANDARD.encode(bytes);
         let (x, y, w, h) = (
@@ -406,7 +417,7 @@ mod tests {
     fn render_items(items: Vec<SceneItem>) -> String {
         let mut scene = Scene::new(ChartSize::new(100.0, 50.0));
         scene.items = items;
-        render_document(&scene, &Palette::light(), "A <title> & \"more\"", "It's a 'test'")
+        render_document(&scene, &ColourPalette::light(), "A <title> & \"more\"", "It's a 'test'")
     }
 
     fn text_item(text: &str) -> SceneItem {
@@ -531,11 +542,11 @@ mod tests {
     #[test]
     fn bmp_has_expected_size_and_bottom_up_rows() {
         let raster = Raster { width: 1, height: 2, levels: vec![255, 0] };
-        let b = encode_bmp(&raster, &Palette::light()).unwrap();
+        let b = encode_bmp(&raster, &ColourPalette::light()).unwrap();
         assert_eq!((b.len(), &b[..2]), (122 + 8, &b"BM"[..]));
         assert_eq!((b[125], b[129]), (0, 255), "the lower row comes first, and is empty");
         assert_eq!(
-            encode_bmp(&Raster { width: 2, height: 2, levels: vec![1] }, &Palette::light()),
+            encode_bmp(&Raster { width: 2, height: 2, levels: vec![1] }, &ColourPalette::light()),
             None
         );
     }

@@ -45,9 +45,12 @@ pub fn beeswarm_offsets(xs: &[f64], radius: f64, half_height: f64) -> Vec<f64> {
 
 /// A radius, from 2 to 4.5, at which `n` dots over `length` pixels are likely to fit into `height`
 /// pixels.
-pub fn dot_radius(n: usize, length: f64, height: f64) -> f64 {
+pub fn dot_radius(dot_count: usize, length: f64, height: f64) -> f64 {
     // Assumes that most dots are within a tenth of the axis.
-    (0.1 * length * height / (4.0 * n.max(1) as f64)).sqrt().clamp(2.0, 4.5).min(height / 2.0)
+    (0.1 * length * height / (4.0 * dot_count.max(1) as f64))
+        .sqrt()
+        .clamp(2.0, 4.5)
+        .min(height / 2.0)
 }
 
 #[cfg(test)]

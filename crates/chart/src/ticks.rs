@@ -84,8 +84,8 @@ fn multiples_in_domain([lo, hi]: [f64; 2], step: f64) -> Vec<f64> {
 }
 
 /// Widens the domain to whole steps, about `n` of them, for a linear axis.
-pub fn nice_linear_domain(quantity: AxisQuantity, [lo, hi]: [f64; 2], n: f64) -> [f64; 2] {
-    let s = nice_step(quantity, (hi - lo) / n.max(1.0));
+pub fn nice_linear_domain(quantity: AxisQuantity, [lo, hi]: [f64; 2], step_count: f64) -> [f64; 2] {
+    let s = nice_step(quantity, (hi - lo) / step_count.max(1.0));
     [(lo / s + 1e-9).floor() * s, (hi / s - 1e-9).ceil() * s]
 }
 
@@ -107,10 +107,10 @@ pub fn nice_log_domain([lo, hi]: [f64; 2]) -> [f64; 2] {
 }
 
 /// Powers of ten times the factors, within the domain. Only every `every`-th decade is used.
-fn log_tick_values([lo, hi]: [f64; 2], factors: &[f64], every: i32) -> Vec<f64> {
+fn log_tick_values([lo, hi]: [f64; 2], factors: &[f64], decade_stride: i32) -> Vec<f64> {
     let (a, b) = (lo.log10().floor() as i32, hi.log10().ceil() as i32);
     (a..=b)
-        .filter(|k| k.rem_euclid(every) == 0)
+        .filter(|k| k.rem_euclid(decade_stride) == 0)
         .flat_map(|k| factors.iter().map(move |f| f * 10f64.powi(k)))
         .filter(|v| *v >= lo * (1.0 - 1e-9) && *v <= hi * (1.0 + 1e-9))
         .collect()

@@ -49,13 +49,13 @@ pub struct Viewport {
 }
 
 impl Viewport {
-    pub fn is_series_visible(&self, n: usize) -> bool {
-        !self.hidden_series.contains(&n)
+    pub fn is_series_visible(&self, series_index: usize) -> bool {
+        !self.hidden_series.contains(&series_index)
     }
 
     /// The part of `full` that is shown.
-    pub fn visible_domain(&self, full: [f64; 2]) -> [f64; 2] {
-        self.x_range.unwrap_or(full)
+    pub fn visible_domain(&self, full_domain: [f64; 2]) -> [f64; 2] {
+        self.x_range.unwrap_or(full_domain)
     }
 
     /// Whether changing to `other` requires redrawing the data, not only the overlay.

@@ -132,7 +132,7 @@ pub struct TransportError(pub String);
 
 /// One message of an event stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StreamItem {
+pub enum EventStreamItem {
     /// The stream is open.
     Open,
     /// A text message, and when it arrived.
@@ -202,13 +202,13 @@ pub const EXTERNAL_FAULT_TIMEOUT: Micros = Micros(30_000_000);
 /// Injects faults that the protocol does not define, for example by running commands.
 pub trait FaultInjector: Debug {
     /// Whether the fault can be undone. `None` if there is no fault of this name.
-    fn can_undo(&self, name: &str) -> Option<bool>;
+    fn can_undo(&self, fault_name: &str) -> Option<bool>;
 
     /// Injects the fault at a node of the plan, or with `undo` ends it. Returns an error message if
     /// that fails or takes longer than [`EXTERNAL_FAULT_TIMEOUT`].
     fn inject_or_undo<'a>(
         &'a self,
-        name: &'a str,
+        fault_name: &'a str,
         node: &'a NodeConfig,
         undo: bool,
     ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>>;
@@ -238,7 +238,7 @@ pub trait EventStream {
     ///
     /// # Errors
     /// When the stream has ended. Further calls are not allowed.
-    fn next(&mut self) -> impl Future<Output = Result<StreamItem, TransportError>>;
+    fn next(&mut self) -> impl Future<Output = Result<EventStreamItem, TransportError>>;
 }
 
 /// A future's output, or `None` if it takes longer than `timeout`.

@@ -364,11 +364,12 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         })
         .await;
         if shared.plan.verify {
-            self.await_overdue_events().await;
+            self.wait_for_outstanding_events().await;
         }
         shared.run_periodic_tasks();
         shared.recorder.borrow_mut().expire_pending_timings(Micros::MAX);
-        with_timeout(&shared.clock, Micros(1_500_000), shared.fetch_all_statuses(false)).await;
+        with_timeout(&shared.clock, Micros(1_500_000), shared.find_leader_from_statuses(false))
+            .await;
         // Stop also ends the check, after a short time. Keys that were not read by then are
         // unchecked.
         let stop_deadline = async {
@@ -382,7 +383,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
     /// Waits for missing events until the request timeout, so that a late event is not mistaken for
     /// a lost one.
-    async fn await_overdue_events(&self) {
+    async fn wait_for_outstanding_events(&self) {
         let shared = &self.shared;
         let end = shared.clock.now() + shared.plan.load.timeout;
         while shared.ledger.borrow().has_outstanding_events() {
@@ -398,7 +399,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let controls = self.controls.take();
         let handle_controls = async {
             if let Some(controls) = controls {
-                self.shared.handle_controls(controls).await;
+                self.shared.execute_user_actions(controls).await;
             }
         };
         join(self.run_load(), join(self.shared.run_planned_faults(), handle_controls)).await;
@@ -491,7 +492,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// # Errors
     /// If a leader is only known at an origin to which no requests may go.
     pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
-        let leader = self.fetch_all_statuses(false).await;
+        let leader = self.find_leader_from_statuses(false).await;
         let untrusted_leaders = self.trust.borrow().untrusted_leaders().to_vec();
         if leader.is_none() && !untrusted_leaders.is_empty() {
             return Err(RunStartError::Untrusted(untrusted_leaders));

@@ -12,7 +12,7 @@ use crate::cluster::topology::ClusterTopology;
 use crate::cluster::trust::OriginTrust;
 use crate::cluster::unreachable_nodes::UnreachableNodes;
 use crate::consistency::history::OperationHistory;
-use crate::events::ledger::EventLedger;
+use crate::events::ledger::EventDeliveryLedger;
 use crate::load::parking::ClientParking;
 use crate::load::permits::PermitPool;
 use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
@@ -25,7 +25,7 @@ use fwit_plan::protocol::Protocol;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
-use fwit_stats::error_groups::ErrorKey;
+use fwit_stats::error_groups::ErrorGroupKey;
 
 /// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
 /// until the server sends another one.
@@ -50,7 +50,7 @@ pub struct SharedRunState<T, C> {
     /// The recorded measurements.
     pub recorder: RefCell<Recorder>,
     /// Events published and received.
-    pub ledger: RefCell<EventLedger>,
+    pub ledger: RefCell<EventDeliveryLedger>,
     /// Writes and reads, for the checks.
     pub history: RefCell<OperationHistory>,
     /// Nodes that clients have abandoned, if the protocol has no leader.
@@ -125,7 +125,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             topology: RefCell::new(topology),
             trust: RefCell::new(OriginTrust::new(&plan.cluster, restricts_origins)),
             permits: slots,
-            ledger: RefCell::new(EventLedger::new(0, plan.subscribers, plan.load.timeout)),
+            ledger: RefCell::new(EventDeliveryLedger::new(0, plan.subscribers, plan.load.timeout)),
             history: RefCell::new(OperationHistory::new(
                 plan.verify,
                 resends,
@@ -153,7 +153,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             plan,
         };
         let Plan { subscribers, load, .. } = &shared.plan;
-        shared.ledger.replace(EventLedger::new(shared.max_clients(), *subscribers, load.timeout));
+        shared.ledger.replace(EventDeliveryLedger::new(
+            shared.max_clients(),
+            *subscribers,
+            load.timeout,
+        ));
         shared.start_load();
         shared
     }
@@ -167,7 +171,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.leadership.borrow_mut().start_load(start);
         self.timeline.borrow_mut().clear();
         self.server_metrics.borrow_mut().clear();
-        self.disturbances.borrow_mut().start_load(start, (from, to));
+        self.disturbances.borrow_mut().reset_for_load_start(start, (from, to));
         self.resource_errors.borrow_mut().clear();
         self.update_active_clients();
         let nodes = self.topology.borrow().nodes.iter().map(|node| node.name.clone()).collect();
@@ -186,23 +190,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// The leader that the status of the node `from` names by its base URL. If the plan does not
+    /// The leader that the status of `reporting_node` names by its base URL. If the plan does not
     /// have it, it is added, provided that requests may go there.
-    pub fn resolve_leader_url(&self, url: &str, from: u16) -> Option<u16> {
-        self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, from)
+    pub fn resolve_leader_url(&self, url: &str, reporting_node: u16) -> Option<u16> {
+        self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, reporting_node)
     }
 
-    /// The node at the URL to which the node `from` redirected a request. If the plan does not have
-    /// it, it is added, provided that requests may go there.
+    /// The node at the URL to which `redirecting_node` redirected a request. If the plan does not
+    /// have it, it is added, provided that requests may go there.
     pub fn resolve_redirect_target(
         &self,
         url: &str,
         path: &str,
         served_by: Option<&str>,
-        from: u16,
+        redirecting_node: u16,
     ) -> Option<u16> {
         let base = self.topology.borrow().base_url_from_response_url(url, path).ok()?;
-        self.find_or_add_leader_node(&base, served_by, from)
+        self.find_or_add_leader_node(&base, served_by, redirecting_node)
     }
 
     pub fn node_name(&self, node: u16) -> String {
@@ -214,14 +218,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         &self,
         base: &BaseUrl,
         served_by: Option<&str>,
-        from: u16,
+        reporting_node: u16,
     ) -> Option<u16> {
         // Requests to a known node use the node's own address, and not the one that was found.
         if let Some(known) = self.topology.borrow().find_node(base, served_by) {
             return self.topology.borrow().can_be_leader(known).then_some(known);
         }
         if !self.trust.borrow().is_allowed(base) {
-            self.trust.borrow_mut().record_untrusted_leader(base, &self.node_name(from));
+            self.trust.borrow_mut().record_untrusted_leader(base, &self.node_name(reporting_node));
             return None;
         }
         let (node, new) = self.topology.borrow_mut().find_or_add_node(base, served_by)?;
@@ -283,14 +287,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Counts a request that failed because this machine ran out of a resource.
-    pub(crate) fn record_resource_error(&self, message: String, issued: Micros) {
+    pub(crate) fn record_local_resource_error(&self, message: String, issued: Micros) {
         if issued >= self.windows.get().measured_from {
             *self.resource_errors.borrow_mut().entry(message).or_default() += 1;
         }
     }
 
     /// Counts a failed request among the errors.
-    pub fn record_error(&self, key: ErrorKey, client: u32, status: u16, issued: Micros) {
+    pub fn record_error(&self, key: ErrorGroupKey, client: u32, status: u16, issued: Micros) {
         let now = self.clock.now();
         let RunWindows { start, measured_from, .. } = self.windows.get();
         if issued < measured_from {

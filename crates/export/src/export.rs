@@ -6,7 +6,7 @@ use fwit_view_model::document::run;
 use fwit_view_model::library::run_file_name;
 
 use crate::error::ExportError;
-use crate::format::{ExportFormat, ExportOutput, ExportSelection};
+use crate::format::{ExportFormat, ExportSelection, RunExportFile};
 use crate::{hgrm, hlog, html, markdown, openmetrics, seconds_csv, summary_csv};
 use fwit_view_model::document;
 
@@ -20,7 +20,7 @@ pub fn export_run(
     file: &RunFile,
     view: &RunView,
     selection: &ExportSelection,
-) -> Result<ExportOutput, ExportError> {
+) -> Result<RunExportFile, ExportError> {
     if let Some(reason) = format.unavailable_reason(view) {
         return Err(ExportError::MissingData(reason));
     }
@@ -41,7 +41,7 @@ pub fn export_run(
     // The name is made from the run's name and ID, which may contain anything in a hostile file.
     let safe = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
     let name: String = name.chars().map(safe).take(120).collect();
-    Ok(ExportOutput {
+    Ok(RunExportFile {
         name: name + format.file_suffix(),
         mime: format.mime_type(),
         text: replace_control_characters(&text),

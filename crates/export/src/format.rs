@@ -122,7 +122,7 @@ impl ExportFormat {
     /// Why this run can't be exported in this format, in a sentence. `None` if it can. Only the
     /// view is needed, so that menus can call this.
     pub fn unavailable_reason(self, run: &RunView) -> Option<String> {
-        let counted = run.total.issued > 0 || run.total.cluster.sample_count() > 0;
+        let counted = run.total.issued > 0 || run.total.cluster.count_including_censored() > 0;
         match self {
             ExportFormat::HtmlReport
             | ExportFormat::Markdown
@@ -167,7 +167,7 @@ impl Default for ExportSelection {
 
 /// A file to be saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ExportOutput {
+pub struct RunExportFile {
     /// Its name, made from the run's name and ID.
     pub name: String,
     /// Its MIME type.

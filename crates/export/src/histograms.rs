@@ -6,7 +6,7 @@ use hdrhistogram::Histogram;
 
 use fwit_quantities::sample::Measure;
 use fwit_run_file::format::RunFile;
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 
 /// The latencies of the successful requests of some operations and nodes.
 #[derive(Clone, Debug)]
@@ -21,7 +21,7 @@ pub(crate) struct MergedLatencies {
 
 impl Default for MergedLatencies {
     fn default() -> MergedLatencies {
-        MergedLatencies { histogram: new_histogram(), sum_us: 0.0, max_us: 0 }
+        MergedLatencies { histogram: new_latency_histogram(), sum_us: 0.0, max_us: 0 }
     }
 }
 

@@ -12,14 +12,14 @@ use hdrhistogram::Histogram;
 use fwit_quantities::sample::Measure;
 use fwit_run_file::format::{OperationSecondStats, RunFile};
 use fwit_run_file::histogram_codec;
-use fwit_stats::sparse::{SparseHistogram, bucket_range};
+use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
 use crate::error::ExportError;
 use crate::seconds_csv::{RunPhase, phase_of_second};
 use crate::{histograms, timestamps};
 
 /// One line of the log.
-struct LogInterval {
+struct HistogramLogInterval {
     op: String,
     start_s: f64,
     length_s: f64,
@@ -87,7 +87,7 @@ fn unique_tags<'a>(ops: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, Stri
 }
 
 /// The seconds of the measured window. Empty if the run has no seconds, or none with this measure.
-fn per_second_intervals(file: &RunFile, measure: Measure) -> Vec<LogInterval> {
+fn per_second_intervals(file: &RunFile, measure: Measure) -> Vec<HistogramLogInterval> {
     let times: fn(&OperationSecondStats) -> &SparseHistogram = match measure {
         Measure::Cluster => |op| &op.cluster,
         Measure::Response => |op| &op.response,
@@ -98,7 +98,7 @@ fn per_second_intervals(file: &RunFile, measure: Measure) -> Vec<LogInterval> {
     for second in measured.filter(|s| phase_of_second(file, s.t_s) == RunPhase::Measured) {
         for (op, cell) in &second.ops {
             let Some(histogram) = sparse_to_hdr_histogram(times(cell)) else { continue };
-            out.push(LogInterval {
+            out.push(HistogramLogInterval {
                 op: op.clone(),
                 start_s: f64::from(second.t_s),
                 length_s: 1.0,
@@ -119,7 +119,7 @@ fn sparse_to_hdr_histogram(sparse: &SparseHistogram) -> Option<Histogram<u64>> {
     out.auto(true);
     for &(bucket, count) in sparse.bucket_counts() {
         // Hostile files may have values above the largest possible one.
-        let (low, _) = bucket_range(bucket);
+        let (low, _) = bucket_start_and_width(bucket);
         out.record_n(low.min(MAX_VALUE_US), u64::from(count)).ok();
     }
     Some(out)
@@ -128,10 +128,10 @@ fn sparse_to_hdr_histogram(sparse: &SparseHistogram) -> Option<Histogram<u64>> {
 /// Larger values are clamped to this: about 13 days, the largest value that `hist::decode` accepts.
 const MAX_VALUE_US: u64 = 1 << 40;
 
-fn whole_window_intervals(file: &RunFile, measure: Measure) -> Vec<LogInterval> {
+fn whole_window_intervals(file: &RunFile, measure: Measure) -> Vec<HistogramLogInterval> {
     let by_op = histograms::merge_latencies_by_key(file, measure, |op, _| Some(op.to_string()));
     let non_empty = by_op.into_iter().filter(|(_, merged)| !merged.histogram.is_empty());
-    let interval = |(op, merged): (String, histograms::MergedLatencies)| LogInterval {
+    let interval = |(op, merged): (String, histograms::MergedLatencies)| HistogramLogInterval {
         op,
         start_s: file.window.warmup_s,
         length_s: file.window.measured_s,

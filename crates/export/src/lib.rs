@@ -30,6 +30,6 @@ mod timestamps;
 
 pub use error::ExportError;
 pub use export::export_run;
-pub use format::{ExportFormat, ExportOutput, ExportSelection};
+pub use format::{ExportFormat, ExportSelection, RunExportFile};
 pub use html::render_html_report;
 pub use markdown::{escape_markdown, render_markdown};

@@ -90,7 +90,7 @@ fn render_table(table: &DocumentTable) -> String {
             .map(|head| if head.is_number { "---:" } else { "---" }.into())
             .collect(),
     );
-    let (rows, omitted) = table.brief_rows();
+    let (rows, omitted) = table.truncated_rows_and_note();
     out.extend(rows.iter().chain(&table.total).map(|row| line(row.iter().map(cell).collect())));
     out + "\n" + &omitted.unwrap_or_default()
 }

@@ -97,7 +97,7 @@ pub fn format_benchmark_for_scrape(variants: &[String], benchmark: &BenchmarkRes
         w.variant.clone_from(variant);
         let latest = benchmark.periods.iter().rfind(|period| period.variant == i);
         for (number, value) in
-            benchmark.numbers.iter().zip(latest.iter().flat_map(|period| &period.values))
+            benchmark.metrics.iter().zip(latest.iter().flat_map(|period| &period.values))
         {
             let scale = if number.unit == MetricUnit::Micros { 1e6 } else { 1.0 };
             if let Some(value) = value {
@@ -161,7 +161,7 @@ fn write_request_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
     let mut counts: BTreeMap<(&str, &str), [u64; RequestOutcome::COUNT]> = BTreeMap::new();
     let mut redirected: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     let add = |sum: &mut [u64; RequestOutcome::COUNT], counts: &OutcomeCounts| {
-        let both = sum.iter_mut().zip(counts.outcomes());
+        let both = sum.iter_mut().zip(counts.counts_by_outcome());
         both.for_each(|(a, b)| *a = a.saturating_add(b));
     };
     for entry in &file.counts {

@@ -90,7 +90,7 @@ fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Ve
     let mut op_rows = Vec::new();
     let none = OperationSecondStats::default();
     for cell in second.ops.values() {
-        totals.successes += u64::from(cell.answers);
+        totals.successes += u64::from(cell.successes);
         totals.errors += u64::from(cell.errors);
         totals.aborted += u64::from(cell.aborted);
         totals.cluster.merge(&cell.cluster);
@@ -99,7 +99,7 @@ fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Ve
     for op in ops {
         let cell = second.ops.get(*op).unwrap_or(&none);
         let mut row = leading_cells("operation", op);
-        row.extend([cell.answers, cell.errors, cell.aborted].map(|n| n.to_string()));
+        row.extend([cell.successes, cell.errors, cell.aborted].map(|n| n.to_string()));
         row.extend(latency_cells(&cell.cluster).into_iter().chain(latency_cells(&cell.response)));
         row.extend([String::new(), String::new(), String::new()]);
         op_rows.push(row);
@@ -107,7 +107,7 @@ fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Ve
     let mut row = leading_cells("run", "");
     row.extend([totals.successes, totals.errors, totals.aborted].map(|n| n.to_string()));
     let mut cluster = latency_cells(&totals.cluster);
-    if let (true, Some([p50, p99])) = (totals.cluster.is_empty(), second.given_us) {
+    if let (true, Some([p50, p99])) = (totals.cluster.is_empty(), second.reported_us) {
         // Other tools may have only percentiles by second, not a distribution.
         cluster = vec![p50.to_string(), String::new(), p99.to_string(), String::new()];
     }

@@ -44,7 +44,7 @@ pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
     let rows = rows.flat_map(|(scope, row)| {
         measures
             .iter()
-            .map(move |measure| summary_record(run, scope, row, *measure))
+            .map(move |measure| summary_row_cells(run, scope, row, *measure))
             .collect::<Vec<_>>()
     });
     csv_writer::write_csv(&header, rows)
@@ -55,7 +55,7 @@ fn percentile_column_name(p: f64) -> String {
     percentile_name(p).replace('.', "_")
 }
 
-fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) -> Vec<String> {
+fn summary_row_cells(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) -> Vec<String> {
     let summary = row.latency(measure);
     let started =
         if has_start_time(&run.file.started_at) { run.file.started_at.as_str() } else { "" };
@@ -78,7 +78,7 @@ fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) 
     out.push(if mean { format_csv_number(summary.mean_us) } else { String::new() });
     let percentiles_us = Percentile::ALL.map(|p| summary.visible_percentile_us(p));
     out.extend(percentiles_us.map(|us| us.map_or_else(String::new, |us| us.to_string())));
-    let max = summary.sample_count() > 0 && summary.has_max();
+    let max = summary.count_including_censored() > 0 && summary.has_max();
     out.push(if max { summary.max_us.to_string() } else { String::new() });
     let names = |is_wanted: &dyn Fn(Percentile) -> bool| {
         let matching =
@@ -90,7 +90,7 @@ fn summary_record(run: &RunView, scope: &str, row: &StatsRow, measure: Measure) 
     out.push(bounds.join(" "));
     out.push(
         names(&|p| {
-            percentile_visibility(p.quantile(), summary.sample_count())
+            percentile_visibility(p.quantile(), summary.count_including_censored())
                 == PercentileVisibility::Greyed
         })
         .join(" "),

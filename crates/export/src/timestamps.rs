@@ -3,11 +3,11 @@
 use fwit_view_model::run::import_source::has_start_time;
 
 /// Converts a run's timestamp to seconds since 1970. Returns `None` if the time is unknown.
-pub(crate) fn parse_epoch_seconds(started_at: &str) -> Option<f64> {
-    if !has_start_time(started_at) {
+pub(crate) fn parse_epoch_seconds(timestamp: &str) -> Option<f64> {
+    if !has_start_time(timestamp) {
         return None;
     }
-    let at: jiff::Timestamp = started_at.parse().ok()?;
+    let at: jiff::Timestamp = timestamp.parse().ok()?;
     Some(at.as_microsecond() as f64 / 1e6)
 }
 

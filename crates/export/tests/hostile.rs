@@ -148,7 +148,7 @@ fn hostile_names_are_escaped_in_every_format() {
         }
     }
     let c = build_run_comparison(&[&view, &view], &[HOSTILE_NAME.into()], Measure::Cluster);
-    let (runs, looks) = (
+    let (runs, styles) = (
         [&view, &view],
         [0, 1].map(|i| RunStyle { name: HOSTILE_NAME.into(), ..RunStyle::default_for_index(i) }),
     );
@@ -156,7 +156,7 @@ fn hostile_names_are_escaped_in_every_format() {
         comparison: &c,
         runs: &runs,
         whole_runs: &runs,
-        styles: &looks,
+        styles: &styles,
         intervals: None,
     });
     assert!(!fwit_export::render_html_report(&document).contains("<script"));

@@ -29,14 +29,14 @@ fn evaluate_in_script(plan: &Plan, snippet: &str) -> Value {
 }
 
 /// Like [`evaluate_in_script`], with an API key in the environment.
-fn evaluate_in_script_with_key(key: &str, plan: &Plan, snippet: &str) -> Value {
+fn evaluate_in_script_with_key(api_key: &str, plan: &Plan, snippet: &str) -> Value {
     let text = export_k6_script(plan).unwrap().text;
     // k6/fake.js defines what the script imports.
     let lines = text.lines().map(|line| if line.starts_with("import ") { "" } else { line });
     let code =
         lines.collect::<Vec<_>>().join("\n").replace("export default function", "function one");
     let source = format!(
-        "{}\n__ENV.FWIT_API_KEY = {key:?};\n{code}\nglobalThis.result = JSON.stringify((() => {{ {snippet} }})());",
+        "{}\n__ENV.FWIT_API_KEY = {api_key:?};\n{code}\nglobalThis.result = JSON.stringify((() => {{ {snippet} }})());",
         include_str!("k6/fake.js")
     );
     let runtime = rquickjs::Runtime::new().unwrap();

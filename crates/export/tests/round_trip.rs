@@ -34,9 +34,9 @@ fn import_text(text: &str) -> (RunFile, RunView) {
     }
 }
 
-/// Checks that the relative difference is at most `within`.
-fn assert_near(a: f64, b: f64, within: f64) {
-    assert!((a - b).abs() <= within * b.abs(), "{a} is not {b}");
+/// Checks that the relative difference is at most `relative_tolerance`.
+fn assert_near(a: f64, b: f64, relative_tolerance: f64) {
+    assert!((a - b).abs() <= relative_tolerance * b.abs(), "{a} is not {b}");
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn hlog_export_round_trips_per_second() {
     };
     let mut by_op: BTreeMap<&str, u64> = BTreeMap::new();
     for (op, cell) in measured().flat_map(|s| &s.ops) {
-        *by_op.entry(op).or_default() += u64::from(cell.answers);
+        *by_op.entry(op).or_default() += u64::from(cell.successes);
     }
     assert!(by_op.len() == 9 && by_op.values().all(|n| *n > 100), "{by_op:?}");
     for (op, n) in by_op {
@@ -96,8 +96,8 @@ fn hlog_export_round_trips_per_second() {
     assert_eq!(back_view.total.successes(), view.total.completed);
     // Each second must have the same successes and histograms per operation as in the run.
     for (expected, actual) in measured().zip(&back.series.seconds) {
-        for (op, cell) in expected.ops.iter().filter(|(_, cell)| cell.answers > 0) {
-            assert_eq!(actual.ops[op].answers, cell.answers, "{op} in second {}", expected.t_s);
+        for (op, cell) in expected.ops.iter().filter(|(_, cell)| cell.successes > 0) {
+            assert_eq!(actual.ops[op].successes, cell.successes, "{op} in second {}", expected.t_s);
             assert_eq!(actual.ops[op].cluster, cell.cluster, "{op} in second {}", expected.t_s);
         }
     }
@@ -137,8 +137,8 @@ fn seconds_add_up_to_the_run() {
         .text;
     let rows = parse_csv_rows(&text);
     let sum = |scope: &str, column: &str| -> u64 {
-        let wanted = rows.iter().filter(|r| r["phase"] == "measured" && r["scope"] == scope);
-        wanted.map(|r| r[column].parse::<u64>().unwrap()).sum()
+        let matching_rows = rows.iter().filter(|r| r["phase"] == "measured" && r["scope"] == scope);
+        matching_rows.map(|r| r[column].parse::<u64>().unwrap()).sum()
     };
     for scope in ["run", "operation"] {
         assert_eq!(sum(scope, "answers"), view.total.completed, "{scope}");

@@ -8,9 +8,9 @@ use std::borrow::Cow;
 use std::io::{BufRead, Read};
 
 use crate::csv_cells::{THOUSANDS_SEPARATORS, is_same_column_name, strip_thousands_separators};
-use crate::csv_rows::{RecordBudget, RecordLimitedReader};
+use crate::csv_rows::{RecordByteBudget, RecordLimitedReader};
 use crate::input::{ChunkReader, ChunkSource, HEAD_BYTES};
-use crate::overrides::{ImportOverrides, Interpretation};
+use crate::overrides::{ImportOverrides, ValueInterpretation};
 use crate::tools::{self, Importer};
 
 const MAX_LINES_BEFORE_HEADER: usize = 12;
@@ -70,13 +70,13 @@ struct NumberFormat {
 
 impl CsvStyle {
     /// Detects how the table in a file is written. Returns `None` if it needs no normalization, or
-    /// is not a table. `known` says that an importer recognizes the file as it is.
+    /// is not a table. `is_recognized` says that an importer recognizes the file as it is.
     pub(crate) fn detect(
         head: &[u8],
-        known: bool,
+        is_recognized: bool,
         overrides: &ImportOverrides,
     ) -> Option<CsvStyle> {
-        let max_skipped = if known { 0 } else { MAX_LINES_BEFORE_HEADER };
+        let max_skipped = if is_recognized { 0 } else { MAX_LINES_BEFORE_HEADER };
         let mut from = head;
         let mut title = false;
         for above in 0..=max_skipped {
@@ -137,8 +137,8 @@ impl CsvStyle {
     }
 
     /// The decimal separator that was assumed for an ambiguous number.
-    pub(crate) fn assumed_decimal_separator(&self) -> Option<Interpretation> {
-        let comma = Interpretation::DecimalComma(self.number_format.decimal_comma);
+    pub(crate) fn assumed_decimal_separator(&self) -> Option<ValueInterpretation> {
+        let comma = ValueInterpretation::DecimalComma(self.number_format.decimal_comma);
         self.number_format.ambiguous_number.as_ref().map(|_| comma)
     }
 
@@ -179,7 +179,7 @@ struct IntegerColumnEvidence {
 
 impl IntegerColumnEvidence {
     fn observe_cell(&mut self, cell: &str) {
-        match detect_decimal_separator(cell) {
+        match decimal_separator_of_cell(cell) {
             Some(DecimalSeparator::Ambiguous) => {
                 self.ambiguous_number.get_or_insert_with(|| cell.to_string());
             }
@@ -231,7 +231,7 @@ impl NumberFormat {
                 if let (Some(true), Some(whole)) = (integer_columns.get(i), whole.get_mut(i)) {
                     whole.observe_cell(cell.trim());
                 }
-                match detect_decimal_separator(cell.trim()) {
+                match decimal_separator_of_cell(cell.trim()) {
                     Some(DecimalSeparator::Point) => points += 1,
                     Some(DecimalSeparator::Comma) => commas += 1,
                     Some(DecimalSeparator::Ambiguous) if cell.contains(',') => {
@@ -243,7 +243,7 @@ impl NumberFormat {
                 is_nonstandard |= normalize_boolean(cell.trim()).is_some()
                     || cell.trim().ends_with(".0")
                     || (cell.contains(separated)
-                        && (detect_decimal_separator(cell.trim()).is_some()
+                        && (decimal_separator_of_cell(cell.trim()).is_some()
                             || strip_thousands_separators(cell.trim()).is_some()));
             }
             is_nonstandard |= row.iter().all(|cell| cell.trim().is_empty());
@@ -349,7 +349,7 @@ enum DecimalSeparator {
     Ambiguous,
 }
 
-fn detect_decimal_separator(text: &str) -> Option<DecimalSeparator> {
+fn decimal_separator_of_cell(text: &str) -> Option<DecimalSeparator> {
     let mantissa = text.split(['e', 'E']).next().unwrap_or_default().trim_start_matches('-');
     let known = |c: char| c.is_ascii_digit() || THOUSANDS_SEPARATORS.contains(&c);
     if !mantissa.starts_with(|c: char| c.is_ascii_digit()) || !mantissa.chars().all(known) {
@@ -424,14 +424,14 @@ fn normalize_boolean(text: &str) -> Option<&'static str> {
         return None;
     }
     let text = text.to_uppercase();
-    let one_of = |words: &[&str]| words.contains(&text.as_str());
+    let one_of = |spellings: &[&str]| spellings.contains(&text.as_str());
     one_of(&TRUE_SPELLINGS).then_some("true").or(one_of(&FALSE_SPELLINGS).then_some("false"))
 }
 
 /// Converts a table, row by row, to the format that its tool writes.
 pub(crate) struct CsvNormalizer<R: BufRead> {
     rows: csv::Reader<RecordLimitedReader<R>>,
-    budget: RecordBudget,
+    budget: RecordByteBudget,
     style: CsvStyle,
     /// Masks of the text columns and of the integer columns.
     column_masks: Option<[Vec<bool>; 2]>,

@@ -24,9 +24,9 @@ pub struct RecordLimitedReader<R> {
 
 /// The number of bytes that a [`RecordLimitedReader`] may still read for the current record.
 #[derive(Clone, Debug)]
-pub struct RecordBudget(Rc<Cell<usize>>);
+pub struct RecordByteBudget(Rc<Cell<usize>>);
 
-impl RecordBudget {
+impl RecordByteBudget {
     /// Resets the budget for the next record.
     pub fn reset(&self) {
         self.0.set(MAX_RECORD_BYTES);
@@ -35,9 +35,12 @@ impl RecordBudget {
 
 impl<R: BufRead> RecordLimitedReader<R> {
     /// Returns the reader and a handle to its budget.
-    pub fn new(inner: R) -> (RecordLimitedReader<R>, RecordBudget) {
+    pub fn new(inner: R) -> (RecordLimitedReader<R>, RecordByteBudget) {
         let remaining = Rc::new(Cell::new(MAX_RECORD_BYTES));
-        (RecordLimitedReader { inner, remaining: Rc::clone(&remaining) }, RecordBudget(remaining))
+        (
+            RecordLimitedReader { inner, remaining: Rc::clone(&remaining) },
+            RecordByteBudget(remaining),
+        )
     }
 }
 
@@ -85,7 +88,7 @@ pub fn record_too_long_error(record: &str) -> ImportError {
 #[derive(Debug)]
 pub struct CsvRowReader<R: BufRead> {
     csv: csv::Reader<RecordLimitedReader<R>>,
-    budget: RecordBudget,
+    budget: RecordByteBudget,
     row: csv::ByteRecord,
 }
 
@@ -102,7 +105,7 @@ impl<R: BufRead> CsvRowReader<R> {
     }
 
     /// Goes to the next row. Returns `false` at the end.
-    pub fn next_row(&mut self) -> Result<bool, ImportError> {
+    pub fn advance_row(&mut self) -> Result<bool, ImportError> {
         self.budget.reset();
         let line = self.csv.position().line();
         match self.csv.read_byte_record(&mut self.row) {
@@ -192,22 +195,22 @@ mod tests {
     fn an_overlong_row_is_an_error_that_names_its_line() {
         let endless = std::io::BufReader::new((&b"a,b\n1,\""[..]).chain(std::io::repeat(b'x')));
         let mut rows = CsvRowReader::new(endless, b',');
-        assert!(rows.next_row().unwrap());
+        assert!(rows.advance_row().unwrap());
         assert_eq!(rows.all_cells(), ["a", "b"]);
-        let error = rows.next_row().unwrap_err().to_string();
+        let error = rows.advance_row().unwrap_err().to_string();
         assert!(error.contains("the row in line 2 has more than 16 MB"), "{error}");
     }
 
     #[test]
     fn a_quoted_column_may_span_lines() {
         let mut rows = CsvRowReader::new(&b"1;\"two\nlines\"\n3; four "[..], b';');
-        assert!(rows.next_row().unwrap());
+        assert!(rows.advance_row().unwrap());
         assert_eq!((rows.line_number(), &*rows.cell_text(Some(1))), (1, "two\nlines"));
-        assert!(rows.next_row().unwrap());
+        assert!(rows.advance_row().unwrap());
         assert_eq!(
             (rows.line_number(), &*rows.cell_text(Some(1)), &*rows.cell_text(Some(9))),
             (3, "four", "")
         );
-        assert!(!rows.next_row().unwrap());
+        assert!(!rows.advance_row().unwrap());
     }
 }

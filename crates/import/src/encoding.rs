@@ -99,8 +99,9 @@ mod tests {
         }
     }
 
-    fn transcode(bytes: &[u8], step: usize) -> (Vec<u8>, bool) {
-        let (mut reader, saw_non_utf8) = Utf8Transcoder::wrap_reader(ShortReader(bytes, step));
+    fn transcode(bytes: &[u8], bytes_per_read: usize) -> (Vec<u8>, bool) {
+        let (mut reader, saw_non_utf8) =
+            Utf8Transcoder::wrap_reader(ShortReader(bytes, bytes_per_read));
         let mut all = Vec::new();
         reader.read_to_end(&mut all).unwrap();
         (all, saw_non_utf8.get())

@@ -39,8 +39,12 @@ pub enum ImportError {
 }
 
 impl ImportError {
-    pub fn malformed_at_line(format: &str, line: u64, reason: impl Into<String>) -> ImportError {
-        ImportError::malformed(format, format!("line {line}"), reason)
+    pub fn malformed_at_line(
+        file_format: &str,
+        line: u64,
+        reason: impl Into<String>,
+    ) -> ImportError {
+        ImportError::malformed(file_format, format!("line {line}"), reason)
     }
 
     /// An error for a file that is malformed at `location`.

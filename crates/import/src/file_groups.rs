@@ -27,9 +27,9 @@ const MAX_FILES_PER_RUN: usize = LOCUST_SUFFIXES.len() + 1;
 
 /// The name prefix that all files of a run share, and whether the file has one of Locust's CSV
 /// suffixes.
-fn run_prefix(file: &str) -> (&str, bool) {
-    let csv = LOCUST_SUFFIXES.iter().find_map(|end| file.strip_suffix(end));
-    csv.map_or((file.strip_suffix(".json").unwrap_or(file), false), |run| (run, true))
+fn run_prefix_and_is_locust_csv(file_name: &str) -> (&str, bool) {
+    let csv = LOCUST_SUFFIXES.iter().find_map(|end| file_name.strip_suffix(end));
+    csv.map_or((file_name.strip_suffix(".json").unwrap_or(file_name), false), |run| (run, true))
 }
 
 /// Groups file names by the run that they may belong to. Returns indexes into `names`, each exactly
@@ -37,10 +37,14 @@ fn run_prefix(file: &str) -> (&str, bool) {
 pub fn group_files_by_run(names: &[&str]) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut known = std::collections::HashMap::new();
-    let has_csv: std::collections::HashSet<&str> =
-        names.iter().map(|name| run_prefix(name)).filter(|run| run.1).map(|run| run.0).collect();
+    let has_csv: std::collections::HashSet<&str> = names
+        .iter()
+        .map(|name| run_prefix_and_is_locust_csv(name))
+        .filter(|run| run.1)
+        .map(|run| run.0)
+        .collect();
     for (i, name) in names.iter().enumerate() {
-        let run = run_prefix(name).0;
+        let run = run_prefix_and_is_locust_csv(name).0;
         let at = *known.entry(run).or_insert(groups.len());
         match groups.get_mut(at) {
             Some(group) if has_csv.contains(run) => group.push(i),
@@ -67,15 +71,15 @@ pub fn tar_header_and_padding(file: &str, size: u64) -> (Vec<u8>, usize) {
 
 /// Runs whose remaining files may still follow.
 #[derive(Default)]
-pub(crate) struct PendingRuns(VecDeque<(String, Vec<(String, RunDraft)>)>);
+pub(crate) struct PendingFileGroups(VecDeque<(String, Vec<(String, RunDraft)>)>);
 
 /// A run's name, and its draft or an error.
 pub(crate) type JoinedRun = (String, Result<RunDraft, ImportError>);
 
-impl PendingRuns {
+impl PendingFileGroups {
     /// Adds a file. If too many runs are pending, joins and returns the oldest.
     pub(crate) fn add_file(&mut self, file: &str, drafts: Vec<RunDraft>) -> Option<Vec<JoinedRun>> {
-        let run = run_prefix(file).0;
+        let run = run_prefix_and_is_locust_csv(file).0;
         let parts = drafts.into_iter().map(|draft| (file.to_string(), draft));
         let accepts_file =
             |(name, known): &&mut (String, Vec<_>)| name == run && known.len() < MAX_FILES_PER_RUN;

@@ -30,14 +30,14 @@ enum JsonScanState {
 
 /// Writes each JSON document on its own line, and drops everything else.
 #[derive(Debug, Default)]
-struct JsonSplitter {
+struct JsonDocumentExtractor {
     state: JsonScanState,
     /// Whether there was text outside of the documents.
     has_text: bool,
     documents_started: u32,
 }
 
-impl JsonSplitter {
+impl JsonDocumentExtractor {
     fn feed_bytes(&mut self, bytes: &[u8], out: &mut Vec<u8>) {
         for byte in bytes {
             let (next, is_kept) = match (self.state, byte) {
@@ -113,7 +113,7 @@ impl JsonSplitter {
 
 /// Whether the start of a file has more than one JSON document, or a document and other text.
 pub(crate) fn has_mixed_content(head: &[u8]) -> bool {
-    let mut splitter = JsonSplitter::default();
+    let mut splitter = JsonDocumentExtractor::default();
     splitter.feed_bytes(head, &mut Vec::new());
     splitter.documents_started > 1 || (splitter.documents_started == 1 && splitter.has_text)
 }
@@ -121,7 +121,7 @@ pub(crate) fn has_mixed_content(head: &[u8]) -> bool {
 /// Yields the JSON documents of a text, one per line.
 pub(crate) struct JsonDocumentReader<R> {
     inner: R,
-    splitter: JsonSplitter,
+    splitter: JsonDocumentExtractor,
     buffer: Vec<u8>,
 }
 
@@ -129,7 +129,7 @@ impl<R: Read> JsonDocumentReader<R> {
     pub(crate) fn new(inner: R) -> JsonDocumentReader<R> {
         JsonDocumentReader {
             inner,
-            splitter: JsonSplitter::default(),
+            splitter: JsonDocumentExtractor::default(),
             buffer: vec![0; CHUNK_BYTES],
         }
     }

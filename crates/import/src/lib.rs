@@ -32,7 +32,7 @@ mod unpack;
 pub mod zip_export;
 
 pub use error::ImportError;
-pub use overrides::{ImportOverrides, Interpretation};
+pub use overrides::{ImportOverrides, ValueInterpretation};
 pub use unpack::MAX_ARCHIVE_FILES;
 
 pub use open::{

@@ -12,11 +12,11 @@ use crate::csv_normalization::CsvStyle;
 use crate::draft::RunDraft;
 use crate::encoding::Utf8Transcoder;
 use crate::error::ImportError;
-use crate::file_groups::{JoinedRun, PendingRuns};
+use crate::file_groups::{JoinedRun, PendingFileGroups};
 use crate::input::{ChunkReader, HEAD_BYTES, ImportInput, MAX_TEXT_BYTES, cancellation_error};
 use crate::json_extraction::{self, JsonDocumentReader};
 use crate::log_cleanup::LogDecoration;
-use crate::overrides::{ImportOverrides, Interpretation};
+use crate::overrides::{ImportOverrides, ValueInterpretation};
 use crate::tools::{self, Importer, MAX_RUNS_PER_FILE, RecordLayout, locust_files};
 use crate::unpack::{ReadSeek, unpack};
 
@@ -66,7 +66,7 @@ pub fn import_file_with_overrides(
 ) {
     let reader = ProgressReader { inner: file, position: 0, reported: 0, on_progress };
     let item_count = Cell::new(0);
-    let mut pending = PendingRuns::default();
+    let mut pending = PendingFileGroups::default();
     let mut emit = |name: &str, item: Result<ImportedItem, ImportError>| {
         item_count.set(item_count.get() + 1);
         on_entry(ImportEntry { name: name.to_string(), item });
@@ -75,10 +75,10 @@ pub fn import_file_with_overrides(
         let mut emit_item = |item| emit(name, item);
         let items = text.and_then(|text| parse_file_content(overrides, name, text));
         match items {
-            Ok(FileContent::PartialRun(drafts)) => {
+            Ok(ParsedFileContent::PartialRun(drafts)) => {
                 emit_joined_runs(pending.add_file(name, drafts).unwrap_or_default(), &mut emit);
             }
-            Ok(FileContent::Items(mut items)) => {
+            Ok(ParsedFileContent::Items(mut items)) => {
                 let more = items.len() > MAX_RUNS_PER_FILE;
                 items.truncate(MAX_RUNS_PER_FILE);
                 if let (true, Some(Ok(ImportedItem::Run(run)))) = (more, items.first_mut())
@@ -126,7 +126,7 @@ fn draft_converter(name: &str) -> impl Fn(RunDraft) -> Result<ImportedItem, Impo
 }
 
 /// What one unpacked file contains.
-enum FileContent {
+enum ParsedFileContent {
     Items(Vec<Result<ImportedItem, ImportError>>),
     /// A part of a run, of which other files may have the rest.
     PartialRun(Vec<RunDraft>),
@@ -137,7 +137,7 @@ fn parse_file_content(
     overrides: &ImportOverrides,
     name: &str,
     text: Box<dyn Read + '_>,
-) -> Result<FileContent, ImportError> {
+) -> Result<ParsedFileContent, ImportError> {
     let (text, saw_non_utf8) = Utf8Transcoder::wrap_reader(text);
     let mut input = ImportInput::new(name, text)?.with_overrides(overrides);
     if input.head().is_empty() {
@@ -148,22 +148,22 @@ fn parse_file_content(
             ImportInput::new(name, ChunkReader::new(log.stripping_reader(input.into_reader())))?
                 .with_overrides(overrides);
     }
-    if let Some(kind) = FwitFormat::from_first_field(input.head()) {
-        return Ok(FileContent::Items(vec![
+    if let Some(kind) = FwitFileKind::from_first_field(input.head()) {
+        return Ok(ParsedFileContent::Items(vec![
             input.read_remaining_bytes().and_then(|bytes| kind.parse_item(bytes)),
         ]));
     }
     // If the keys were reordered (`jq -S`), `format` comes late in an fwit file, and other fwit
     // formats may be mentioned before it. If the file is truncated, the first name found is used.
-    if let Some(guess) = FwitFormat::from_any_mention(input.head()) {
+    if let Some(guess) = FwitFileKind::from_any_mention(input.head()) {
         let bytes = input.read_remaining_bytes()?;
-        return Ok(FileContent::Items(vec![
-            FwitFormat::from_whole_file(&bytes).unwrap_or(guess).parse_item(bytes),
+        return Ok(ParsedFileContent::Items(vec![
+            FwitFileKind::from_whole_file(&bytes).unwrap_or(guess).parse_item(bytes),
         ]));
     }
     if is_fwit_html_report(input.head()) {
         let run = extract_run_from_report(&input.read_remaining_bytes()?)?;
-        return Ok(FileContent::Items(vec![FwitFormat::Run.parse_item(run)]));
+        return Ok(ParsedFileContent::Items(vec![FwitFileKind::Run.parse_item(run)]));
     }
     let (mut importer, mut warnings) = (tools::detect_importer(input.head()), Vec::new());
     let mut ambiguous_separator = None;
@@ -212,9 +212,9 @@ fn parse_file_content(
                     .into(),
             ));
         }
-        let kind = FwitFormat::from_name(&format)
+        let kind = FwitFileKind::from_name(&format)
             .ok_or_else(|| prefer_json_syntax_error(unknown, &bytes))?;
-        return Ok(FileContent::Items(vec![kind.parse_item(bytes)]));
+        return Ok(ParsedFileContent::Items(vec![kind.parse_item(bytes)]));
     };
     let mut drafts = run_importer(importer, &mut input)?;
     warnings.extend(saw_non_utf8.get().then(|| crate::encoding::NOT_UTF8_WARNING.to_string()));
@@ -222,23 +222,25 @@ fn parse_file_content(
         warnings.iter().for_each(|text| draft.warn(text));
         draft
             .alternatives
-            .extend(ambiguous_separator.into_iter().flat_map(Interpretation::alternatives));
+            .extend(ambiguous_separator.into_iter().flat_map(ValueInterpretation::alternatives));
     }
     Ok(drafts_to_content(importer, name, drafts))
 }
 
 /// If an unrecognized text is meant to be JSON, its syntax error is the likely reason.
-fn prefer_json_syntax_error(unknown: ImportError, text: &[u8]) -> ImportError {
+fn prefer_json_syntax_error(unknown_format_error: ImportError, text: &[u8]) -> ImportError {
     let is_json = starts_with_json_object(text) || text.trim_ascii_start().starts_with(b"[{");
     let mut lines = text.trim_ascii_start().split(|byte| *byte == b'\n');
     let has_json_comment =
         lines.next().is_some_and(|l| l.starts_with(b"//") || l.starts_with(b"/*"))
             && lines.any(starts_with_json_object);
-    if !matches!(unknown, ImportError::UnknownFormat(_)) || !(is_json || has_json_comment) {
-        return unknown;
+    if !matches!(unknown_format_error, ImportError::UnknownFormat(_))
+        || !(is_json || has_json_comment)
+    {
+        return unknown_format_error;
     }
     let Err(error) = fwit_plan::json::parse_json::<serde::de::IgnoredAny>(text) else {
-        return unknown;
+        return unknown_format_error;
     };
     let reason = format!("{}. JSON allows no comments and no trailing commas", error.message);
     ImportError::malformed("JSON", error.location, reason)
@@ -255,7 +257,8 @@ fn run_importer(
         return Err(ImportError::no_requests(&format, "it ends before the first"));
     }
     for draft in &mut drafts {
-        let used = |reading: &Interpretation| matches!(reading, Interpretation::TimeUnit(_));
+        let used =
+            |reading: &ValueInterpretation| matches!(reading, ValueInterpretation::TimeUnit(_));
         if input.overrides().time_unit().is_some() && !draft.alternatives.iter().any(used) {
             draft.warn("The unit that you chose has no effect: the file shows its own.");
         }
@@ -263,22 +266,22 @@ fn run_importer(
     Ok(drafts)
 }
 
-fn drafts_to_content(importer: &Importer, name: &str, drafts: Vec<RunDraft>) -> FileContent {
+fn drafts_to_content(importer: &Importer, name: &str, drafts: Vec<RunDraft>) -> ParsedFileContent {
     if importer.tool == locust_files::LOCUST_TOOL_NAME {
-        FileContent::PartialRun(drafts)
+        ParsedFileContent::PartialRun(drafts)
     } else {
-        FileContent::Items(drafts.into_iter().map(draft_converter(name)).collect())
+        ParsedFileContent::Items(drafts.into_iter().map(draft_converter(name)).collect())
     }
 }
 
 /// Parses results that are surrounded by other text, or several results in one file. Returns
-/// `unknown` if there are none.
+/// `unknown_format_error` if there are none.
 fn parse_embedded_json_results(
     overrides: &ImportOverrides,
     name: &str,
     input: ImportInput<'_>,
-    unknown: ImportError,
-) -> Result<FileContent, ImportError> {
+    unknown_format_error: ImportError,
+) -> Result<ParsedFileContent, ImportError> {
     let mut input =
         ImportInput::new(name, ChunkReader::new(JsonDocumentReader::new(input.into_reader())))?;
     let (mut all, mut first_error) = (Vec::new(), None);
@@ -314,7 +317,7 @@ fn parse_embedded_json_results(
     }
     match found {
         Some(importer) if !all.is_empty() => Ok(drafts_to_content(importer, name, all)),
-        _ => Err(first_error.unwrap_or(unknown)),
+        _ => Err(first_error.unwrap_or(unknown_format_error)),
     }
 }
 
@@ -344,21 +347,21 @@ fn extract_run_from_report(report: &[u8]) -> Result<Vec<u8>, ImportError> {
 
 /// fwit's own files.
 #[derive(Clone, Copy, Debug)]
-enum FwitFormat {
+enum FwitFileKind {
     Run,
     Experiment,
     Plan,
 }
 
-impl FwitFormat {
-    const FORMATS: [(&str, FwitFormat); 3] = [
-        ("fwit-run", FwitFormat::Run),
-        ("fwit-experiment", FwitFormat::Experiment),
-        ("fwit-plan", FwitFormat::Plan),
+impl FwitFileKind {
+    const FORMATS: [(&str, FwitFileKind); 3] = [
+        ("fwit-run", FwitFileKind::Run),
+        ("fwit-experiment", FwitFileKind::Experiment),
+        ("fwit-plan", FwitFileKind::Plan),
     ];
 
     /// The format in the first field, where fwit writes it.
-    fn from_first_field(head: &[u8]) -> Option<FwitFormat> {
+    fn from_first_field(head: &[u8]) -> Option<FwitFileKind> {
         let after = |text: &[u8], word: &[u8]| {
             text.trim_ascii_start().strip_prefix(word).map(<[u8]>::to_vec)
         };
@@ -369,11 +372,11 @@ impl FwitFormat {
             let name = format!("\"{name}\"");
             format.as_ref().is_some_and(|rest| after(rest, name.as_bytes()).is_some())
         };
-        FwitFormat::FORMATS.into_iter().find(|(name, _)| named(name)).map(|(_, kind)| kind)
+        FwitFileKind::FORMATS.into_iter().find(|(name, _)| named(name)).map(|(_, kind)| kind)
     }
 
     /// The first format that is mentioned anywhere in the start of the file.
-    fn from_any_mention(head: &[u8]) -> Option<FwitFormat> {
+    fn from_any_mention(head: &[u8]) -> Option<FwitFileKind> {
         if !starts_with_json_object(head) {
             return None;
         }
@@ -383,30 +386,30 @@ impl FwitFormat {
             start.windows(quoted.len()).any(|w| w == quoted.as_bytes())
         };
         let named =
-            FwitFormat::FORMATS.into_iter().find(|(name, _)| names(name)).map(|(_, kind)| kind);
-        named.or_else(|| is_plan_without_format(head).then_some(FwitFormat::Plan))
+            FwitFileKind::FORMATS.into_iter().find(|(name, _)| names(name)).map(|(_, kind)| kind);
+        named.or_else(|| is_plan_without_format(head).then_some(FwitFileKind::Plan))
     }
 
     /// Parses the whole file to find its format.
-    fn from_whole_file(file: &[u8]) -> Option<FwitFormat> {
-        FwitFormat::from_name(&read_format_field(file)?)
+    fn from_whole_file(file: &[u8]) -> Option<FwitFileKind> {
+        FwitFileKind::from_name(&read_format_field(file)?)
     }
 
-    fn from_name(format: &str) -> Option<FwitFormat> {
-        FwitFormat::FORMATS.into_iter().find(|(name, _)| *name == format).map(|(_, kind)| kind)
+    fn from_name(format: &str) -> Option<FwitFileKind> {
+        FwitFileKind::FORMATS.into_iter().find(|(name, _)| *name == format).map(|(_, kind)| kind)
     }
 
     fn parse_item(self, bytes: Vec<u8>) -> Result<ImportedItem, ImportError> {
         match self {
-            FwitFormat::Run => match fwit_run_file::read_run_file(&bytes) {
+            FwitFileKind::Run => match fwit_run_file::read_run_file(&bytes) {
                 Ok(run) => Ok(ImportedItem::Run(Box::new(run))),
                 Err(RunFileError::Corrupt { location: place, message: reason }) => {
                     Err(ImportError::malformed("fwit run", place, reason))
                 }
                 Err(other) => Err(ImportError::Unsupported(other.to_string())),
             },
-            FwitFormat::Experiment => Ok(ImportedItem::Experiment(bytes)),
-            FwitFormat::Plan => {
+            FwitFileKind::Experiment => Ok(ImportedItem::Experiment(bytes)),
+            FwitFileKind::Plan => {
                 Ok(ImportedItem::Plan(String::from_utf8_lossy(&bytes).into_owned()))
             }
         }

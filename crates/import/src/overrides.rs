@@ -5,7 +5,7 @@ use crate::units::{MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, TimeUnit};
 
 /// One way to interpret something that is ambiguous in a file.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Interpretation {
+pub enum ValueInterpretation {
     /// The unit of the file's times.
     TimeUnit(TimeUnit),
     /// Whether `03/04/2026` is the third of April, not the fourth of March.
@@ -14,39 +14,39 @@ pub enum Interpretation {
     DecimalComma(bool),
 }
 
-impl Interpretation {
+impl ValueInterpretation {
     /// All interpretations, with their machine-readable names.
-    pub const ALL: [(&'static str, Interpretation); 8] = [
-        ("s", Interpretation::TimeUnit(SECONDS)),
-        ("ms", Interpretation::TimeUnit(MILLISECONDS)),
-        ("us", Interpretation::TimeUnit(MICROSECONDS)),
-        ("ns", Interpretation::TimeUnit(NANOSECONDS)),
-        ("day-first", Interpretation::DayFirst(true)),
-        ("month-first", Interpretation::DayFirst(false)),
-        ("decimal-comma", Interpretation::DecimalComma(true)),
-        ("decimal-point", Interpretation::DecimalComma(false)),
+    pub const ALL: [(&'static str, ValueInterpretation); 8] = [
+        ("s", ValueInterpretation::TimeUnit(SECONDS)),
+        ("ms", ValueInterpretation::TimeUnit(MILLISECONDS)),
+        ("us", ValueInterpretation::TimeUnit(MICROSECONDS)),
+        ("ns", ValueInterpretation::TimeUnit(NANOSECONDS)),
+        ("day-first", ValueInterpretation::DayFirst(true)),
+        ("month-first", ValueInterpretation::DayFirst(false)),
+        ("decimal-comma", ValueInterpretation::DecimalComma(true)),
+        ("decimal-point", ValueInterpretation::DecimalComma(false)),
     ];
 
-    pub fn from_name(name: &str) -> Option<Interpretation> {
-        Interpretation::ALL
+    pub fn from_name(name: &str) -> Option<ValueInterpretation> {
+        ValueInterpretation::ALL
             .into_iter()
             .find(|(known, _)| *known == name)
             .map(|(_, interpretation)| interpretation)
     }
 
     pub fn name(self) -> &'static str {
-        Interpretation::ALL
+        ValueInterpretation::ALL
             .into_iter()
             .find(|(_, interpretation)| *interpretation == self)
             .map_or("", |(name, _)| name)
     }
 
     /// The other interpretations of the same ambiguity.
-    pub fn alternatives(self) -> Vec<Interpretation> {
-        let same = |other: &Interpretation| {
+    pub fn alternatives(self) -> Vec<ValueInterpretation> {
+        let same = |other: &ValueInterpretation| {
             *other != self && std::mem::discriminant(other) == std::mem::discriminant(&self)
         };
-        Interpretation::ALL
+        ValueInterpretation::ALL
             .into_iter()
             .map(|(_, interpretation)| interpretation)
             .filter(same)
@@ -57,30 +57,30 @@ impl Interpretation {
 /// The interpretations that the user chose. If several apply to the same ambiguity, the last one
 /// wins.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ImportOverrides(pub Vec<Interpretation>);
+pub struct ImportOverrides(pub Vec<ValueInterpretation>);
 
 impl ImportOverrides {
-    fn find_last<T>(&self, value_of: impl Fn(&Interpretation) -> Option<T>) -> Option<T> {
+    fn find_last<T>(&self, value_of: impl Fn(&ValueInterpretation) -> Option<T>) -> Option<T> {
         self.0.iter().rev().find_map(value_of)
     }
 
     pub(crate) fn time_unit(&self) -> Option<TimeUnit> {
         self.find_last(|interpretation| match interpretation {
-            Interpretation::TimeUnit(unit) => Some(*unit),
+            ValueInterpretation::TimeUnit(unit) => Some(*unit),
             _ => None,
         })
     }
 
     pub(crate) fn day_first(&self) -> Option<bool> {
         self.find_last(|interpretation| match interpretation {
-            Interpretation::DayFirst(day) => Some(*day),
+            ValueInterpretation::DayFirst(day) => Some(*day),
             _ => None,
         })
     }
 
     pub(crate) fn decimal_comma(&self) -> Option<bool> {
         self.find_last(|interpretation| match interpretation {
-            Interpretation::DecimalComma(comma) => Some(*comma),
+            ValueInterpretation::DecimalComma(comma) => Some(*comma),
             _ => None,
         })
     }
@@ -93,7 +93,7 @@ mod tests {
 
     fn import_with_overrides(text: &str, readings: &[&str]) -> fwit_run_file::format::RunFile {
         let readings = ImportOverrides(
-            readings.iter().filter_map(|name| Interpretation::from_name(name)).collect(),
+            readings.iter().filter_map(|name| ValueInterpretation::from_name(name)).collect(),
         );
         let mut runs = Vec::new();
         let file = std::io::Cursor::new(text.as_bytes().to_vec());

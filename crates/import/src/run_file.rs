@@ -21,9 +21,9 @@ use crate::units::format_rfc3339;
 const MAX_DURATION_S: f64 = 366.0 * 86_400.0;
 
 impl RunDraft {
-    /// Builds the run file. `file` is the name of the imported file.
-    pub fn into_run_file(mut self, file: &str) -> Result<RunFile, ImportError> {
-        self.fix_start_time();
+    /// Builds the run file. `source_file_name` is the name of the imported file.
+    pub fn into_run_file(mut self, source_file_name: &str) -> Result<RunFile, ImportError> {
+        self.finalize_start_time();
         if self.is_empty() {
             let format = format!("{} {}", self.source_info.tool, self.source_info.format);
             return Err(ImportError::no_requests(&format, "it counts none"));
@@ -38,13 +38,13 @@ impl RunDraft {
         let (start_us, shift) = self.start_us_and_shift();
         let measured_s = self.measured_duration_s();
         let name = if self.name.trim().is_empty() {
-            format!("{}: {}", self.source_info.tool, file_stem(file))
+            format!("{}: {}", self.source_info.tool, file_stem(source_file_name))
         } else {
             crate::error::truncate_to_line(&self.name)
         };
-        let node_files = self.build_node_files();
+        let node_files = self.build_node_records();
         let nodes: Vec<String> = node_files.iter().map(|node| node.name.clone()).collect();
-        let series = self.build_series_file(shift);
+        let series = self.build_time_series_record(shift);
         let effective = self.mean_in_flight(measured_s);
         let mut errors = Vec::with_capacity(self.errors.len());
         for (mut group, span) in std::mem::take(&mut self.errors) {
@@ -71,9 +71,9 @@ impl RunDraft {
                 .map(|(name, kind)| OperationRecord { name: name.clone(), kind: *kind })
                 .collect(),
             nodes: node_files,
-            given: std::mem::take(&mut self.reported_summaries),
+            reported: std::mem::take(&mut self.reported_summaries),
             series,
-            clients: self.build_client_files(&nodes),
+            clients: self.build_client_records(&nodes),
             subscribers: std::mem::take(&mut self.subscribers),
             errors,
             slowest: self.build_slow_requests(start_us, &nodes),
@@ -88,7 +88,7 @@ impl RunDraft {
                 ..GeneratorHealth::default()
             },
             thresholds: std::mem::take(&mut self.thresholds),
-            source: Some(self.build_source(file)),
+            source: Some(self.build_import_source(source_file_name)),
             ..RunFile::new(self.build_plan_file(name, measured_s))
         };
         self.measurements.nodes = nodes;
@@ -130,12 +130,12 @@ impl RunDraft {
         (total * 4 > last - first).then(|| (micros(from - first + 1), pauses.len(), micros(total)))
     }
 
-    fn build_source(&self, file: &str) -> ImportSource {
+    fn build_import_source(&self, source_file_name: &str) -> ImportSource {
         ImportSource {
             tool: self.source_info.tool.to_string(),
             version: self.version.as_deref().map(crate::error::truncate_to_line),
             form: self.source_info.format.to_string(),
-            file: crate::error::truncate_to_line(file),
+            file: crate::error::truncate_to_line(source_file_name),
             unit: self.source_info.unit.to_string(),
             carries: self.source_info.carries,
             corrected: self.source_info.corrected,
@@ -194,7 +194,7 @@ impl RunDraft {
         PlanFile { name, cluster, load, ..PlanFile::default() }
     }
 
-    fn build_node_files(&self) -> Vec<NodeRecord> {
+    fn build_node_records(&self) -> Vec<NodeRecord> {
         let node_file = |(i, url): (usize, &String)| NodeRecord {
             name: self.node_name(i),
             url: url.clone(),
@@ -204,10 +204,10 @@ impl RunDraft {
         self.measurements.nodes.iter().enumerate().map(node_file).collect()
     }
 
-    fn build_series_file(&self, shift: i64) -> TimeSeriesRecord {
+    fn build_time_series_record(&self, shift_s: i64) -> TimeSeriesRecord {
         let mut seconds = Vec::new();
         for (at, second) in &self.seconds {
-            let at = at.saturating_sub(shift);
+            let at = at.saturating_sub(shift_s);
             if !(0..=MAX_SERIES_SECONDS).contains(&at) {
                 continue;
             }
@@ -217,7 +217,7 @@ impl RunDraft {
             seconds.push(PerSecondRecord {
                 t_s: u32::try_from(at).unwrap_or_default(),
                 in_flight: second.in_flight.unwrap_or_default(),
-                given_us: second.reported_us,
+                reported_us: second.reported_us,
                 ops: ops.collect(),
                 ..PerSecondRecord::default()
             });
@@ -225,7 +225,7 @@ impl RunDraft {
         TimeSeriesRecord { interval_s: 1, seconds }
     }
 
-    fn build_client_files(&self, nodes: &[String]) -> Vec<ClientRecord> {
+    fn build_client_records(&self, nodes: &[String]) -> Vec<ClientRecord> {
         let client_file = |(name, client): &(String, crate::draft::ClientStats)| {
             let ops = client.ops.iter().map(|(op, m)| {
                 let sd = if m.count > 1 { (m.m2 / (m.count - 1) as f64).sqrt() } else { 0.0 };
@@ -274,12 +274,12 @@ pub(crate) fn file_stem(file: &str) -> &str {
 fn stable_run_id(run: &RunFile, started_us: i64) -> String {
     let mut hash = DefaultHasher::new();
     for entry in &run.latency {
-        (&entry.op, &entry.node, entry.count, entry.hist.as_encoded()).hash(&mut hash);
+        (&entry.op, &entry.node, entry.count, entry.hist.as_encoded_text()).hash(&mut hash);
     }
     for (op, c) in &run.totals {
-        (op, c.outcomes()).hash(&mut hash);
+        (op, c.counts_by_outcome()).hash(&mut hash);
     }
-    for g in &run.given {
+    for g in &run.reported {
         (&g.op, g.count, g.max_us).hash(&mut hash);
         g.percentiles.iter().for_each(|(p, us)| (p.to_bits(), us).hash(&mut hash));
     }

@@ -57,13 +57,13 @@ impl ExportedScriptResults {
 
     /// Counts a hop that reached a node in the measured window.
     pub fn count_hop(&mut self, node: &str) {
-        if let Some(hops) = bounded_entry(&mut self.hops, node) {
+        if let Some(hops) = entry_within_node_limit(&mut self.hops, node) {
             hops[0] += 1;
         }
     }
 
     pub fn count_status_request(&mut self, node: &str) {
-        if let Some(hops) = bounded_entry(&mut self.hops, node) {
+        if let Some(hops) = entry_within_node_limit(&mut self.hops, node) {
             hops[1] += 1;
         }
     }
@@ -108,7 +108,7 @@ fn restore_node_names(run: &mut RunFile, plan: &Plan) {
     run.clients.iter_mut().for_each(|e| name(&mut e.home));
 }
 
-fn bounded_entry<'a, T: Default>(
+fn entry_within_node_limit<'a, T: Default>(
     map: &'a mut BTreeMap<String, T>,
     name: &str,
 ) -> Option<&'a mut T> {

@@ -32,7 +32,7 @@ impl RunDraft {
 
     /// Adds one second from a tool that reports aggregates: its start (µs, on the same clock as the
     /// samples), an operation's successes and errors, and the requests in flight or users.
-    pub fn add_second_counts(
+    pub fn add_counts_to_second(
         &mut self,
         began_us: i64,
         op: (&str, OperationKind),
@@ -46,7 +46,7 @@ impl RunDraft {
         if let Some(entry) = self.second_bucket_mut(second) {
             let sums = entry.ops.entry(op).or_default();
             let saturate = |n: u64| u32::try_from(n).unwrap_or(u32::MAX);
-            sums.answers = sums.answers.saturating_add(saturate(successes));
+            sums.successes = sums.successes.saturating_add(saturate(successes));
             sums.errors = sums.errors.saturating_add(saturate(errors));
             if let Some(n) = in_flight.filter(|n| (0.0..=MAX_USERS).contains(n)) {
                 entry.in_flight = Some(n as f32);
@@ -55,7 +55,7 @@ impl RunDraft {
     }
 
     /// Adds `n` latencies of an operation to the second that began at `began_us`.
-    pub fn add_second_latencies(
+    pub fn add_latencies_to_second(
         &mut self,
         began_us: i64,
         op: (&str, OperationKind),
@@ -72,7 +72,7 @@ impl RunDraft {
     }
 
     /// Sets p50 and p99 of a second, µs, for tools that report only percentiles.
-    pub fn set_second_percentiles(&mut self, began_us: i64, p50: u64, p99: u64) {
+    pub fn set_percentiles_for_second(&mut self, began_us: i64, p50: u64, p99: u64) {
         let second = self.second_index(began_us);
         let saturate = |us: u64| u32::try_from(us).unwrap_or(u32::MAX);
         if let Some(entry) = self.second_bucket_mut(second) {
@@ -94,7 +94,7 @@ impl RunDraft {
     }
 
     /// Sets the number of users, or of requests in flight, in the second that began at `began_us`.
-    pub(crate) fn set_second_users(&mut self, began_us: i64, users: Option<f64>) {
+    pub(crate) fn set_users_for_second(&mut self, began_us: i64, users: Option<f64>) {
         self.extend_time_range(began_us, began_us.saturating_add(1_000_000));
         let second = self.second_index(began_us);
         let users = users.filter(|n| n.is_finite() && *n >= 0.0);

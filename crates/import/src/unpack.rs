@@ -90,7 +90,7 @@ fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_
                 continue;
             }
         };
-        if file.is_dir() || is_hidden(file.name()) {
+        if file.is_dir() || is_hidden_archive_entry(file.name()) {
             continue;
         }
         let entry_name = truncate_to_line(file.name());
@@ -101,7 +101,7 @@ fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_
 }
 
 /// Whether a system added this file to the archive, such as macOS's `__MACOSX`.
-fn is_hidden(name: &str) -> bool {
+fn is_hidden_archive_entry(name: &str) -> bool {
     let hidden = |part: &str| (part.starts_with('.') && part != ".") || part == "__MACOSX";
     name.split('/').any(hidden)
 }
@@ -127,7 +127,7 @@ fn unpack_tar(name: &str, reader: impl Read, depth: u32, on_entry: &mut EntryCal
             Err(error) => return on_entry(name, Err(broken(error))),
         };
         let entry_name = truncate_to_line(&String::from_utf8_lossy(&entry.path_bytes()));
-        if !entry.header().entry_type().is_file() || is_hidden(&entry_name) {
+        if !entry.header().entry_type().is_file() || is_hidden_archive_entry(&entry_name) {
             continue;
         }
         if !unpack_stream(&entry_name, Box::new(entry), depth, on_entry) {

@@ -31,8 +31,8 @@ pub enum ZipExportError {
 
 /// An archive that is being written.
 pub struct ZipPacker {
-    zip: ZipWriter<StreamWriter<SharedBuffer>>,
-    out: SharedBuffer,
+    zip: ZipWriter<StreamWriter<SharedOutputBuffer>>,
+    out: SharedOutputBuffer,
     names: BTreeSet<String>,
 }
 
@@ -50,7 +50,7 @@ impl Default for ZipPacker {
 
 impl ZipPacker {
     pub fn new() -> ZipPacker {
-        let out = SharedBuffer::default();
+        let out = SharedOutputBuffer::default();
         ZipPacker { zip: ZipWriter::new_stream(out.clone()), out, names: BTreeSet::new() }
     }
 
@@ -100,15 +100,15 @@ fn to_export_error(error: &dyn std::error::Error) -> ZipExportError {
 
 /// Bytes that were written but not returned yet.
 #[derive(Clone, Default)]
-struct SharedBuffer(Rc<RefCell<Vec<u8>>>);
+struct SharedOutputBuffer(Rc<RefCell<Vec<u8>>>);
 
-impl SharedBuffer {
+impl SharedOutputBuffer {
     fn take_bytes(&self) -> Vec<u8> {
         std::mem::take(&mut *self.0.borrow_mut())
     }
 }
 
-impl Write for SharedBuffer {
+impl Write for SharedOutputBuffer {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
         self.0.borrow_mut().extend_from_slice(bytes);
         Ok(bytes.len())

@@ -93,7 +93,7 @@ fn file_name_compression_and_bom_do_not_change_run() {
                 // It must be detected as a duplicate of the existing run.
                 let [a, b] = [a, b].map(fwit_plan::json::to_compact_string);
                 assert!(
-                    fwit_run_file::relabel::is_same_run(&a, &b),
+                    fwit_run_file::relabel::is_same_run_ignoring_labels(&a, &b),
                     "{} in {wrapping}",
                     fixture.name
                 );
@@ -117,7 +117,7 @@ fn imported_runs_round_trip_through_json() {
     for fixture in load_fixtures() {
         for run in import_fixture_runs(&fixture) {
             let json = fwit_plan::json::to_compact_string(&run);
-            let (again, view) = fwit_analysis::run::open_run(json.as_bytes())
+            let (again, view) = fwit_analysis::run::read_run_with_view(json.as_bytes())
                 .unwrap_or_else(|error| panic!("{}: {error}", fixture.name));
             assert_eq!(again, run, "{}", fixture.name);
             assert_eq!(view.warnings, Vec::<String>::new(), "{}", fixture.name);
@@ -151,19 +151,23 @@ fn corrupted_files_yield_errors_or_valid_runs() {
 }
 
 #[allow(clippy::panic, reason = "it fails the test that calls it")]
-fn assert_valid_runs_or_errors(fixture: &Fixture, bytes: &[u8], how: &str) {
+fn assert_valid_runs_or_errors(fixture: &Fixture, bytes: &[u8], damage_description: &str) {
     let seen = import_bytes(&fixture.name, bytes);
     for ImportEntry { item, .. } in seen {
         match item {
             Ok(ImportedItem::Run(run)) => {
                 let json = fwit_plan::json::to_compact_string(&run);
-                if let Err(error) = fwit_analysis::run::open_run(json.as_bytes()) {
-                    panic!("{}, {how}: its run is invalid: {error}", fixture.name);
+                if let Err(error) = fwit_analysis::run::read_run_with_view(json.as_bytes()) {
+                    panic!("{}, {damage_description}: its run is invalid: {error}", fixture.name);
                 }
             }
             Ok(_) => {}
             Err(ImportError::Malformed { location: place, reason: what, .. }) => {
-                assert!(!place.is_empty() && !what.is_empty(), "{}, {how}", fixture.name);
+                assert!(
+                    !place.is_empty() && !what.is_empty(),
+                    "{}, {damage_description}",
+                    fixture.name
+                );
             }
             Err(error) => assert!(!error.to_string().is_empty()),
         }

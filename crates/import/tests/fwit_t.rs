@@ -53,7 +53,7 @@ fn truncation_leaves_earlier_runs_unchanged() {
             panic!("cut at {cut}: {:?}", found[0])
         };
         let same = |a: &RunFile, b: &RunFile| {
-            a.totals == b.totals && a.given == b.given && a.clients == b.clients
+            a.totals == b.totals && a.reported == b.reported && a.clients == b.clients
         };
         assert!(same(first, &whole[0]), "cut at {cut}");
         let later_runs = found.iter().skip(1).filter_map(|f| f.item.as_ref().ok());

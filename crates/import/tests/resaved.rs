@@ -293,7 +293,7 @@ fn decodes_windows_1252_names() {
 }
 
 /// The requests per second of a JMeter file whose rows have these times.
-fn rate_for_timestamps(times: [&str; 3]) -> f64 {
+fn request_rate_for_timestamps(times: [&str; 3]) -> f64 {
     let row = |time: &str| format!("{time},10,a,200,T 1,true\n");
     let header = "timeStamp,elapsed,label,responseCode,threadName,success\n";
     let text = format!("{header}{}", times.map(row).concat());
@@ -303,7 +303,7 @@ fn rate_for_timestamps(times: [&str; 3]) -> f64 {
 
 #[test]
 fn timestamp_format_does_not_change_rate() {
-    let expected = rate_for_timestamps(["1795814721500", "1795814722500", "1795814723500"]);
+    let expected = request_rate_for_timestamps(["1795814721500", "1795814722500", "1795814723500"]);
     for times in [
         ["1795814721.5", "1795814722.5", "1795814723.5"],
         ["27.11.2026 21:25:21,5", "27.11.2026 21:25:22,5", "27.11.2026 21:25:23,5"],
@@ -311,7 +311,7 @@ fn timestamp_format_does_not_change_rate() {
         ["59:58.5", "59:59.5", "00:00.5"],
     ] {
         let rows = times.map(|time| format!("\"{time}\""));
-        let found = rate_for_timestamps([&rows[0], &rows[1], &rows[2]]);
+        let found = request_rate_for_timestamps([&rows[0], &rows[1], &rows[2]]);
         assert!((found / expected - 1.0).abs() < 1e-6, "{times:?}: {found}, not {expected}");
     }
 }

@@ -53,12 +53,12 @@ fn all_files_of_a_locust_run_are_one_run() {
     assert_eq!((&run.latency, &run.plan.name), (&alone.latency, &alone.plan.name));
     assert_eq!((run.concurrency.clients, alone.concurrency.clients), (10, 0));
     assert_eq!(run.series.seconds.len(), alone.series.seconds.len());
-    assert!(run.series.seconds.iter().any(|s| s.given_us.is_some() && s.in_flight == 10.0));
+    assert!(run.series.seconds.iter().any(|s| s.reported_us.is_some() && s.in_flight == 10.0));
     let reasons: Vec<(&str, u64)> = run.errors.iter().map(|e| (e.text.as_str(), e.count)).collect();
     assert!(reasons[0].0.contains("404 Client Error") && reasons[0].1 == 47, "{reasons:?}");
     let failed = |run: &RunFile| run.errors.iter().map(|e| e.count).sum::<u64>();
     assert_eq!((failed(&run), run.totals["GET /nowhere/[id]"].issued), (failed(&alone), 53));
-    assert_eq!(run.totals["GET /nowhere/[id]"].outcomes().iter().sum::<u64>(), 53);
+    assert_eq!(run.totals["GET /nowhere/[id]"].counts_by_outcome().iter().sum::<u64>(), 53);
     let warnings = run.source.unwrap().warnings.join("\n");
     assert!(warnings.contains("do not say why 6 of the requests failed"), "{warnings}");
 }
@@ -69,7 +69,7 @@ fn stats_and_history_join_into_run_with_start_time() {
     assert_eq!(run.plan.name, "Locust: run");
     assert!(run.started_at.starts_with("2026-12-22") && run.series.seconds.len() > 3);
     assert_eq!(run.totals["GET /nowhere/[id]"].issued, 47);
-    let all = run.given.iter().find(|given| given.op.is_none()).unwrap();
+    let all = run.reported.iter().find(|reported| reported.op.is_none()).unwrap();
     assert!(all.percentiles.len() > 5, "{all:?}");
 }
 
@@ -86,7 +86,7 @@ fn short_history_creates_no_per_operation_series() {
     ]);
     assert_eq!(found.len(), 1, "{found:?}");
     let view = fwit_analysis::run::summary::build_run_view(&common::expect_run(found.remove(0)));
-    assert!(view.op_seconds.is_empty() && view.seconds.iter().any(|second| second.answers > 50));
+    assert!(view.op_seconds.is_empty() && view.seconds.iter().any(|second| second.successes > 50));
     assert!(view.by_op.iter().any(|row| row.op.as_deref() == Some("GET /nowhere/[id]")));
 }
 
@@ -129,7 +129,7 @@ fn damaged_files_of_a_run_are_errors_or_valid_runs() {
         for found in import_as_zip(damaged.collect()) {
             let Ok(ImportedItem::Run(run)) = found.item else { continue };
             let json = fwit_plan::json::to_compact_string(&*run);
-            let opened = fwit_analysis::run::open_run(json.as_bytes());
+            let opened = fwit_analysis::run::read_run_with_view(json.as_bytes());
             assert!(opened.is_ok(), "round {round}: {:?}", opened.err());
             runs += 1;
         }

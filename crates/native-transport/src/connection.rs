@@ -97,7 +97,7 @@ pub(crate) async fn connect_socket(
         TransportError(format!(
             "no TLS connection to {}: {error}{}",
             origin.root,
-            certificate_advice(&error)
+            untrusted_certificate_advice(&error)
         ))
     })?;
     let is_http2 = secure.get_ref().1.alpn_protocol() == Some(b"h2");
@@ -105,7 +105,7 @@ pub(crate) async fn connect_socket(
 }
 
 /// What to do if a certificate is not trusted.
-fn certificate_advice(error: &std::io::Error) -> &'static str {
+fn untrusted_certificate_advice(error: &std::io::Error) -> &'static str {
     let error = error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>());
     match error {
         Some(rustls::Error::InvalidCertificate(

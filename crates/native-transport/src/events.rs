@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
-use fwit_engine::environment::{Clock as _, EventStream, StreamItem, TransportError};
-use fwit_plan::protocol::stream_splitter::{SplitterOutput, StreamSplitter};
+use fwit_engine::environment::{Clock as _, EventStream, EventStreamItem, TransportError};
+use fwit_plan::protocol::stream_splitter::{MessageOrPosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use http_body_util::{BodyExt as _, Full};
 use hyper::header::{self, HeaderName, HeaderValue};
@@ -25,7 +25,7 @@ const MAX_QUEUED_ITEMS: usize = 10_000;
 /// How long to wait for a node's response to the first message.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(2);
 
-type StreamItemResult = Result<StreamItem, TransportError>;
+type StreamItemResult = Result<EventStreamItem, TransportError>;
 
 /// An open event stream.
 #[derive(Debug)]
@@ -36,12 +36,12 @@ pub struct NativeEventStream {
 
 impl NativeEventStream {
     pub(crate) fn open(
-        inner: Rc<ThreadHttpClient>,
+        client: Rc<ThreadHttpClient>,
         base: String,
         stream: EventSubscription,
     ) -> NativeEventStream {
         let (out, items) = channel(MAX_QUEUED_ITEMS);
-        let listener = EventStreamReader { inner, base, stream, out };
+        let listener = EventStreamReader { inner: client, base, stream, out };
         let task = spawn_local(async move {
             if let Err(TransportError(error)) = listener.read_stream().await {
                 let error = listener.inner.settings.redactor.redact_owned(error);
@@ -82,7 +82,7 @@ impl EventStreamReader {
         }
     }
 
-    async fn forward_item(&self, item: StreamItem) -> Result<(), TransportError> {
+    async fn forward_item(&self, item: EventStreamItem) -> Result<(), TransportError> {
         self.out.send(Ok(item)).await.map_err(|_| TransportError("nobody listens".into()))
     }
 
@@ -119,7 +119,7 @@ impl EventStreamReader {
             )));
         }
         let clean = |text| inner.settings.redactor.redact_owned(text);
-        self.forward_item(StreamItem::Open).await?;
+        self.forward_item(EventStreamItem::Open).await?;
         let position = headers::header_as_string(response.headers(), &stream.position_header);
         let mut text = BodyTextReader::new(response.headers(), &inner.settings.memory);
         let (mut body, mut splitter) = (response.into_body(), StreamSplitter::new(stream.kind));
@@ -137,8 +137,8 @@ impl EventStreamReader {
             let now = inner.settings.clock.now();
             for part in splitter.push_chunk(&take_complete_utf8(&mut rest)) {
                 self.forward_item(match part {
-                    SplitterOutput::Message(text) => StreamItem::Message(clean(text), now),
-                    SplitterOutput::Position(text) => StreamItem::Position(text),
+                    MessageOrPosition::Message(text) => EventStreamItem::Message(clean(text), now),
+                    MessageOrPosition::Position(text) => EventStreamItem::Position(text),
                 })
                 .await?;
             }
@@ -147,13 +147,13 @@ impl EventStreamReader {
             return Err(TransportError("the event stream ended: the node closed it".into()));
         }
         if let Some(message) = splitter.finish_response().map_err(TransportError)? {
-            self.forward_item(StreamItem::Message(clean(message), inner.settings.clock.now()))
+            self.forward_item(EventStreamItem::Message(clean(message), inner.settings.clock.now()))
                 .await?;
         }
         if let Some(position) = position {
-            self.forward_item(StreamItem::Position(position)).await?;
+            self.forward_item(EventStreamItem::Position(position)).await?;
         }
-        self.forward_item(StreamItem::PollCompleted).await
+        self.forward_item(EventStreamItem::PollCompleted).await
     }
 
     async fn read_websocket(&self) -> Result<(), TransportError> {
@@ -178,7 +178,7 @@ impl EventStreamReader {
                 first = Some(message);
             }
         }
-        self.forward_item(StreamItem::Open).await?;
+        self.forward_item(EventStreamItem::Open).await?;
         loop {
             let next = match first.take() {
                 Some(message) => Some(message),
@@ -187,7 +187,7 @@ impl EventStreamReader {
             match next {
                 Some(Ok(Message::Text(text))) => {
                     let text = inner.settings.redactor.redact_owned(text.to_string());
-                    self.forward_item(StreamItem::Message(text, inner.settings.clock.now()))
+                    self.forward_item(EventStreamItem::Message(text, inner.settings.clock.now()))
                         .await?;
                 }
                 Some(Ok(Message::Close(error))) => {

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use fwit_engine::environment::TransportError;
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::HeaderSet;
+use fwit_plan::protocol::RequestHeaders;
 use fwit_quantities::units::{Micros, parse_decimal};
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 
@@ -19,7 +19,7 @@ const ACCEPT_ENCODINGS: [&str; 2] = ["gzip, deflate", "gzip, deflate, br, zstd"]
 
 /// The headers of a protocol's requests, as a browser sends them.
 pub(crate) fn build_request_headers(
-    set: &HeaderSet,
+    header_set: &RequestHeaders,
     base: &BaseUrl,
     host: &HeaderValue,
     auth: Option<&(String, String)>,
@@ -31,7 +31,7 @@ pub(crate) fn build_request_headers(
     let encodings = ACCEPT_ENCODINGS[usize::from(base.is_secure() || base.is_loopback())];
     headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings));
     let auth = auth.map(|(name, value)| (name, value));
-    for (name, value) in set.list.iter().map(|(name, value)| (name, value)).chain(auth) {
+    for (name, value) in header_set.list.iter().map(|(name, value)| (name, value)).chain(auth) {
         // The value may be the API key, so it is not shown.
         let invalid_header =
             || TransportError(format!("the header {name} holds a character that headers can't"));

@@ -13,7 +13,7 @@ use fwit_engine::environment::{
     TransportResponse,
 };
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{self, HeaderSet, HttpMethod};
+use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
 use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
@@ -124,7 +124,7 @@ impl ThreadHttpClient {
     pub(crate) fn cached_request_headers(
         &self,
         origin: &OriginEndpoint,
-        set: &HeaderSet,
+        set: &RequestHeaders,
         with_key: bool,
     ) -> Result<HeaderMap, TransportError> {
         let cache_key = (set.index, with_key);
@@ -191,7 +191,8 @@ impl ThreadHttpClient {
         let tls = self.settings.tls.as_ref();
         match HttpConnection::open(origin, tls).await {
             Err(error)
-                if ExhaustedResource::is_cause_of(&error) && self.close_idle_connections() =>
+                if ExhaustedResource::is_exhaustion_error(&error)
+                    && self.close_idle_connections() =>
             {
                 tokio::task::yield_now().await;
                 HttpConnection::open(origin, tls).await
@@ -210,7 +211,7 @@ impl ThreadHttpClient {
     /// Sends a request on an idle or a new connection, and waits for the first byte of the
     /// response. If the node closes an idle connection at that moment, the request is sent again on
     /// another one, unless the node may already have executed a write.
-    async fn start_request(
+    async fn send_until_first_byte(
         &self,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<UnreadResponse, TransportError> {
@@ -338,7 +339,7 @@ impl ThreadHttpClient {
     }
 
     /// Sends a request, and returns its response and the redirect target, if any.
-    async fn send_hop(
+    async fn send_single_hop(
         &self,
         origin: &OriginEndpoint,
         path: String,
@@ -353,11 +354,11 @@ impl ThreadHttpClient {
             with_key: !call.follow_redirects,
             trace,
         };
-        let unread = self.start_request(&outgoing).await?;
+        let unread = self.send_until_first_byte(&outgoing).await?;
         let status = unread.response.status().as_u16();
         let to = unread.response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok());
         let to = to.filter(|_| matches!(status, 301 | 302 | 303 | 307 | 308));
-        let to = to.map(|to| resolve_location(to, origin, &outgoing.path));
+        let to = to.map(|to| resolve_redirect_url(to, origin, &outgoing.path));
         let mut completed =
             self.read_response_body(unread, origin, (call.wants_text)(status)).await?;
         if id.is_some() {
@@ -373,7 +374,7 @@ impl ThreadHttpClient {
     ) -> Result<CompletedResponse, TransportError> {
         let mut origin = self.get_allowed_origin(call.base)?;
         let path = format!("{}{}", origin.path, call.request.path);
-        let (mut completed, mut to) = self.send_hop(&origin, path, call).await?;
+        let (mut completed, mut to) = self.send_single_hop(&origin, path, call).await?;
         for _ in 0..MAX_REDIRECTS {
             let Some(next) = &to else { return Ok(completed) };
             let (root, path) = split_origin_and_path(next)
@@ -382,10 +383,10 @@ impl ThreadHttpClient {
             if call.follow_redirects {
                 let next = next.clone();
                 origin = self.get_allowed_origin(root)?;
-                (completed, to) = self.send_hop(&origin, path, call).await?;
+                (completed, to) = self.send_single_hop(&origin, path, call).await?;
                 completed.reply.final_url = Some(next);
             } else if is_same_node_redirect(next, completed.reply.status, &origin, call.request) {
-                (completed, to) = self.send_hop(&origin, path, call).await?;
+                (completed, to) = self.send_single_hop(&origin, path, call).await?;
             } else {
                 break;
             }
@@ -410,13 +411,14 @@ impl ThreadHttpClient {
 /// Whether a redirect leads to another path at the same node, as from servers that add a slash. It
 /// does not name a leader then. A browser would repeat the request there with the same method.
 pub(crate) fn is_same_node_redirect(
-    to: &str,
+    location: &str,
     status: u16,
     from: &OriginEndpoint,
     request: &protocol::ProtocolRequest<'_>,
 ) -> bool {
-    let is_here = split_origin_and_path(to).is_some_and(|(root, _)| root == from.root);
-    let names_base = BaseUrl::from_response_url(to, &request.path).is_ok_and(|base| base.is_some());
+    let is_here = split_origin_and_path(location).is_some_and(|(root, _)| root == from.root);
+    let names_base =
+        BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some());
     let keeps_method = match status {
         307 | 308 => true,
         301 | 302 => request.method != HttpMethod::Post,
@@ -426,21 +428,21 @@ pub(crate) fn is_same_node_redirect(
 }
 
 /// The absolute URL for the `Location` header of a response.
-pub(crate) fn resolve_location(to: &str, from: &OriginEndpoint, path: &str) -> String {
-    if to.starts_with("http://") || to.starts_with("https://") {
-        return to.to_owned();
+pub(crate) fn resolve_redirect_url(location: &str, from: &OriginEndpoint, path: &str) -> String {
+    if location.starts_with("http://") || location.starts_with("https://") {
+        return location.to_owned();
     }
     let root = &from.root;
-    if to.starts_with("//") {
+    if location.starts_with("//") {
         let scheme = root.split_once("//").map_or("", |(scheme, _)| scheme);
-        return format!("{scheme}{to}");
+        return format!("{scheme}{location}");
     }
-    if to.starts_with('/') {
-        return format!("{root}{to}");
+    if location.starts_with('/') {
+        return format!("{root}{location}");
     }
     let path = path.split('?').next().unwrap_or_default();
     let folder = path.rfind('/').map_or("/", |end| &path[..=end]);
-    format!("{root}{folder}{to}")
+    format!("{root}{folder}{location}")
 }
 
 /// A URL's origin, and its path with the query.
@@ -457,7 +459,7 @@ mod tests {
     #[test]
     fn resolves_location_header_like_a_browser() {
         let from = OriginEndpoint::new("http://a:1/base").unwrap();
-        let to = |location| resolve_location(location, &from, "/base/k?v=/");
+        let to = |location| resolve_redirect_url(location, &from, "/base/k?v=/");
         assert_eq!(to("/x?y"), "http://a:1/x?y");
         assert_eq!(to("https://b/x"), "https://b/x");
         assert_eq!((to("//b/x"), to("k/")), ("http://b/x".into(), "http://a:1/base/k/".into()));

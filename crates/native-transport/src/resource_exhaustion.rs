@@ -60,7 +60,7 @@ impl ExhaustedResource {
     }
 
     /// Whether a request failed because a resource was exhausted.
-    pub(crate) fn is_cause_of(error: &TransportError) -> bool {
+    pub(crate) fn is_exhaustion_error(error: &TransportError) -> bool {
         ExhaustedResource::ALL.iter().any(|resource| resource.error_message() == error.0)
     }
 }
@@ -79,11 +79,11 @@ mod tests {
         assert_eq!(resource(Errno::ADDRNOTAVAIL, true), Some(ExhaustedResource::Ports));
         assert_eq!(resource(Errno::ADDRNOTAVAIL, false), None, "IPv6 may be off");
         assert_eq!(resource(Errno::CONNREFUSED, true), None);
-        assert!(
-            ExhaustedResource::ALL
-                .iter()
-                .all(|resource| ExhaustedResource::is_cause_of(&resource.to_transport_error()))
-        );
-        assert!(!ExhaustedResource::is_cause_of(&TransportError("connection refused".into())));
+        assert!(ExhaustedResource::ALL.iter().all(|resource| {
+            ExhaustedResource::is_exhaustion_error(&resource.to_transport_error())
+        }));
+        assert!(!ExhaustedResource::is_exhaustion_error(&TransportError(
+            "connection refused".into()
+        )));
     }
 }

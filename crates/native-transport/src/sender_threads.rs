@@ -10,7 +10,7 @@ use std::thread;
 
 use futures_util::future::{Either, select};
 use fwit_engine::environment::{TransportError, TransportRequest};
-use fwit_plan::protocol::{HeaderSet, HttpMethod, ProtocolRequest};
+use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
 use tokio::runtime::Builder;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
@@ -27,7 +27,7 @@ pub(crate) struct SenderThreadPool {
     idle: RefCell<HashMap<String, Vec<usize>>>,
     next: Cell<usize>,
     /// A protocol's sets of headers, copied once for all threads.
-    headers: RefCell<HashMap<u16, Arc<HeaderSet>>>,
+    headers: RefCell<HashMap<u16, Arc<RequestHeaders>>>,
 }
 
 /// A request on its way to a thread.
@@ -37,7 +37,7 @@ struct RequestJob {
     method: HttpMethod,
     path: String,
     body: String,
-    headers: Arc<HeaderSet>,
+    headers: Arc<RequestHeaders>,
     safe: bool,
     /// The lowest status whose text may be needed.
     min_status_needing_text: u16,
@@ -67,8 +67,8 @@ impl SenderThreadPool {
     }
 
     /// Chooses the thread for the next request to an address.
-    fn pick_thread(&self, base: &str) -> usize {
-        if let Some(thread) = self.idle.borrow_mut().get_mut(base).and_then(Vec::pop) {
+    fn pick_thread(&self, base_url: &str) -> usize {
+        if let Some(thread) = self.idle.borrow_mut().get_mut(base_url).and_then(Vec::pop) {
             return thread;
         }
         let next = self.next.get();
@@ -76,7 +76,7 @@ impl SenderThreadPool {
         next
     }
 
-    fn shared_header_set(&self, set: &HeaderSet) -> Arc<HeaderSet> {
+    fn shared_header_set(&self, set: &RequestHeaders) -> Arc<RequestHeaders> {
         let mut known = self.headers.borrow_mut();
         known.entry(set.index).or_insert_with(|| Arc::new(set.clone())).clone()
     }
@@ -127,7 +127,7 @@ fn run_sender_thread(mut jobs: UnboundedReceiver<RequestJob>, settings: HttpClie
     });
 }
 
-async fn execute_request_job(inner: Rc<ThreadHttpClient>, job: RequestJob) {
+async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
     let RequestJob {
         base,
         method,
@@ -150,7 +150,7 @@ async fn execute_request_job(inner: Rc<ThreadHttpClient>, job: RequestJob) {
         follow_redirects: follow,
     };
     let reply =
-        match select(pin!(inner.send_and_read_response(&call)), pin!(response_sender.closed()))
+        match select(pin!(client.send_and_read_response(&call)), pin!(response_sender.closed()))
             .await
         {
             Either::Left((reply, _)) => reply,

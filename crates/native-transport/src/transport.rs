@@ -71,7 +71,7 @@ impl NativeTransport {
             leader_hint_header: protocol.leader_hint_header().map(ToOwned::to_owned),
             request_id_header: protocol.request_id_header().to_owned(),
             traceparent: cluster.traceparent,
-            allowed_origins: cluster.api_key_origins(),
+            allowed_origins: cluster.allowed_api_key_origins(),
         };
         let threads = SenderThreadPool::spawn_threads(config.threads, &settings).map(Rc::new);
         let limits = ConcurrencyLimits {
@@ -109,7 +109,7 @@ impl Transport for NativeTransport {
     }
 
     fn is_local_resource_error(&self, error: &TransportError) -> bool {
-        ExhaustedResource::is_cause_of(error)
+        ExhaustedResource::is_exhaustion_error(error)
     }
 
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {

@@ -72,7 +72,7 @@ async fn unusual_but_valid_servers_cause_no_errors() {
                 assert_eq!(read.bytes, text.len() as u64);
             }
             let hops = if matches!(fault, ServerFault::RedirectToTrailingSlash(_)) { 2 } else { 1 };
-            assert_eq!(FaultyServerState::load_counter(&seen.requests), 20 * hops, "{fault:?}");
+            assert_eq!(FaultyServerState::read_counter(&seen.requests), 20 * hops, "{fault:?}");
         })
         .await;
     }
@@ -104,7 +104,7 @@ async fn connection_closed_while_idle_causes_no_error() {
             for n in 1..20 {
                 // Not even a write is lost, because the client sees that the connection is closed.
                 assert_eq!(put_test_item(&transport, &node, "a").await.unwrap().status, 200);
-                while FaultyServerState::load_counter(&seen.closed) < n {
+                while FaultyServerState::read_counter(&seen.closed) < n {
                     std::thread::sleep(Duration::from_millis(1));
                 }
             }
@@ -124,7 +124,7 @@ async fn reads_are_sent_again_and_writes_are_not() {
             for _ in 0..20 {
                 failed += u32::from(put_test_item(transport, node, "a").await.is_err());
             }
-            assert!(FaultyServerState::load_counter(&seen.writes) <= 20, "no write came twice");
+            assert!(FaultyServerState::read_counter(&seen.writes) <= 20, "no write came twice");
             assert!(failed > 0 || matches!(fault, ServerFault::CloseAfterResponses(_)));
         })
         .await;
@@ -189,7 +189,7 @@ async fn unusual_responses_are_returned_unchanged() {
         },
     )
     .await;
-    assert_eq!(FaultyServerState::load_counter(&seen_there.connections), 0);
+    assert_eq!(FaultyServerState::read_counter(&seen_there.connections), 0);
 }
 
 #[tokio::test]

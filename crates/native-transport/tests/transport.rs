@@ -18,7 +18,8 @@ use axum::routing::{any, get};
 use futures_util::SinkExt as _;
 use futures_util::future::join_all;
 use fwit_engine::environment::{
-    EventStream as _, MAX_BODY_BYTES, StreamItem, Transport as _, TransportError, TransportResponse,
+    EventStream as _, EventStreamItem, MAX_BODY_BYTES, Transport as _, TransportError,
+    TransportResponse,
 };
 use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::plan::BaseUrl;
@@ -52,7 +53,7 @@ async fn send_get(
     common::send_request(transport, base, &ProtocolRequest::get(path), follow).await
 }
 
-fn stream_spec(kind: EventStreamKind, path: &str, send: &str) -> EventSubscription {
+fn event_subscription(kind: EventStreamKind, path: &str, send: &str) -> EventSubscription {
     EventSubscription {
         kind,
         path: path.into(),
@@ -103,7 +104,7 @@ async fn nothing_is_sent_to_an_address_that_the_plan_does_not_name() {
                         "{message}"
                     );
                 }
-                let stream = stream_spec(EventStreamKind::Sse, "/", "");
+                let stream = event_subscription(EventStreamKind::Sse, "/", "");
                 let mut events = transport.subscribe(&BaseUrl::parse(&untrusted).unwrap(), &stream);
                 assert!(events.next().await.unwrap_err().0.contains("does not name it"));
             })
@@ -157,8 +158,8 @@ async fn reads_responses_and_describes_failures() {
 #[tokio::test]
 async fn reuses_connections_and_closes_cancelled_requests() {
     let seen = Arc::new(Mutex::new(BTreeSet::new()));
-    let (asked, ended) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
-    let (peers, begun, given_up) = (seen.clone(), asked.clone(), ended.clone());
+    let (request_received, ended) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+    let (peers, begun, given_up) = (seen.clone(), request_received.clone(), ended.clone());
     let count = get(move |ConnectInfo(peer): ConnectInfo<SocketAddr>| async move {
         peers.lock().unwrap().insert(peer.port());
     });
@@ -185,7 +186,7 @@ async fn reuses_connections_and_closes_cancelled_requests() {
         let work = async {
             join_all((0..8).map(|_| client())).await;
             tokio::select! {
-                () = asked.notified() => {}
+                () = request_received.notified() => {}
                 reply = send_get(&transport, &node, "/hang", false) => panic!("{reply:?}"),
             }
             // The server does not respond, so only the client can end the request.
@@ -261,13 +262,13 @@ async fn receives_events_over_websocket_and_sse() {
             for (kind, path, send) in
                 [(EventStreamKind::Websocket, "/socket", "one"), (EventStreamKind::Sse, "/sse", "")]
             {
-                let stream = stream_spec(kind, path, send);
+                let stream = event_subscription(kind, path, send);
                 let mut events = transport.subscribe(&base, &stream);
                 let mut texts = Vec::new();
-                assert_eq!(events.next().await, Ok(StreamItem::Open));
+                assert_eq!(events.next().await, Ok(EventStreamItem::Open));
                 let end = loop {
                     match events.next().await {
-                        Ok(StreamItem::Message(text, _)) => texts.push(text),
+                        Ok(EventStreamItem::Message(text, _)) => texts.push(text),
                         Ok(_) => {}
                         Err(end) => break end.0,
                     }
@@ -351,10 +352,12 @@ async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
     tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     let transport = common::single_node_transport_with_tls(&node, None, 0, Some(Arc::new(tls)));
     let work = async {
-        let stream = stream_spec(EventStreamKind::Websocket, "/", "");
+        let stream = event_subscription(EventStreamKind::Websocket, "/", "");
         let mut events = transport.subscribe(&BaseUrl::parse(&node).unwrap(), &stream);
-        assert_eq!(events.next().await, Ok(StreamItem::Open));
-        assert!(matches!(events.next().await, Ok(StreamItem::Message(text, _)) if text == "one"));
+        assert_eq!(events.next().await, Ok(EventStreamItem::Open));
+        assert!(
+            matches!(events.next().await, Ok(EventStreamItem::Message(text, _)) if text == "one")
+        );
     };
     LocalSet::new().run_until(work).await;
 }

@@ -1,7 +1,7 @@
 //! Messages about extra addresses and connections in the plan form.
 
 use fwit_engine::cluster::addresses::{
-    AddressSearchError, CONNECTIONS_PER_ORIGIN, MAX_BROWSER_CONNECTIONS, max_clients_per_node,
+    CONNECTIONS_PER_ORIGIN, ExtraAddressError, MAX_BROWSER_CONNECTIONS, max_clients_per_node,
 };
 use fwit_plan::plan::{LoadModel, NodeConfig, Plan};
 
@@ -33,7 +33,7 @@ pub fn describe_address_search(plan: &Plan, states: &ExtraAddressStates) -> Vec<
             None => groups.push((message, vec![&node.name])),
         }
     }
-    let sentence = |(text, nodes): (String, Vec<&str>)| {
+    let format_message = |(text, nodes): (String, Vec<&str>)| {
         let many = nodes.len() > 1;
         let verb = |text: String, one: &str, several: &str| {
             text.replace(&format!("{{{one}}}"), if many { several } else { one })
@@ -42,25 +42,25 @@ pub fn describe_address_search(plan: &Plan, states: &ExtraAddressStates) -> Vec<
         let text = text.replace("{each}", if many { " each" } else { "" });
         text.replace("{}", &format_name_list(&nodes))
     };
-    groups.into_iter().map(sentence).collect()
+    groups.into_iter().map(format_message).collect()
 }
 
 /// Why a node has no extra addresses. `{}` is replaced by the node's name.
-fn not_found_message_template(reason: &AddressSearchError) -> String {
+fn not_found_message_template(reason: &ExtraAddressError) -> String {
     match reason {
-        AddressSearchError::NodeUnreachable => {
+        ExtraAddressError::NodeUnreachable => {
             "{} {does} not answer as a node yet: “Check connections” says why. \
                                 It is asked again at the start."
                 .into()
         }
-        AddressSearchError::NeedsKey => {
+        ExtraAddressError::NeedsKey => {
             "{} {wants} an API key: type it, and “Find extra addresses” asks with it.".into()
         }
-        AddressSearchError::Multiplexed => "{} {speaks} HTTP/2 or 3: one address is enough.".into(),
-        AddressSearchError::AliasUnreachable(url) => {
+        ExtraAddressError::Multiplexed => "{} {speaks} HTTP/2 or 3: one address is enough.".into(),
+        ExtraAddressError::AliasUnreachable(url) => {
             format!("No extra address for {{}}: this browser does not reach it at {url}.")
         }
-        AddressSearchError::DifferentServer(url) => {
+        ExtraAddressError::DifferentServer(url) => {
             format!("No extra address for {{}}: {url} may be another node.")
         }
     }
@@ -68,7 +68,7 @@ fn not_found_message_template(reason: &AddressSearchError) -> String {
 
 /// How many connections a plan opens.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConnectionSummary {
+pub struct ConnectionCountSummary {
     pub text: String,
     /// Whether requests will wait for connections.
     pub is_insufficient: bool,
@@ -83,15 +83,15 @@ const MORE_CONNECTIONS_ADVICE: &str = "Other addresses of the same node give mor
 
 /// The number of connections that a plan opens, and whether it is enough. `None` for a simulated
 /// cluster.
-pub fn summarize_connections(
+pub fn summarize_connection_count(
     plan: &Plan,
     states: &ExtraAddressStates,
-) -> Option<ConnectionSummary> {
+) -> Option<ConnectionCountSummary> {
     if plan.cluster.sim.is_some() {
         return None;
     }
     let (limit, nodes) = (MAX_BROWSER_CONNECTIONS, &plan.cluster.nodes);
-    let counts: Vec<u32> = nodes.iter().map(|n| n.address_urls().count() as u32).collect();
+    let counts: Vec<u32> = nodes.iter().map(|n| n.request_target_urls().count() as u32).collect();
     let (addresses, first) = (counts.iter().sum::<u32>(), *counts.first()?);
     let total = CONNECTIONS_PER_ORIGIN * addresses;
     let even = counts.iter().all(|c| *c == first);
@@ -122,7 +122,7 @@ pub fn summarize_connections(
     let clients = max_clients_per_node(plan);
     let is_short = |(node, count): &(&NodeConfig, &u32)| {
         let multiplexed = states.get(&node.url)
-            == Some(&ExtraAddressState::NotFound(AddressSearchError::Multiplexed));
+            == Some(&ExtraAddressState::NotFound(ExtraAddressError::Multiplexed));
         CONNECTIONS_PER_ORIGIN * **count < clients && !multiplexed
     };
     let short: Vec<_> = nodes.iter().zip(&counts).filter(is_short).collect();
@@ -143,8 +143,7 @@ pub fn summarize_connections(
             let no_name = matches!(
                 known,
                 Some(ExtraAddressState::NotFound(
-                    AddressSearchError::AliasUnreachable(_)
-                        | AddressSearchError::DifferentServer(_)
+                    ExtraAddressError::AliasUnreachable(_) | ExtraAddressError::DifferentServer(_)
                 ))
             );
             !node.url.is_loopback() || no_name
@@ -154,7 +153,7 @@ pub fn summarize_connections(
             .any(|(node, _)| needs_manual_addresses(node))
             .then_some(MORE_CONNECTIONS_ADVICE);
     }
-    Some(ConnectionSummary { text, is_insufficient, advice })
+    Some(ConnectionCountSummary { text, is_insufficient, advice })
 }
 
 /// `n1, n2 and n3`. Of more than five names, the first four and the number of others.
@@ -172,22 +171,22 @@ mod tests {
     use super::*;
     use fwit_plan::plan::{BaseUrl, preset_plan};
 
-    fn plan_with_nodes(nodes: usize) -> Plan {
+    fn plan_with_nodes(node_count: usize) -> Plan {
         let mut plan = preset_plan("quick").unwrap();
-        plan.cluster.nodes.truncate(nodes);
+        plan.cluster.nodes.truncate(node_count);
         plan
     }
 
     /// Gives a node `count` extra addresses.
-    fn set_extra_addresses(plan: &mut Plan, node: usize, count: usize) {
-        let url = plan.cluster.nodes[node].url.clone();
+    fn set_extra_addresses(plan: &mut Plan, node_index: usize, count: usize) {
+        let url = plan.cluster.nodes[node_index].url.clone();
         let host = |i| if i == 0 { url.host().into() } else { format!("l{i}.localhost") };
-        plan.cluster.nodes[node].extra_addresses =
+        plan.cluster.nodes[node_index].extra_addresses =
             (0..count).map(|i| url.with_host(&host(i))).collect();
     }
 
-    fn same_state_for_all_nodes(plan: &Plan, known: &ExtraAddressState) -> ExtraAddressStates {
-        plan.cluster.nodes.iter().map(|n| (n.url.clone(), known.clone())).collect()
+    fn same_state_for_all_nodes(plan: &Plan, state: &ExtraAddressState) -> ExtraAddressStates {
+        plan.cluster.nodes.iter().map(|n| (n.url.clone(), state.clone())).collect()
     }
 
     #[test]
@@ -219,16 +218,16 @@ mod tests {
         let name = || BaseUrl::parse("http://l1.localhost:7101").unwrap();
         let two = plan_with_nodes(2);
         for (reason, expected, has_advice) in [
-            (AddressSearchError::NodeUnreachable, "n1 and n2 do not answer", false),
-            (AddressSearchError::NeedsKey, "n1 and n2 want an API key", false),
-            (AddressSearchError::Multiplexed, "n1 and n2 speak HTTP/2", false),
+            (ExtraAddressError::NodeUnreachable, "n1 and n2 do not answer", false),
+            (ExtraAddressError::NeedsKey, "n1 and n2 want an API key", false),
+            (ExtraAddressError::Multiplexed, "n1 and n2 speak HTTP/2", false),
             (
-                AddressSearchError::AliasUnreachable(name()),
+                ExtraAddressError::AliasUnreachable(name()),
                 "No extra address for n1 and n2: this browser does not",
                 true,
             ),
             (
-                AddressSearchError::DifferentServer(name()),
+                ExtraAddressError::DifferentServer(name()),
                 "No extra address for n1 and n2: http://l1.localhost:7101",
                 true,
             ),
@@ -236,7 +235,7 @@ mod tests {
             let states = same_state_for_all_nodes(&two, &ExtraAddressState::NotFound(reason));
             let messages = describe_address_search(&two, &states);
             assert!(messages.len() == 1 && messages[0].starts_with(expected), "{messages:?}");
-            let advice = summarize_connections(&two, &states).unwrap().advice;
+            let advice = summarize_connection_count(&two, &states).unwrap().advice;
             assert_eq!(advice.is_some_and(|a| a.contains("127.0.0.2")), has_advice, "{messages:?}");
         }
         let one = plan_with_nodes(1);
@@ -244,7 +243,7 @@ mod tests {
             &one,
             &same_state_for_all_nodes(
                 &one,
-                &ExtraAddressState::NotFound(AddressSearchError::NodeUnreachable),
+                &ExtraAddressState::NotFound(ExtraAddressError::NodeUnreachable),
             ),
         );
         assert!(messages[0].starts_with("n1 does not answer"), "{messages:?}");
@@ -254,7 +253,7 @@ mod tests {
     fn summarizes_connection_count_and_shortage() {
         let mut plan = plan_with_nodes(3);
         let summary = |plan: &Plan, states: &ExtraAddressStates| {
-            let line = summarize_connections(plan, states).unwrap();
+            let line = summarize_connection_count(plan, states).unwrap();
             (line.text, line.is_insufficient, line.advice.is_some())
         };
         let none = ExtraAddressStates::new();
@@ -283,12 +282,12 @@ mod tests {
                 &plan,
                 &same_state_for_all_nodes(
                     &plan,
-                    &ExtraAddressState::NotFound(AddressSearchError::Multiplexed)
+                    &ExtraAddressState::NotFound(ExtraAddressError::Multiplexed)
                 )
             )
             .1
         );
-        assert_eq!(summarize_connections(&preset_plan("three regions").unwrap(), &none), None);
+        assert_eq!(summarize_connection_count(&preset_plan("three regions").unwrap(), &none), None);
     }
 
     #[test]

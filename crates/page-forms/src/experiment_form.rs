@@ -24,8 +24,8 @@ pub fn experiment_field_label(field: &str) -> String {
 }
 
 /// The label of a variant, shown next to its name.
-pub fn variant_label(variant: usize) -> String {
-    format!("Variant {}", variant + 1)
+pub fn variant_label(variant_index: usize) -> String {
+    format!("Variant {}", variant_index + 1)
 }
 
 /// The label of a plan's field in the table of variants.
@@ -64,17 +64,21 @@ pub fn assign_problems_to_controls(
 
 /// The options of a cell: values with their labels. The first is the plan's own value. Empty if the
 /// cell is a text field.
-pub fn cell_options(field: &PlanField, plan: &str, cell: &str) -> Vec<(String, String)> {
+pub fn variant_cell_options(
+    field: &PlanField,
+    plan_value: &str,
+    cell_value: &str,
+) -> Vec<(String, String)> {
     let PlanFieldKind::Choice(all) = field.kind else { return Vec::new() };
     let label_of = |value: &str| {
         let known = all.iter().find(|(v, _)| *v == value);
         known.map_or(value, |(_, label_of)| label_of).to_string()
     };
-    let mut list = vec![(String::new(), format!("plan: {}", label_of(plan)))];
+    let mut list = vec![(String::new(), format!("plan: {}", label_of(plan_value)))];
     list.extend(all.iter().map(|(value, _)| ((*value).to_string(), label_of(value))));
     // An invalid value that was entered as text is shown too.
-    if !list.iter().any(|(value, _)| value == cell) {
-        list.push((cell.into(), cell.into()));
+    if !list.iter().any(|(value, _)| value == cell_value) {
+        list.push((cell_value.into(), cell_value.into()));
     }
     list
 }
@@ -134,10 +138,13 @@ mod tests {
     fn cell_options_start_with_the_plan_value() {
         let sticky = find_plan_field("disable_leader_stickiness").unwrap();
         let label_of = |cell: &str| -> Vec<String> {
-            cell_options(&sticky, "true", cell).into_iter().map(|(_, label_of)| label_of).collect()
+            variant_cell_options(&sticky, "true", cell)
+                .into_iter()
+                .map(|(_, label_of)| label_of)
+                .collect()
         };
         assert_eq!(label_of("false"), ["plan: off", "on", "off"]);
         assert_eq!(label_of("yes"), ["plan: off", "on", "off", "yes"]);
-        assert!(cell_options(&sample_variant_rows()[0], "50", "").is_empty());
+        assert!(variant_cell_options(&sample_variant_rows()[0], "50", "").is_empty());
     }
 }

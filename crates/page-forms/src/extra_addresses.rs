@@ -10,8 +10,8 @@
 use std::collections::BTreeMap;
 
 use fwit_engine::cluster::addresses::{
-    AddressSearchError, AddressSearchResult, address_probe_plan, address_search_results,
-    addresses_needed_per_node, candidate_addresses,
+    ExtraAddressError, ExtraAddressSearchResult, address_probe_plan, address_search_results,
+    candidate_addresses, extra_addresses_per_node,
 };
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_plan::plan::{BaseUrl, NodeConfig, NodeDraft, Plan, PlanDraft};
@@ -25,7 +25,7 @@ pub enum ExtraAddressState {
     /// The page found these extra addresses, and wrote them into the form.
     Found(String),
     /// The page searched, and found none.
-    NotFound(AddressSearchError),
+    NotFound(ExtraAddressError),
     /// The user has decided: by writing the extra addresses, or by opening a plan.
     ChosenByUser,
 }
@@ -68,7 +68,7 @@ fn may_get_extra_addresses(
         AddressSearchTrigger::UserRequest => {
             let generated =
                 candidate_addresses(plan, node, node.extra_addresses.len()) == node.extra_addresses;
-            generated && node.extra_addresses.len() < addresses_needed_per_node(plan)
+            generated && node.extra_addresses.len() < extra_addresses_per_node(plan)
         }
     }
 }
@@ -81,7 +81,7 @@ pub fn apply_search_results(
     checks: &[NodeConnectionCheck],
 ) {
     let Some(plan) = real_cluster_plan(draft) else { return };
-    for AddressSearchResult { url, extra_addresses } in address_search_results(&plan, checks) {
+    for ExtraAddressSearchResult { url, extra_addresses } in address_search_results(&plan, checks) {
         let mut nodes = plan.cluster.nodes.iter().zip(&mut draft.nodes);
         let Some((_, node_draft)) = nodes.find(|(node, _)| {
             node.url == url && may_get_extra_addresses(&plan, node, states, trigger)
@@ -101,9 +101,9 @@ pub fn apply_search_results(
 
 /// Adjusts the number of extra addresses found by the page to what the plan needs. Returns whether
 /// any changed.
-pub fn resize_found_addresses(draft: &mut PlanDraft, states: &mut ExtraAddressStates) -> bool {
+pub fn adjust_found_address_count(draft: &mut PlanDraft, states: &mut ExtraAddressStates) -> bool {
     let Some(plan) = real_cluster_plan(draft) else { return false };
-    let count = addresses_needed_per_node(&plan);
+    let count = extra_addresses_per_node(&plan);
     let mut changed = false;
     for (node, node_draft) in plan.cluster.nodes.iter().zip(&mut draft.nodes) {
         if states.get(&node.url)
@@ -204,7 +204,7 @@ pub fn add_loopback_addresses(node: &mut NodeDraft, kind: LoopbackAliasKind, cou
 pub fn address_count_to_add(draft: &PlanDraft) -> usize {
     draft
         .to_plan()
-        .map_or(DEFAULT_LOOPBACK_ADDRESS_COUNT, |plan| addresses_needed_per_node(&plan).max(2))
+        .map_or(DEFAULT_LOOPBACK_ADDRESS_COUNT, |plan| extra_addresses_per_node(&plan).max(2))
 }
 
 #[cfg(test)]
@@ -243,11 +243,16 @@ mod tests {
         draft: &mut PlanDraft,
         states: &mut ExtraAddressStates,
         trigger: AddressSearchTrigger,
-        names: bool,
+        aliases_respond: bool,
     ) -> bool {
         let probe_plan = plan_address_probes(&draft.to_plan().unwrap(), states, trigger);
         if let Some(probe_plan) = &probe_plan {
-            apply_search_results(draft, states, trigger, &mock_probe_results(probe_plan, names));
+            apply_search_results(
+                draft,
+                states,
+                trigger,
+                &mock_probe_results(probe_plan, aliases_respond),
+            );
         }
         probe_plan.is_some()
     }
@@ -270,18 +275,18 @@ mod tests {
         assert_eq!(draft.nodes[0].extra_addresses.lines().last(), Some("http://l8.localhost:7101"));
         assert!(
             !run_mock_search(&mut draft, &mut states, AddressSearchTrigger::BeforeRun, true)
-                && !resize_found_addresses(&mut draft, &mut states)
+                && !adjust_found_address_count(&mut draft, &mut states)
         );
         draft.set_field_text("load.entities", "20");
-        assert!(resize_found_addresses(&mut draft, &mut states));
+        assert!(adjust_found_address_count(&mut draft, &mut states));
         assert_eq!(extra_address_counts(&draft), [4, 2, 4]);
         // Extra addresses that were edited belong to the user.
         draft.nodes[0].extra_addresses.push_str("\nhttp://other:1");
         draft.set_field_text("load.entities", "6");
-        assert!(resize_found_addresses(&mut draft, &mut states));
+        assert!(adjust_found_address_count(&mut draft, &mut states));
         assert_eq!(extra_address_counts(&draft), [5, 2, 0]);
         draft.set_field_text("load.entities", "1000");
-        resize_found_addresses(&mut draft, &mut states);
+        adjust_found_address_count(&mut draft, &mut states);
         assert!(run_mock_search(
             &mut draft,
             &mut states,

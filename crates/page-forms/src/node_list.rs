@@ -95,12 +95,11 @@ impl NodeProbeResults {
     }
 
     /// Each node's state, with advice. Consecutive nodes with the same advice show it once.
-    pub fn status_lines(&self, draft: &PlanDraft) -> Vec<NodeStatusRow> {
+    pub fn node_status_rows(&self, draft: &PlanDraft) -> Vec<NodeStatusRow> {
         let nearest = self.probed_nodes(draft).filter_map(|(_, probe)| probe.rtt_us()).min();
         let mut lines: Vec<NodeStatusRow> = Vec::new();
         for (name, probe) in self.probed_nodes(draft) {
-            let line =
-                NodeStatusRow { name: name.clone(), ..status_line_for_probe(probe, nearest) };
+            let line = NodeStatusRow { name: name.clone(), ..status_row_for_probe(probe, nearest) };
             if let Some(before) = lines
                 .last_mut()
                 .filter(|before| before.advice == line.advice && line.tone == ColorTone::Bad)
@@ -113,7 +112,7 @@ impl NodeProbeResults {
     }
 }
 
-fn status_line_for_probe(probe: &NodeProbe, nearest_us: Option<u64>) -> NodeStatusRow {
+fn status_row_for_probe(probe: &NodeProbe, min_rtt_us: Option<u64>) -> NodeStatusRow {
     let line = |tone, state: &str, advice: &str| NodeStatusRow {
         tone,
         state: state.into(),
@@ -130,7 +129,7 @@ fn status_line_for_probe(probe: &NodeProbe, nearest_us: Option<u64>) -> NodeStat
         }
         NodeProbeState::Ready => {
             let us = probe.rtt_us().unwrap_or_default();
-            let far = notable_slowdown_factor(us, nearest_us.into_iter());
+            let far = notable_slowdown_factor(us, min_rtt_us.into_iter());
             NodeStatusRow {
                 role: if facts.role.as_deref() == Some("leader") { "leader" } else { "" },
                 requests: far
@@ -156,7 +155,7 @@ fn status_line_for_probe(probe: &NodeProbe, nearest_us: Option<u64>) -> NodeStat
             let finding =
                 facts.findings().into_iter().find(|finding| finding.grade == FindingSeverity::Bad);
             finding
-                .map(|finding| line(ColorTone::Bad, &finding.what, &finding.advice))
+                .map(|finding| line(ColorTone::Bad, &finding.subject, &finding.advice))
                 .unwrap_or_default()
         }
     }
@@ -223,9 +222,9 @@ mod tests {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
         let url = BaseUrl::parse(&draft.nodes[0].url).unwrap();
         let mut probes = NodeProbeResults::default();
-        assert!(probes.status_lines(&draft).is_empty());
+        assert!(probes.node_status_rows(&draft).is_empty());
         let first = probes.begin_probe(&url);
-        assert_eq!(probes.status_lines(&draft)[0].state, "asking…");
+        assert_eq!(probes.node_status_rows(&draft)[0].state, "asking…");
         let dead = AddressProbeResult::default;
         let responding = |status| AddressProbeResult {
             reachable: true,
@@ -246,7 +245,7 @@ mod tests {
             let sequence = probes.begin_probe(&url);
             probes.record_result(&url, sequence, with_key, facts);
             probes.record_result(&url, first, false, responding(500));
-            assert_eq!(probes.status_lines(&draft)[0].state, state);
+            assert_eq!(probes.node_status_rows(&draft)[0].state, state);
         }
         assert_eq!(probes.node_names_in_state(&draft, NodeProbeState::Unusable), ["n1"]);
         fwit_view_model::page::plan_form::use_simulated_cluster(&mut draft, "busy leader");

@@ -35,21 +35,21 @@ pub fn preflight_assumptions_from_checks(
 pub fn describe_preflight_forecast(
     list: &[OperationPreflights],
     has_key: bool,
-    assumed: ForecastAssumptions,
-    checked: bool,
+    assumptions: ForecastAssumptions,
+    was_connection_checked: bool,
 ) -> Option<String> {
     let significant_ops = || list.iter().filter(|op| op.preflights_per_request() >= 0.001);
     significant_ops().next()?;
     let shares: Vec<String> = significant_ops()
         .map(|op| format!("{} {}", op.op, format_percent(op.preflights_per_request())))
         .collect();
-    let cache_clause = if assumed.max_age == DEFAULT_PREFLIGHT_AGE && !checked {
+    let cache_clause = if assumptions.max_age == DEFAULT_PREFLIGHT_AGE && !was_connection_checked {
         format!(
             "if the browser keeps each permission for {DEFAULT_PREFLIGHT_AGE} (“Check connections” \
              reads the nodes’ own value)"
         )
     } else {
-        format!("with each permission kept for {}", assumed.max_age)
+        format!("with each permission kept for {}", assumptions.max_age)
     };
     let mut text = format!(
         "The browser will send extra requests (CORS preflights), because {}. Share of requests \

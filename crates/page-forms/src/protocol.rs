@@ -57,7 +57,7 @@ pub fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<S
     let imported = import_protocol(text)?;
     let count = imported.file.operations.len();
     let mut added = Vec::new();
-    plan_form::edit_draft(draft, |draft| {
+    plan_form::edit_draft_updating_name(draft, |draft| {
         draft.protocol = CUSTOM_PROTOCOL.into();
         draft.custom = fwit_plan::json::to_pretty_string(&imported.file);
         draft.apply_protocol_change();

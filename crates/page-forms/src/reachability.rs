@@ -43,7 +43,7 @@ impl IpAddressSpace {
     }
 
     /// Names of the browser's permission to reach this space, newest first.
-    pub fn permission_names(self) -> &'static [&'static str] {
+    pub fn browser_permission_names(self) -> &'static [&'static str] {
         match self {
             IpAddressSpace::Loopback => &["loopback-network", "local-network-access"],
             IpAddressSpace::Local => &["local-network", "local-network-access"],
@@ -62,7 +62,7 @@ impl IpAddressSpace {
 
 /// The state of a permission in the browser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PermissionState {
+pub enum BrowserPermissionState {
     /// Granted, or not needed.
     Granted,
     /// The browser will ask the user.
@@ -71,13 +71,13 @@ pub enum PermissionState {
     Denied,
 }
 
-impl PermissionState {
+impl BrowserPermissionState {
     /// Converts the browser's name of a state.
-    pub fn from_browser_state(state: &str) -> PermissionState {
+    pub fn from_browser_state(state: &str) -> BrowserPermissionState {
         match state {
-            "granted" => PermissionState::Granted,
-            "denied" => PermissionState::Denied,
-            _ => PermissionState::Prompt,
+            "granted" => BrowserPermissionState::Granted,
+            "denied" => BrowserPermissionState::Denied,
+            _ => BrowserPermissionState::Prompt,
         }
     }
 }
@@ -106,7 +106,7 @@ pub fn check_reachability(
     page: &BaseUrl,
     secure: bool,
     addresses: &[BaseUrl],
-    permission: impl Fn(IpAddressSpace) -> Option<PermissionState>,
+    permission: impl Fn(IpAddressSpace) -> Option<BrowserPermissionState>,
 ) -> ReachabilityReport {
     let page_space = IpAddressSpace::from_url(page);
     let mut report = ReachabilityReport::default();
@@ -158,23 +158,23 @@ pub fn check_reachability(
                 "Chromium blocks http pages of other machines from reaching {label} ({all}): open \
                  this page over https or from this machine."
             )),
-            Some(PermissionState::Denied) => report.blocked.push(format!(
+            Some(BrowserPermissionState::Denied) => report.blocked.push(format!(
                 "This browser does not let this page reach {label} ({all}). Allow it with the \
                  icon beside the address, then reload."
             )),
-            Some(PermissionState::Prompt) => {
+            Some(BrowserPermissionState::Prompt) => {
                 report.notes.push(format!(
                     "The browser will ask whether this page may reach {label} ({all}). It asks \
                      before the load starts, so your answer does not affect the results."
                 ));
                 report.probe_before_start.push((*first).clone());
             }
-            Some(PermissionState::Granted) | None => {}
+            Some(BrowserPermissionState::Granted) | None => {}
         }
     }
     if secure
         && page_space == IpAddressSpace::Public
-        && permission(IpAddressSpace::Local) == Some(PermissionState::Prompt)
+        && permission(IpAddressSpace::Local) == Some(BrowserPermissionState::Prompt)
     {
         let mut hosts = vec![page.host()];
         for named in addresses
@@ -201,7 +201,7 @@ mod tests {
     fn check_from_page(
         page: &str,
         nodes: &[&str],
-        permission: Option<PermissionState>,
+        permission: Option<BrowserPermissionState>,
     ) -> ReachabilityReport {
         let nodes: Vec<BaseUrl> = nodes.iter().map(|n| parse_url(n)).collect();
         let page = parse_url(page);
@@ -233,7 +233,7 @@ mod tests {
     fn localhost_page_may_reach_every_address() {
         let nodes = ["http://127.0.0.1:7101", "http://10.0.0.1", "http://node.example"];
         assert_eq!(
-            check_from_page("http://localhost:8080", &nodes, Some(PermissionState::Prompt)),
+            check_from_page("http://localhost:8080", &nodes, Some(BrowserPermissionState::Prompt)),
             ReachabilityReport::default()
         );
     }
@@ -261,23 +261,24 @@ mod tests {
     fn permission_prompt_is_triggered_before_the_load() {
         let nodes = ["http://127.0.0.1:7101", "http://127.0.0.1:7102"];
         let page = "https://fwit.example";
-        let asks = check_from_page(page, &nodes, Some(PermissionState::Prompt));
-        assert_eq!(asks.probe_before_start, [parse_url(nodes[0])]);
-        assert!(asks.notes[0].contains("this machine") && asks.blocked.is_empty());
-        let denied = check_from_page(page, &nodes, Some(PermissionState::Denied));
+        let prompted = check_from_page(page, &nodes, Some(BrowserPermissionState::Prompt));
+        assert_eq!(prompted.probe_before_start, [parse_url(nodes[0])]);
+        assert!(prompted.notes[0].contains("this machine") && prompted.blocked.is_empty());
+        let denied = check_from_page(page, &nodes, Some(BrowserPermissionState::Denied));
         assert!(
             denied.blocked[0].contains("does not let this page")
                 && denied.probe_before_start.is_empty()
         );
         assert_eq!(
-            check_from_page(page, &nodes, Some(PermissionState::Granted)),
+            check_from_page(page, &nodes, Some(BrowserPermissionState::Granted)),
             ReachabilityReport::default()
         );
         let insecure =
-            check_from_page("http://fwit.example", &nodes, Some(PermissionState::Prompt));
+            check_from_page("http://fwit.example", &nodes, Some(BrowserPermissionState::Prompt));
         assert!(insecure.notes[0].contains("http pages") && insecure.probe_before_start.is_empty());
         // This machine is also a less public space than the local network.
-        let near = check_from_page("https://10.0.0.5", &nodes, Some(PermissionState::Prompt));
+        let near =
+            check_from_page("https://10.0.0.5", &nodes, Some(BrowserPermissionState::Prompt));
         assert!(!near.probe_before_start.is_empty());
     }
 
@@ -287,18 +288,18 @@ mod tests {
         let hosts = [parse_url(nodes[0]), parse_url(nodes[2])];
         let page = "https://fwit.example";
         assert_eq!(
-            check_from_page(page, &nodes, Some(PermissionState::Prompt)).probe_before_start,
+            check_from_page(page, &nodes, Some(BrowserPermissionState::Prompt)).probe_before_start,
             hosts
         );
         for (page, permission) in [
-            (page, Some(PermissionState::Granted)),
+            (page, Some(BrowserPermissionState::Granted)),
             (page, None),
-            ("http://fwit.example", Some(PermissionState::Prompt)),
-            ("http://127.0.0.1", Some(PermissionState::Prompt)),
-            ("https://db1.corp.example", Some(PermissionState::Prompt)),
+            ("http://fwit.example", Some(BrowserPermissionState::Prompt)),
+            ("http://127.0.0.1", Some(BrowserPermissionState::Prompt)),
+            ("https://db1.corp.example", Some(BrowserPermissionState::Prompt)),
         ] {
-            let asked = check_from_page(page, &nodes[..2], permission).probe_before_start;
-            assert!(asked.is_empty(), "{page} {permission:?}: {asked:?}");
+            let to_probe = check_from_page(page, &nodes[..2], permission).probe_before_start;
+            assert!(to_probe.is_empty(), "{page} {permission:?}: {to_probe:?}");
         }
     }
 }

@@ -138,7 +138,7 @@ fn redact_header_if_secret((header, value): (&String, &mut Value)) -> bool {
 }
 
 /// Why an API key can't be sent in a header; `None` if it can.
-pub fn api_key_problem(key: &str) -> Option<String> {
+pub fn invalid_api_key_message(key: &str) -> Option<String> {
     let invalid_char = key.chars().find(|c| c.is_control() || u32::from(*c) > 0xff)?;
     let description = match invalid_char {
         '\n' | '\r' => "a line break".to_string(),
@@ -290,10 +290,10 @@ mod tests {
 
     #[test]
     fn reports_characters_invalid_in_headers() {
-        assert_eq!(api_key_problem("sk-1234 abc:é"), None);
-        assert!(api_key_problem("ключ").unwrap().contains("“к”"));
-        assert!(api_key_problem("bad\nkey").unwrap().contains("a line break"));
-        assert!(api_key_problem("\0x").unwrap().contains("U+0000"));
+        assert_eq!(invalid_api_key_message("sk-1234 abc:é"), None);
+        assert!(invalid_api_key_message("ключ").unwrap().contains("“к”"));
+        assert!(invalid_api_key_message("bad\nkey").unwrap().contains("a line break"));
+        assert!(invalid_api_key_message("\0x").unwrap().contains("U+0000"));
     }
 
     proptest! {

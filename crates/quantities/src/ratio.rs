@@ -3,7 +3,7 @@
 //! Descriptions never use a factor below 1, because “0.48 times as long” is hard to read. Fractions
 //! are compared by their difference in percentage points, not by a ratio.
 
-use crate::units::{format_thousands, format_three_digits};
+use crate::units::{format_thousands, format_three_significant_digits};
 
 /// From this ratio on, a change is shown as a factor, not in percent.
 const MIN_FACTOR_RATIO: f64 = 1.5;
@@ -38,8 +38,8 @@ impl ChangeWording {
         if self.is_large_speedup(low) && high < 1.0 {
             format!(
                 "{} to {} times as fast",
-                format_multiple(1.0 / high),
-                format_multiple(1.0 / low)
+                format_factor_at_least_one(1.0 / high),
+                format_factor_at_least_one(1.0 / low)
             )
         } else {
             format_ratio_range(low, high)
@@ -54,31 +54,31 @@ pub fn is_shown_as_multiple(ratio: f64) -> bool {
 
 /// A ratio, b / a, as text about b: `12.3 % slower`, `2.00 times as long`, `2.08 times as fast`,
 /// `52.0 % lower`, `1/21 as high`, `the same`. `–` for a ratio that is negative or not finite.
-pub fn describe_ratio(ratio: f64, kind: ChangeWording) -> String {
+pub fn describe_ratio(ratio: f64, wording: ChangeWording) -> String {
     if !ratio.is_finite() || ratio < 0.0 {
         return "–".into();
     }
     if ratio == 0.0 {
         return "down to 0".into();
     }
-    if kind.is_large_speedup(ratio) {
-        return format!("{} times as fast", format_multiple(1.0 / ratio));
+    if wording.is_large_speedup(ratio) {
+        return format!("{} times as fast", format_factor_at_least_one(1.0 / ratio));
     }
     if is_shown_as_multiple(ratio) || ratio < MAX_FRACTION_RATIO {
-        return format!("{} {}", format_ratio_short(ratio), kind.times);
+        return format!("{} {}", format_ratio_short(ratio), wording.times);
     }
-    let size = format_three_digits((ratio - 1.0).abs() * 100.0);
-    let word = if ratio > 1.0 { kind.more } else { kind.less };
-    if is_zero(&size) { "the same".into() } else { format!("{size} % {word}") }
+    let size = format_three_significant_digits((ratio - 1.0).abs() * 100.0);
+    let word = if ratio > 1.0 { wording.more } else { wording.less };
+    if is_formatted_zero(&size) { "the same".into() } else { format!("{size} % {word}") }
 }
 
 /// Formats a ratio compactly: `+12 %`, `−52 %`, `0 %`, `2.00 times`, `1/21`.
 pub fn format_ratio_short(ratio: f64) -> String {
     match ratio {
         _ if !ratio.is_finite() || ratio < 0.0 => "–".into(),
-        MIN_FACTOR_RATIO.. => format!("{} times", format_multiple(ratio)),
+        MIN_FACTOR_RATIO.. => format!("{} times", format_factor_at_least_one(ratio)),
         MAX_FRACTION_RATIO.. => format_percent_change(ratio),
-        _ => format_factor(ratio),
+        _ => format_factor_or_fraction(ratio),
     }
 }
 
@@ -86,7 +86,7 @@ pub fn format_ratio_short(ratio: f64) -> String {
 /// times`.
 pub fn format_ratio_range(low: f64, high: f64) -> String {
     if is_shown_as_multiple(high) || low < MAX_FRACTION_RATIO {
-        format!("{} to {} times", format_factor(low), format_factor(high))
+        format!("{} to {} times", format_factor_or_fraction(low), format_factor_or_fraction(high))
     } else {
         format!("{} to {}", format_percent_change(low), format_percent_change(high))
     }
@@ -101,7 +101,7 @@ pub fn format_percentage_points(difference: f64) -> String {
     } else if points < 0.01 {
         format!("{sign}0.01 points at most")
     } else {
-        format!("{sign}{} points", format_three_digits(points))
+        format!("{sign}{} points", format_three_significant_digits(points))
     }
 }
 
@@ -109,29 +109,29 @@ fn format_percent_change(ratio: f64) -> String {
     let percent = (ratio - 1.0) * 100.0;
     let digits = usize::from(percent.abs() < 9.95);
     let size = format!("{:.digits$}", percent.abs());
-    if is_zero(&size) {
+    if is_formatted_zero(&size) {
         return "0 %".into();
     }
     format!("{}{size} %", if percent < 0.0 { "−" } else { "+" })
 }
 
 /// Formats a factor of at least 1: `2.00`, `21`.
-fn format_multiple(factor: f64) -> String {
+fn format_factor_at_least_one(factor: f64) -> String {
     if factor < 9.995 { format!("{factor:.2}") } else { format_thousands(factor.round() as i64) }
 }
 
 /// Any factor: `2.00`, `0.45`, `1/21`.
-fn format_factor(ratio: f64) -> String {
+fn format_factor_or_fraction(ratio: f64) -> String {
     if ratio <= 0.0 {
         "0".into()
     } else if ratio < MAX_FRACTION_RATIO {
-        format!("1/{}", format_multiple(1.0 / ratio))
+        format!("1/{}", format_factor_at_least_one(1.0 / ratio))
     } else {
-        format_multiple(ratio)
+        format_factor_at_least_one(ratio)
     }
 }
 
-fn is_zero(number: &str) -> bool {
+fn is_formatted_zero(number: &str) -> bool {
     number.bytes().all(|b| matches!(b, b'0' | b'.'))
 }
 

@@ -181,21 +181,21 @@ impl HttpVersion {
 /// Size of bodies in bytes, without headers: as handed to the browser, and after it decompressed
 /// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BodyBytes {
+pub struct BodyByteCounts {
     /// Request bodies, counted once per hop.
     pub sent: u64,
     /// Response bodies, counted once per hop.
     pub received: u64,
 }
 
-impl BodyBytes {
+impl BodyByteCounts {
     /// Adds another value to this one.
-    pub fn merge(&mut self, other: BodyBytes) {
+    pub fn merge(&mut self, other: BodyByteCounts) {
         *self = self.saturating_add(other);
     }
 
-    pub fn saturating_add(self, other: BodyBytes) -> BodyBytes {
-        BodyBytes {
+    pub fn saturating_add(self, other: BodyByteCounts) -> BodyByteCounts {
+        BodyByteCounts {
             sent: self.sent.saturating_add(other.sent),
             received: self.received.saturating_add(other.received),
         }
@@ -229,12 +229,12 @@ pub struct RequestSample {
     /// How it ended.
     pub outcome: RequestOutcome,
     /// Size of its bodies.
-    pub bytes: BodyBytes,
+    pub bytes: BodyByteCounts,
 }
 
 impl RequestSample {
     /// Time in the client-side queue: waiting for a connection, over all hops.
-    pub fn wait_time(&self) -> Micros {
+    pub fn connection_wait_time(&self) -> Micros {
         self.sent.since(self.due) - self.redirect
     }
 
@@ -258,7 +258,7 @@ impl RequestSample {
             None => (sent, None, done),
         };
         LatencyBreakdown {
-            wait: self.wait_time(),
+            wait: self.connection_wait_time(),
             redirect: self.redirect,
             browser_queue: start.since(sent),
             service: end.since(start),
@@ -392,9 +392,10 @@ impl TimeSourceCounts {
     /// Whether runs with these page-clock fractions were timed by different clocks. If so, only
     /// their response times are comparable, because the page's clock measures those for all
     /// requests.
-    pub fn have_different_clocks(shares: impl Iterator<Item = f64>) -> bool {
-        let (least, most) = shares.fold((1.0_f64, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
-        most - least > MAX_PAGE_CLOCK_FRACTION_GAP
+    pub fn have_different_clocks(page_clock_fractions: impl Iterator<Item = f64>) -> bool {
+        let (min, max) =
+            page_clock_fractions.fold((1.0_f64, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
+        max - min > MAX_PAGE_CLOCK_FRACTION_GAP
     }
 
     /// `wire`, `page clock`, or a mix of both with its percentage; `none` without responses.
@@ -437,7 +438,7 @@ mod tests {
             redirect: Micros(20),
             done: Micros(125),
             outcome: RequestOutcome::Ok,
-            bytes: BodyBytes::default(),
+            bytes: BodyByteCounts::default(),
         }
     }
 

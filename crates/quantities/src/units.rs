@@ -99,9 +99,9 @@ impl fmt::Display for Micros {
         if self.0 < 1_000 {
             write!(f, "{} µs", self.0)
         } else if us < 999_500.0 {
-            write!(f, "{} ms", format_three_digits(us / 1e3))
+            write!(f, "{} ms", format_three_significant_digits(us / 1e3))
         } else if us < 59_950_000.0 {
-            write!(f, "{} s", format_three_digits(us / 1e6))
+            write!(f, "{} s", format_three_significant_digits(us / 1e6))
         } else {
             let whole = (us / 1e6).round() as u64;
             let (hours, minutes, seconds) = (whole / 3_600, whole / 60 % 60, whole % 60);
@@ -117,7 +117,7 @@ impl fmt::Display for Micros {
 
 /// A number with three significant digits and no trailing zeros beyond them: `1.25`, `12.3`, `123`,
 /// `1 234` (a thin space groups thousands).
-pub fn format_three_digits(value: f64) -> String {
+pub fn format_three_significant_digits(value: f64) -> String {
     let size = value.abs();
     if !value.is_finite() {
         "–".to_string()
@@ -205,9 +205,9 @@ mod tests {
         assert_eq!(format_thousands(1_234), "1234");
         assert_eq!(format_thousands(12_345), "12\u{202f}345");
         assert_eq!(format_thousands(-1_234_567), "−1\u{202f}234\u{202f}567");
-        assert_eq!(format_three_digits(0.0), "0");
-        assert_eq!(format_three_digits(99.96), "100");
-        assert_eq!(format_three_digits(f64::NAN), "–");
+        assert_eq!(format_three_significant_digits(0.0), "0");
+        assert_eq!(format_three_significant_digits(99.96), "100");
+        assert_eq!(format_three_significant_digits(f64::NAN), "–");
     }
 
     #[test]

@@ -20,7 +20,8 @@ pub struct BrowserResult {
     /// How its own run ended; `None` if it gave no result.
     pub ended: Option<RunEndReason>,
     /// What went wrong with the browser itself, as text.
-    pub trouble: Option<String>,
+    #[serde(rename = "trouble")]
+    pub problem: Option<String>,
     /// When its load began, s since the merged run's start, corrected for its clock.
     pub started_s: f64,
     /// How far its clock was ahead, s. Negative if it was behind.
@@ -59,11 +60,11 @@ pub struct BrowserResult {
 impl BrowserResult {
     /// Whether it ran its part to the end, or was stopped together with the others.
     pub fn is_complete(&self) -> bool {
-        self.trouble.is_none() && self.ended.is_some_and(|ended| ended != RunEndReason::Recovered)
+        self.problem.is_none() && self.ended.is_some_and(|ended| ended != RunEndReason::Recovered)
     }
 
     /// Successful requests per second.
-    pub fn rate_per_s(&self) -> f64 {
+    pub fn successes_per_s(&self) -> f64 {
         if self.measured_s > 0.0 { self.completed as f64 / self.measured_s } else { 0.0 }
     }
 }

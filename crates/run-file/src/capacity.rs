@@ -62,7 +62,8 @@ pub struct CapacityStep {
     pub from_s: u32,
     pub to_s: u32,
     pub rate_per_s: f64,
-    pub answers_per_s: f64,
+    #[serde(rename = "answers_per_s")]
+    pub successes_per_s: f64,
     /// Share of the requests that were late or failed, 0 to 1.
     pub late: f64,
     pub p50_us: u64,

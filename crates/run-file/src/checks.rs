@@ -137,7 +137,7 @@ impl Check {
     }
 
     /// The name, preceded by the variant's.
-    pub fn full_name(&self) -> String {
+    pub fn name_with_variant(&self) -> String {
         match &self.variant {
             Some(variant) => format!("{variant}: {}", self.name),
             None => self.name.clone(),

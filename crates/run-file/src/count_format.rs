@@ -14,6 +14,6 @@ pub fn format_with_commas(n: u64) -> String {
 }
 
 /// A count with its noun: `1 request`, `2 requests`.
-pub fn format_count(n: u64, noun: &str) -> String {
+pub fn format_count_with_noun(n: u64, noun: &str) -> String {
     format!("{} {noun}{}", format_with_commas(n), if n == 1 { "" } else { "s" })
 }

@@ -4,7 +4,7 @@
 use fwit_plan::plan::{preset_plan, serialization::to_plan_file};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 use fwit_stats::random::RandomStream;
 
 use crate::format::{
@@ -21,7 +21,7 @@ pub fn sample_run() -> RunFile {
 pub fn sample_run_with_slowdown(id: &str, factor: f64) -> RunFile {
     let mut latency = Vec::new();
     for (op, median) in [("get", 2_000.0), ("set", 9_000.0)] {
-        let mut h = new_histogram();
+        let mut h = new_latency_histogram();
         let mut stream = RandomStream::new(1, id, 0);
         (0..1_000).for_each(|_| h.record((factor * stream.lognormal(median, 0.4)) as u64).unwrap());
         for measure in Measure::ALL {

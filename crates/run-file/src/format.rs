@@ -16,14 +16,14 @@ use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::leadership::LeadershipHistory;
 use crate::server_metrics::ServerMetrics;
-use crate::slowest::{SlowRequest, SlowestOfSecond};
+use crate::slowest::{SlowRequest, SlowestRequestOfSecond};
 use crate::subscribers::SubscriberResults;
 use crate::timeline::RunEndReason;
 use crate::timeline::TimelineEvent;
 use crate::verification::VerificationResult;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::{BodyBytes, RequestOutcome};
+use fwit_quantities::sample::{BodyByteCounts, RequestOutcome};
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_stats::error_groups::ErrorSample;
 use fwit_stats::sparse::SparseHistogram;
@@ -69,7 +69,8 @@ pub struct RunFile {
     pub latency: Vec<LatencyRecord>,
     /// Latencies of another tool that reports no distribution.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub given: Vec<ReportedSummary>,
+    #[serde(rename = "given")]
+    pub reported: Vec<ReportedSummary>,
     /// Latencies that have only a lower bound.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub censored: Vec<CensoredLatencyRecord>,
@@ -148,7 +149,7 @@ impl RunFile {
             warmup_totals: BTreeMap::new(),
             counts: Vec::new(),
             latency: Vec::new(),
-            given: Vec::new(),
+            reported: Vec::new(),
             censored: Vec::new(),
             parts: Vec::new(),
             series: TimeSeriesRecord { interval_s: 1, seconds: Vec::new() },
@@ -292,7 +293,7 @@ impl OutcomeCounts {
     }
 
     /// In the order of `RequestOutcome::ALL`.
-    pub fn outcomes(&self) -> [u64; RequestOutcome::COUNT] {
+    pub fn counts_by_outcome(&self) -> [u64; RequestOutcome::COUNT] {
         [
             self.ok,
             self.not_found,
@@ -310,24 +311,27 @@ impl OutcomeCounts {
 
     /// Adds other counts to these.
     pub fn merge(&mut self, more: &OutcomeCounts) {
-        let mut outcomes = self.outcomes();
-        outcomes.iter_mut().zip(more.outcomes()).for_each(|(a, b)| *a = a.saturating_add(b));
+        let mut outcomes = self.counts_by_outcome();
+        outcomes
+            .iter_mut()
+            .zip(more.counts_by_outcome())
+            .for_each(|(a, b)| *a = a.saturating_add(b));
         *self = OutcomeCounts::new(self.issued.saturating_add(more.issued), outcomes);
     }
 
     pub fn successes(&self) -> u64 {
-        let all = RequestOutcome::ALL.into_iter().zip(self.outcomes());
+        let all = RequestOutcome::ALL.into_iter().zip(self.counts_by_outcome());
         all.filter(|(o, _)| o.is_success()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
     }
 
     pub fn errors(&self) -> u64 {
-        let all = RequestOutcome::ALL.into_iter().zip(self.outcomes());
+        let all = RequestOutcome::ALL.into_iter().zip(self.counts_by_outcome());
         all.filter(|(o, _)| o.is_error()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
     }
 
     /// Whether the outcomes add up to `issued`.
     pub fn outcomes_sum_to_issued(&self) -> bool {
-        self.outcomes().iter().fold(0_u64, |a, b| a.saturating_add(*b)) == self.issued
+        self.counts_by_outcome().iter().fold(0_u64, |a, b| a.saturating_add(*b)) == self.issued
     }
 }
 
@@ -345,7 +349,7 @@ pub struct NodeCountsRecord {
     pub completed: Option<u64>,
     /// Size of the bodies of those responses and their requests. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bytes: Option<BodyBytes>,
+    pub bytes: Option<BodyByteCounts>,
     #[serde(flatten)]
     pub counts: OutcomeCounts,
 }
@@ -428,7 +432,8 @@ pub struct PerSecondRecord {
     pub target: Option<f32>,
     /// p50 and p99 of the second, µs, if another tool reported them without a distribution.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub given_us: Option<[u32; 2]>,
+    #[serde(rename = "given_us")]
+    pub reported_us: Option<[u32; 2]>,
     /// Operations with requests that ended in this second.
     pub ops: BTreeMap<String, OperationSecondStats>,
     /// Requests that ended in this second, by the node of their first hop: successes, failures, and
@@ -437,7 +442,7 @@ pub struct PerSecondRecord {
     pub nodes: BTreeMap<String, [u32; 3]>,
     /// Its slowest request. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub slowest: Option<SlowestOfSecond>,
+    pub slowest: Option<SlowestRequestOfSecond>,
     /// The latency breakdown of its successful requests: [`LatencyBreakdownSums`] as an array.
     /// Zeros in older files.
     #[serde(default, skip_serializing_if = "is_all_zeros")]
@@ -446,7 +451,7 @@ pub struct PerSecondRecord {
 
 impl PerSecondRecord {
     /// All operations together.
-    pub fn total_of_operations(&self) -> OperationSecondStats {
+    pub fn sum_over_operations(&self) -> OperationSecondStats {
         self.ops.values().fold(OperationSecondStats::default(), |mut sum, op| {
             sum.merge(op);
             sum
@@ -487,7 +492,8 @@ impl NodeSecondStats {
 /// One second of an operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OperationSecondStats {
-    pub answers: u32,
+    #[serde(rename = "answers")]
+    pub successes: u32,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub errors: u32,
     /// The failures by kind. Absent in older files.
@@ -515,7 +521,7 @@ impl OperationSecondStats {
             self.errors += 1;
             *self.kinds.entry(outcome).or_default() += 1;
         } else if outcome.is_success() {
-            self.answers += 1;
+            self.successes += 1;
         } else {
             self.aborted += 1;
         }
@@ -524,7 +530,7 @@ impl OperationSecondStats {
     /// Adds other requests of the same second.
     pub fn merge(&mut self, more: &OperationSecondStats) {
         for (sum, more) in [
-            (&mut self.answers, more.answers),
+            (&mut self.successes, more.successes),
             (&mut self.errors, more.errors),
             (&mut self.aborted, more.aborted),
         ] {
@@ -540,7 +546,7 @@ impl OperationSecondStats {
 
     /// Whether no request ended.
     pub fn is_empty(&self) -> bool {
-        self.answers + self.errors + self.aborted == 0
+        self.successes + self.errors + self.aborted == 0
     }
 }
 

@@ -94,12 +94,12 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use fwit_stats::histogram::new_histogram;
+    use fwit_stats::histogram::new_latency_histogram;
 
     proptest! {
         #[test]
         fn encoding_round_trips_every_count(values in proptest::collection::vec(0..600_000_000_u64, 0..200)) {
-            let mut h = new_histogram();
+            let mut h = new_latency_histogram();
             values.iter().for_each(|v| h.record(*v).unwrap());
             let back = decode_histogram(&encode_histogram(&h)).unwrap();
             let list = |h: &Histogram<u64>| h.iter_recorded().map(|v| (v.value_iterated_to(), v.count_at_value())).collect::<Vec<_>>();
@@ -109,7 +109,7 @@ mod tests {
 
         #[test]
         fn decodes_corrupt_text_without_panic(cut in 0..200_usize, flip in 0..200_usize, bit in 0..8) {
-            let mut h = new_histogram();
+            let mut h = new_latency_histogram();
             (1..500).for_each(|v| h.record(v * v).unwrap());
             let text = encode_histogram(&h);
             prop_assert!(decode_histogram(&text[..cut.min(text.len() - 1)]).is_err());
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn rejects_wrong_payload_length() {
-        let mut h = new_histogram();
+        let mut h = new_latency_histogram();
         h.record(5).unwrap();
         let bytes = STANDARD.decode(encode_histogram(&h)).unwrap();
         let mut plain = Vec::new();

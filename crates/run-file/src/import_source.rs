@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::percentiles::{LatencySummary, PERCENTILES, ReportedStatistics};
+use crate::percentiles::{AvailableStatistics, LatencySummary, PERCENTILES};
 
 /// The protocol in the plan of an imported run.
 pub const IMPORTED_PROTOCOL: &str = "imported";
@@ -96,7 +96,7 @@ pub fn to_latency_summary(reported: &ReportedSummary) -> LatencySummary {
         max_us: reported.max_us.unwrap_or_default(),
         at_us: values_us.map(Option::unwrap_or_default),
         censored: None,
-        given: Some(ReportedStatistics {
+        reported: Some(AvailableStatistics {
             mean: reported.mean_us.is_some(),
             max: reported.max_us.is_some(),
             at: values_us.map(|us| us.is_some()),

@@ -34,7 +34,7 @@ impl UserLabels {
                 labels.tags.push(tag);
             }
         }
-        match labels.limit_violation() {
+        match labels.exceeded_limit_message() {
             Some(problem) => Err(problem),
             None => Ok(labels),
         }
@@ -50,7 +50,7 @@ impl UserLabels {
     }
 
     /// A message about the limit that the labels exceed, if any.
-    pub fn limit_violation(&self) -> Option<String> {
+    pub fn exceeded_limit_message(&self) -> Option<String> {
         if self.tags.len() > MAX_TAGS {
             return Some(format!("{} tags: up to {MAX_TAGS} are possible.", self.tags.len()));
         }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
@@ -27,7 +27,7 @@ impl EncodedHistogram {
     }
 
     /// Decodes a file's text.
-    pub fn from_encoded(text: String) -> Result<EncodedHistogram, String> {
+    pub fn from_encoded_text(text: String) -> Result<EncodedHistogram, String> {
         if text.is_empty() {
             return Ok(EncodedHistogram::default());
         }
@@ -43,7 +43,7 @@ impl EncodedHistogram {
     }
 
     /// The text in files.
-    pub fn as_encoded(&self) -> &str {
+    pub fn as_encoded_text(&self) -> &str {
         &self.text
     }
 
@@ -73,7 +73,7 @@ impl EncodedHistogram {
     pub fn sum_histograms<'a>(
         all: impl IntoIterator<Item = &'a EncodedHistogram>,
     ) -> Histogram<u64> {
-        let mut sum = new_histogram();
+        let mut sum = new_latency_histogram();
         all.into_iter().for_each(|latencies| latencies.add_to(&mut sum));
         sum
     }
@@ -93,7 +93,7 @@ impl Serialize for EncodedHistogram {
 
 impl<'de> Deserialize<'de> for EncodedHistogram {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<EncodedHistogram, D::Error> {
-        EncodedHistogram::from_encoded(String::deserialize(deserializer)?)
+        EncodedHistogram::from_encoded_text(String::deserialize(deserializer)?)
             .map_err(de::Error::custom)
     }
 }
@@ -109,7 +109,7 @@ mod tests {
         fn histogram_round_trips_through_json(
             values in proptest::collection::vec(0..600_000_000_u64, 1..200)
         ) {
-            let mut histogram = new_histogram();
+            let mut histogram = new_latency_histogram();
             values.iter().for_each(|value| histogram.record(*value).unwrap());
             let latencies = EncodedHistogram::from_histogram(&histogram);
             let text = serde_json::to_string(&latencies).unwrap();

@@ -10,7 +10,8 @@ use fwit_quantities::units::Micros;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LatencyBreakdownSums {
     /// Number of successful requests.
-    pub answers: u64,
+    #[serde(rename = "answers")]
+    pub successes: u64,
     /// Requests that were not timed by the network stack. Their service time includes the browser
     /// queue and page processing.
     pub not_split: u64,
@@ -25,7 +26,8 @@ pub struct LatencyBreakdownSums {
     /// From the last byte until fwit has the response, µs.
     pub page_us: u64,
     /// Responses whose node reported its processing time (`Server-Timing`).
-    pub server_answers: u64,
+    #[serde(rename = "server_answers")]
+    pub server_timed_successes: u64,
     /// Sum of these processing times, µs.
     pub server_us: u64,
 }
@@ -34,31 +36,32 @@ impl LatencyBreakdownSums {
     /// All sums, in the order of the fields.
     pub fn to_array(self) -> [u64; 9] {
         [
-            self.answers,
+            self.successes,
             self.not_split,
             self.wait_us,
             self.redirect_us,
             self.browser_us,
             self.service_us,
             self.page_us,
-            self.server_answers,
+            self.server_timed_successes,
             self.server_us,
         ]
     }
 
     /// The inverse of [`LatencyBreakdownSums::to_array`].
     pub fn from_array(list: [u64; 9]) -> LatencyBreakdownSums {
-        let [answers, not_split, wait_us, redirect_us, browser_us, service_us, page_us, ..] = list;
-        let [.., server_answers, server_us] = list;
+        let [successes, not_split, wait_us, redirect_us, browser_us, service_us, page_us, ..] =
+            list;
+        let [.., server_timed_successes, server_us] = list;
         LatencyBreakdownSums {
-            answers,
+            successes,
             not_split,
             wait_us,
             redirect_us,
             browser_us,
             service_us,
             page_us,
-            server_answers,
+            server_timed_successes,
             server_us,
         }
     }
@@ -67,19 +70,19 @@ impl LatencyBreakdownSums {
     pub fn add_request(
         &mut self,
         parts: LatencyBreakdown,
-        server: Option<Micros>,
+        server_time: Option<Micros>,
         source: TimeSource,
     ) {
         self.merge(&LatencyBreakdownSums {
-            answers: 1,
+            successes: 1,
             not_split: u64::from(source == TimeSource::PageClock),
             wait_us: parts.wait.0,
             redirect_us: parts.redirect.0,
             browser_us: parts.browser_queue.0,
             service_us: parts.service.0,
             page_us: parts.page_processing.0,
-            server_answers: u64::from(server.is_some()),
-            server_us: server.unwrap_or_default().0,
+            server_timed_successes: u64::from(server_time.is_some()),
+            server_us: server_time.unwrap_or_default().0,
         });
     }
 

@@ -5,7 +5,7 @@ use hdrhistogram::Histogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use fwit_quantities::sample::{LatencyBreakdown, Measure, RequestSample, TimeSource};
 use fwit_quantities::units::Micros;
-use fwit_stats::histogram::{new_histogram, record_latency};
+use fwit_stats::histogram::{new_latency_histogram, record_latency};
 
 /// Latencies in the order of [`Measure::ALL`]. Each histogram is created for its first value.
 #[derive(Clone, Debug, Default)]
@@ -34,7 +34,7 @@ impl LatencyHistograms {
     }
 
     pub fn observed_histogram_mut(&mut self, measure: Measure) -> &mut Histogram<u64> {
-        self.observed[measure as usize].get_or_insert_with(new_histogram)
+        self.observed[measure as usize].get_or_insert_with(new_latency_histogram)
     }
 
     /// Exact sum and maximum of the observed latencies, µs.
@@ -61,7 +61,7 @@ impl LatencyHistograms {
     }
 
     pub fn censored_histogram_mut(&mut self, measure: Measure) -> &mut Histogram<u64> {
-        self.censored[measure as usize].get_or_insert_with(new_histogram)
+        self.censored[measure as usize].get_or_insert_with(new_latency_histogram)
     }
 
     /// All its histograms.
@@ -70,10 +70,10 @@ impl LatencyHistograms {
     }
 
     /// Records a successful request that was issued in the measured window.
-    pub fn record_service_time(&mut self, parts: LatencyBreakdown) {
+    pub fn record_service_and_cluster_time(&mut self, parts: LatencyBreakdown) {
         let [cluster, service, ..] = &mut self.observed;
         if parts.redirect > Micros::ZERO && cluster.is_none() {
-            *cluster = Some(service.clone().unwrap_or_else(new_histogram));
+            *cluster = Some(service.clone().unwrap_or_else(new_latency_histogram));
         }
         if let Some(cluster) = cluster {
             record_latency(cluster, parts.cluster_latency().0);
@@ -85,15 +85,15 @@ impl LatencyHistograms {
     }
 
     /// Records a successful request that was due in the measured window.
-    pub fn record_response_time(
+    pub fn record_wait_and_response_time(
         &mut self,
         parts: LatencyBreakdown,
-        server: Option<Micros>,
+        server_time: Option<Micros>,
         source: TimeSource,
     ) {
         record_latency(self.observed_histogram_mut(Measure::Wait), parts.wait.0);
         record_latency(self.observed_histogram_mut(Measure::Response), parts.total().0);
-        self.breakdown.add_request(parts, server, source);
+        self.breakdown.add_request(parts, server_time, source);
     }
 
     /// Records a request that ended without a response, `last_hop` after its last hop was sent.
@@ -114,7 +114,10 @@ impl LatencyHistograms {
             record_latency(self.censored_histogram_mut(Measure::Service), last_hop.0);
         }
         if due {
-            record_latency(self.observed_histogram_mut(Measure::Wait), sample.wait_time().0);
+            record_latency(
+                self.observed_histogram_mut(Measure::Wait),
+                sample.connection_wait_time().0,
+            );
             record_latency(
                 self.censored_histogram_mut(Measure::Response),
                 sample.response_time().0,

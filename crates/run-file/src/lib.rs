@@ -39,7 +39,7 @@ pub mod verification;
 pub mod warning;
 
 pub use read::{
-    MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode, into_validated_run, parse_run,
-    read_run_file,
+    MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode, into_validated_run,
+    parse_and_upgrade_run, read_run_file,
 };
 pub use upgrade::upgrade_run;

@@ -17,8 +17,8 @@ use crate::histogram_codec;
 use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::latency_histograms::LatencyHistograms;
-use fwit_quantities::sample::{BodyBytes, Measure, RequestOutcome, TimeSourceCounts};
-use fwit_stats::histogram::new_histogram;
+use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
+use fwit_stats::histogram::new_latency_histogram;
 
 /// The name of a node that stands for all nodes, for sums that are not known by node.
 pub const ALL_NODES: &str = "";
@@ -46,7 +46,7 @@ pub struct RequestCounts {
     /// Successful responses received in the window, even if their requests were issued before it.
     pub completed: u64,
     /// Size of the bodies of these responses and their requests.
-    pub bytes: BodyBytes,
+    pub bytes: BodyByteCounts,
     /// Whether `bytes` is unknown for some of them.
     pub lacks_bytes: bool,
 }
@@ -78,7 +78,7 @@ pub type OperationNodeFilter<'a> = &'a dyn Fn(&str, &str) -> bool;
 
 impl RequestCounts {
     /// Adds requests that were issued and ended in the window. Their size is unknown.
-    pub fn add_outcomes(&mut self, outcome: RequestOutcome, n: u64) {
+    pub fn add_requests_with_outcome(&mut self, outcome: RequestOutcome, n: u64) {
         let mut more = RequestCounts { issued: n, lacks_bytes: true, ..RequestCounts::default() };
         more.outcomes[outcome.index()] = n;
         more.completed = more.successes();
@@ -119,7 +119,7 @@ impl From<&NodeCountsRecord> for RequestCounts {
     fn from(entry: &NodeCountsRecord) -> RequestCounts {
         RequestCounts {
             issued: entry.counts.issued,
-            outcomes: entry.counts.outcomes(),
+            outcomes: entry.counts.counts_by_outcome(),
             redirected: entry.redirected,
             preflights: entry.preflights,
             completed: entry.completed_count(),
@@ -130,8 +130,8 @@ impl From<&NodeCountsRecord> for RequestCounts {
 }
 
 impl OperationNodeStats {
-    pub fn counts_mut(&mut self, window: RunPhase) -> &mut RequestCounts {
-        &mut self.counts[window as usize]
+    pub fn counts_mut(&mut self, phase: RunPhase) -> &mut RequestCounts {
+        &mut self.counts[phase as usize]
     }
 
     /// The latencies of the measured window.
@@ -158,15 +158,15 @@ impl Measurements {
     }
 
     /// The statistics of an operation and a node, by their indexes in the lists of names.
-    pub fn stats_mut(&mut self, op: usize, node: usize) -> &mut OperationNodeStats {
-        if self.cells.len() <= op {
-            self.cells.resize_with(op + 1, Vec::new);
+    pub fn stats_mut(&mut self, op_index: usize, node_index: usize) -> &mut OperationNodeStats {
+        if self.cells.len() <= op_index {
+            self.cells.resize_with(op_index + 1, Vec::new);
         }
-        let nodes = &mut self.cells[op];
-        if nodes.len() <= node {
-            nodes.resize_with(node + 1, || None);
+        let nodes = &mut self.cells[op_index];
+        if nodes.len() <= node_index {
+            nodes.resize_with(node_index + 1, || None);
         }
-        nodes[node].get_or_insert_default()
+        nodes[node_index].get_or_insert_default()
     }
 
     /// The statistics of an operation and a node, by their names.
@@ -184,7 +184,7 @@ impl Measurements {
     pub fn add_run(&mut self, run: &RunFile) {
         self.time_sources.merge(run.time_sources);
         for (op, counts) in &run.warmup_totals {
-            let (issued, outcomes) = (counts.issued, counts.outcomes());
+            let (issued, outcomes) = (counts.issued, counts.counts_by_outcome());
             let more = RequestCounts { issued, outcomes, ..RequestCounts::default() };
             self.stats_by_name_mut(op, ALL_NODES).counts_mut(RunPhase::Warmup).merge(&more);
         }
@@ -230,11 +230,11 @@ impl Measurements {
     /// The sum of the selected counts.
     pub fn total_counts(
         &self,
-        window: RunPhase,
+        phase: RunPhase,
         is_selected: OperationNodeFilter<'_>,
     ) -> RequestCounts {
         self.filtered_stats(is_selected).fold(RequestCounts::default(), |mut sum, stats| {
-            sum.merge(&stats.counts[window as usize]);
+            sum.merge(&stats.counts[phase as usize]);
             sum
         })
     }
@@ -259,7 +259,7 @@ impl Measurements {
     }
 
     /// The latencies of the selected successful requests.
-    pub fn success_histogram(
+    pub fn success_latency_histogram(
         &self,
         measure: Measure,
         is_selected: OperationNodeFilter<'_>,
@@ -286,7 +286,7 @@ impl Measurements {
         let mut list = entries
             .flat_map(|(.., stats)| stats.latencies_by_redirect())
             .filter_map(|(_, t)| histogram_of(t));
-        let Some(first) = list.next() else { return Cow::Owned(new_histogram()) };
+        let Some(first) = list.next() else { return Cow::Owned(new_latency_histogram()) };
         // A single histogram is not copied.
         let mut sum = Cow::Borrowed(first);
         list.for_each(|more| histogram_codec::add_histogram(sum.to_mut(), more));
@@ -345,7 +345,7 @@ impl Measurements {
                     let (count, hist) = (times.len(), EncodedHistogram::from_histogram(times));
                     Some(CensoredLatencyRecord { op, node, redirected, measure, count, hist })
                 }));
-                if times.breakdown.answers > 0 {
+                if times.breakdown.successes > 0 {
                     let (op, node) = key();
                     run.parts.push(LatencyBreakdownRecord {
                         op,

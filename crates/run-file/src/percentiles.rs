@@ -66,12 +66,13 @@ pub struct LatencySummary {
     pub censored: Option<CensoredLatencies>,
     /// Which statistics are known, if another tool reported statistics but no distribution.
     #[serde(default)]
-    pub given: Option<ReportedStatistics>,
+    #[serde(rename = "given")]
+    pub reported: Option<AvailableStatistics>,
 }
 
 /// Which statistics of a latency are known. The others are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReportedStatistics {
+pub struct AvailableStatistics {
     pub mean: bool,
     /// The largest.
     pub max: bool,
@@ -90,35 +91,37 @@ pub struct CensoredLatencies {
     /// Whether the longest request is one of them: the true maximum is higher than `max_us`.
     pub max_beyond: bool,
     /// Values at [`PERCENTILES`] of successful requests alone, µs.
-    pub answers_at_us: [u64; 5],
+    #[serde(rename = "answers_at_us")]
+    pub successes_at_us: [u64; 5],
 }
 
 impl LatencySummary {
     /// Number of samples behind the percentiles: successful and censored requests.
-    pub fn sample_count(&self) -> u64 {
+    pub fn count_including_censored(&self) -> u64 {
         self.count.saturating_add(self.censored.map_or(0, |c| c.count))
     }
 
     /// Whether the percentile is known.
     pub fn has_percentile(&self, percentile: Percentile) -> bool {
-        self.given.is_none_or(|given| given.at[percentile])
+        self.reported.is_none_or(|reported| reported.at[percentile])
     }
 
     /// The percentile's value, µs. `None` if it is unknown, or has too few samples to be shown.
     pub fn visible_percentile_us(&self, percentile: Percentile) -> Option<u64> {
-        let visibility = percentile_visibility(percentile.quantile(), self.sample_count());
+        let visibility =
+            percentile_visibility(percentile.quantile(), self.count_including_censored());
         (visibility != PercentileVisibility::Hidden && self.has_percentile(percentile))
             .then_some(self.at_us[percentile])
     }
 
     /// Whether the mean is known.
     pub fn has_mean(&self) -> bool {
-        self.given.is_none_or(|given| given.mean)
+        self.reported.is_none_or(|reported| reported.mean)
     }
 
     /// Whether the largest is known.
     pub fn has_max(&self) -> bool {
-        self.given.is_none_or(|given| given.max)
+        self.reported.is_none_or(|reported| reported.max)
     }
 
     /// Whether the true percentile is higher than its value.

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::format::{RUN_FORMAT_VERSION, RunFile};
 use crate::gzip::{self, GzipError};
-use crate::validation::ImplausibleValue;
+use crate::validation::ImplausibleValueError;
 
 /// The `format` field of a run file.
 const RUN_FORMAT_NAME: &str = "fwit-run";
@@ -42,15 +42,15 @@ pub enum RunFileError {
     Corrupt { location: String, message: String },
 }
 
-impl From<ImplausibleValue> for RunFileError {
-    fn from(ImplausibleValue { location, message }: ImplausibleValue) -> RunFileError {
+impl From<ImplausibleValueError> for RunFileError {
+    fn from(ImplausibleValueError { location, message }: ImplausibleValueError) -> RunFileError {
         RunFileError::Corrupt { location, message }
     }
 }
 
 /// Reads a run file, which may be gzipped.
 pub fn read_run_file(bytes: &[u8]) -> Result<RunFile, RunFileError> {
-    let mut file = parse_run(&decompress_and_decode(bytes)?)?;
+    let mut file = parse_and_upgrade_run(&decompress_and_decode(bytes)?)?;
     // Not in `parse_run`: links are in UTC already, and their first screen loads no date library.
     crate::timestamp::convert_to_utc(&mut file.started_at);
     crate::timestamp::convert_to_utc(&mut file.finished_at);
@@ -95,7 +95,7 @@ pub fn decompress_and_decode(bytes: &[u8]) -> Result<Cow<'_, [u8]>, RunFileError
 }
 
 /// Parses and upgrades a run of any version, without validating its numbers.
-pub fn parse_run(bytes: &[u8]) -> Result<RunFile, RunFileError> {
+pub fn parse_and_upgrade_run(bytes: &[u8]) -> Result<RunFile, RunFileError> {
     let file = json::parse_object::<RunFile>(bytes);
     if !file
         .as_ref()

@@ -49,13 +49,13 @@ fn remove_labels_from_json(json: &str) -> Option<String> {
 
 /// Whether two files are the same run. Names and labels are ignored, because a user may change
 /// them, and so is the file name of another tool's run.
-pub fn is_same_run(a: &str, b: &str) -> bool {
+pub fn is_same_run_ignoring_labels(json_a: &str, json_b: &str) -> bool {
     let bare =
         |json: &str| remove_labels_from_json(json).and_then(|json| replace_name_in_json(&json, ""));
-    a == b
-        || bare(a).is_some_and(|a| Some(a) == bare(b))
-        || parse_imported_run_without_names(a)
-            .is_some_and(|a| Some(a) == parse_imported_run_without_names(b))
+    json_a == json_b
+        || bare(json_a).is_some_and(|json_a| Some(json_a) == bare(json_b))
+        || parse_imported_run_without_names(json_a)
+            .is_some_and(|json_a| Some(json_a) == parse_imported_run_without_names(json_b))
 }
 
 /// Another tool's run without the fields that come from its file name. `None` for fwit's own runs.
@@ -194,8 +194,11 @@ mod tests {
     #[test]
     fn the_same_run_under_another_name_is_the_same() {
         let a = r#"{"id":"r1","name":"a","totals":{"id":"x"}}"#;
-        assert!(is_same_run(a, a) && is_same_run(a, &a.replace("\"a\"", "\"b\"")));
-        assert!(!is_same_run(a, &a.replace('x', "y")));
+        assert!(
+            is_same_run_ignoring_labels(a, a)
+                && is_same_run_ignoring_labels(a, &a.replace("\"a\"", "\"b\""))
+        );
+        assert!(!is_same_run_ignoring_labels(a, &a.replace('x', "y")));
         assert_eq!(
             replace_id_in_json(a, "r1-2").unwrap(),
             r#"{"id":"r1-2","name":"a","totals":{"id":"x"}}"#
@@ -219,8 +222,8 @@ mod tests {
         assert_eq!(other.matches("\"note\"").count(), 1);
         assert_eq!(replace_labels_in_json(&other, &UserLabels::default()).unwrap(), plain);
         assert!(
-            is_same_run(&some, &other)
-                && is_same_run(plain, &replace_name_in_json(&some, "z").unwrap())
+            is_same_run_ignoring_labels(&some, &other)
+                && is_same_run_ignoring_labels(plain, &replace_name_in_json(&some, "z").unwrap())
         );
         // The labels may be anywhere in the object.
         for json in [

@@ -20,7 +20,8 @@ pub struct SlowRequest {
     pub node: String,
     /// The node that responded, if it is another one.
     #[serde(default)]
-    pub answered: String,
+    #[serde(rename = "answered")]
+    pub responding_node: String,
     #[serde(default)]
     pub key: String,
     #[serde(default = "default_outcome")]
@@ -39,4 +40,4 @@ fn default_outcome() -> RequestOutcome {
 }
 
 /// The slowest request that ended in a second: operation, node of the first hop, and µs.
-pub type SlowestOfSecond = (String, String, u32);
+pub type SlowestRequestOfSecond = (String, String, u32);

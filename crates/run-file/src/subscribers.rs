@@ -49,7 +49,7 @@ impl SubscriberStats {
         }
         self.down_s += other.down_s;
         self.disconnects = self.disconnects.saturating_add(other.disconnects);
-        self.trouble = other.trouble.clone().or(self.trouble.take());
+        self.last_error = other.last_error.clone().or(self.last_error.take());
     }
 }
 
@@ -83,5 +83,6 @@ pub struct SubscriberStats {
     /// Connections lost before the end.
     pub disconnects: u32,
     /// The last error, as text.
-    pub trouble: Option<String>,
+    #[serde(rename = "trouble")]
+    pub last_error: Option<String>,
 }

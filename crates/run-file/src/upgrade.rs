@@ -15,16 +15,16 @@ pub fn upgrade_run(file: &mut RunFile) {
     }
     file.version = RUN_FORMAT_VERSION;
     if file.checks.is_empty() && file.source.is_none() {
-        add_typed_evidence(file);
+        upgrade_text_only_results(file);
     }
 }
 
 /// Files without `checks` have some evidence only as text. The texts of those releases are fixed,
 /// so they are converted here, and no other code has to read them.
-fn add_typed_evidence(file: &mut RunFile) {
-    add_typed_warnings(&mut file.health);
-    file.browsers.iter_mut().for_each(|browser| add_typed_warnings(&mut browser.health));
-    file.verification.iter_mut().for_each(add_typed_verification);
+fn upgrade_text_only_results(file: &mut RunFile) {
+    upgrade_text_only_warnings(&mut file.health);
+    file.browsers.iter_mut().for_each(|browser| upgrade_text_only_warnings(&mut browser.health));
+    file.verification.iter_mut().for_each(upgrade_text_only_verification);
     let faults = || file.timeline.iter().filter(|event| event.kind == TimelineEventKind::Fault);
     if file.faults.is_empty() {
         file.faults = faults().filter_map(|event| parse_failed_fault(&event.description)).collect();
@@ -38,7 +38,7 @@ fn add_typed_evidence(file: &mut RunFile) {
     }
 }
 
-fn add_typed_warnings(health: &mut GeneratorHealth) {
+fn upgrade_text_only_warnings(health: &mut GeneratorHealth) {
     if !health.warnings.is_empty() {
         return;
     }
@@ -55,7 +55,7 @@ fn add_typed_warnings(health: &mut GeneratorHealth) {
     }
 }
 
-fn add_typed_verification(verification: &mut VerificationResult) {
+fn upgrade_text_only_verification(verification: &mut VerificationResult) {
     let under_load =
         verification.reads.iter().map(|reads| reads.checked).fold(0, u64::saturating_add);
     let after_load = verification.present.saturating_sub(verification.not_compared);
@@ -67,7 +67,7 @@ fn add_typed_verification(verification: &mut VerificationResult) {
             ("the value is not remembered", UncheckedReason::HistoryLimit),
             ("the protocol has no operation", UncheckedReason::NoReadOperation),
         ];
-        let limit = limits.iter().find(|(start, _)| unchecked.why.starts_with(start));
+        let limit = limits.iter().find(|(start, _)| unchecked.description.starts_with(start));
         unchecked.reason = limit.map_or(UncheckedReason::Unknown, |(_, reason)| *reason);
     }
 }

@@ -6,7 +6,7 @@ use crate::import_source::ReportedSummary;
 
 /// An impossible number: where it is, and what is wrong with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ImplausibleValue {
+pub struct ImplausibleValueError {
     pub location: String,
     pub message: String,
 }
@@ -21,8 +21,8 @@ const MAX_OVERRUN_S: f64 = 3_700.0;
 const MAX_COUNT: u64 = 1 << 53;
 
 /// Checks a run's times and counts.
-pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValue> {
-    if let Some(problem) = file.labels.limit_violation() {
+pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
+    if let Some(problem) = file.labels.exceeded_limit_message() {
         return implausible_error("labels", problem.trim_end_matches('.'));
     }
     let window = file.window;
@@ -60,7 +60,7 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValue> {
         validate_non_negative(&format!("latency[{i}].mean_us"), entry.mean_us)?;
     }
     validate_histogram_counts(file)?;
-    for (i, summary) in file.given.iter().enumerate() {
+    for (i, summary) in file.reported.iter().enumerate() {
         validate_reported_summary(&format!("given[{i}]"), summary)?;
     }
     for (i, node) in file.nodes.iter().enumerate() {
@@ -111,7 +111,7 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValue> {
 }
 
 /// Checks that each histogram has as many values as its entry's count.
-pub fn validate_histogram_counts(file: &RunFile) -> Result<(), ImplausibleValue> {
+pub fn validate_histogram_counts(file: &RunFile) -> Result<(), ImplausibleValueError> {
     let latency = file.latency.iter().map(|e| (&e.op, &e.node, e.count, &e.hist)).enumerate();
     let censored = file.censored.iter().map(|e| (&e.op, &e.node, e.count, &e.hist)).enumerate();
     let all = latency.map(|entry| ("latency", entry)).chain(censored.map(|e| ("censored", e)));
@@ -129,7 +129,7 @@ pub fn validate_histogram_counts(file: &RunFile) -> Result<(), ImplausibleValue>
 fn validate_reported_summary(
     location: &str,
     summary: &ReportedSummary,
-) -> Result<(), ImplausibleValue> {
+) -> Result<(), ImplausibleValueError> {
     validate_non_negative(&format!("{location}.mean_us"), summary.mean_us.unwrap_or_default())?;
     let between = |p: &f64| (0.0..=1.0).contains(p);
     let rises = summary.percentiles.windows(2).all(|w| w[0].0 < w[1].0 && w[0].1 <= w[1].1);
@@ -148,7 +148,7 @@ fn validate_time_range(
     from_s: f64,
     until_s: f64,
     end: f64,
-) -> Result<(), ImplausibleValue> {
+) -> Result<(), ImplausibleValueError> {
     validate_seconds(location, from_s, end)?;
     validate_seconds(location, until_s, end)?;
     if from_s > until_s {
@@ -157,26 +157,29 @@ fn validate_time_range(
     Ok(())
 }
 
-fn implausible_error(location: &str, message: impl Into<String>) -> Result<(), ImplausibleValue> {
-    Err(ImplausibleValue { location: location.into(), message: message.into() })
+fn implausible_error(
+    location: &str,
+    message: impl Into<String>,
+) -> Result<(), ImplausibleValueError> {
+    Err(ImplausibleValueError { location: location.into(), message: message.into() })
 }
 
-fn validate_seconds(location: &str, s: f64, max: f64) -> Result<(), ImplausibleValue> {
+fn validate_seconds(location: &str, s: f64, max: f64) -> Result<(), ImplausibleValueError> {
     if (0.0..=max).contains(&s) {
         return Ok(());
     }
     implausible_error(location, format!("{s} s is no length that a run has (0 to {max})"))
 }
 
-fn validate_non_negative(location: &str, value: f64) -> Result<(), ImplausibleValue> {
+fn validate_non_negative(location: &str, value: f64) -> Result<(), ImplausibleValueError> {
     if value.is_finite() && value >= 0.0 {
         return Ok(());
     }
     implausible_error(location, format!("{value} is negative, or no number"))
 }
 
-fn validate_counts(location: &str, counts: &OutcomeCounts) -> Result<(), ImplausibleValue> {
-    let mut all = counts.outcomes().into_iter().chain([counts.issued]);
+fn validate_counts(location: &str, counts: &OutcomeCounts) -> Result<(), ImplausibleValueError> {
+    let mut all = counts.counts_by_outcome().into_iter().chain([counts.issued]);
     match all.find(|n| *n > MAX_COUNT) {
         Some(n) => {
             implausible_error(location, format!("{n} is more than anything that was counted"))
@@ -192,7 +195,7 @@ mod tests {
     use crate::format::PerSecondRecord;
 
     /// The error for a run with this change.
-    fn error_after_change(change: impl FnOnce(&mut RunFile)) -> Option<String> {
+    fn validation_error_after_change(change: impl FnOnce(&mut RunFile)) -> Option<String> {
         let mut file = sample_run();
         change(&mut file);
         validate_run(&file).err().map(|error| format!("{}: {}", error.location, error.message))
@@ -204,7 +207,7 @@ mod tests {
 
     #[test]
     fn rejects_implausible_values_with_their_location() {
-        assert_eq!(error_after_change(|_| ()), None);
+        assert_eq!(validation_error_after_change(|_| ()), None);
         for (change, location) in [
             (
                 (|f: &mut RunFile| f.window.measured_s = -5.0) as fn(&mut RunFile),
@@ -227,7 +230,7 @@ mod tests {
             (|f| f.latency[0].mean_us = -1.0, "latency[0].mean_us"),
             (|f| f.concurrency.waiting = f64::INFINITY, "concurrency.waiting"),
         ] {
-            let message = error_after_change(change).unwrap();
+            let message = validation_error_after_change(change).unwrap();
             assert!(message.contains(location), "{message} does not name {location}");
         }
     }

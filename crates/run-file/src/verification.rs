@@ -91,13 +91,14 @@ pub struct UncheckedCount {
     #[serde(default)]
     pub reason: UncheckedReason,
     /// The reason as text. It may include the last error.
-    pub why: String,
+    #[serde(rename = "why")]
+    pub description: String,
     pub count: u64,
 }
 
 impl UncheckedCount {
     pub fn new(reason: UncheckedReason, count: u64) -> UncheckedCount {
-        UncheckedCount { reason, why: reason.description().into(), count }
+        UncheckedCount { reason, description: reason.description().into(), count }
     }
 
     /// Adds itself to a list that has one entry per reason.
@@ -252,7 +253,8 @@ pub struct ReadVerification {
     #[serde(default)]
     pub refused: u64,
     /// Reads that found a value that was no longer in memory.
-    pub unjudged: u64,
+    #[serde(rename = "unjudged")]
+    pub unchecked: u64,
     /// Lower bound of the mean staleness, µs; 0 if no read was stale.
     pub stale_mean_us: f64,
     /// Lower bound of the largest staleness, µs.
@@ -262,7 +264,8 @@ pub struct ReadVerification {
 /// One violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerificationFinding {
-    pub what: ViolationKind,
+    #[serde(rename = "what")]
+    pub kind: ViolationKind,
     pub key: String,
     /// The operation that found it.
     pub op: String,
@@ -315,7 +318,7 @@ impl VerificationResult {
     }
 
     /// Keys and reads with a value whose write was refused.
-    pub fn refused_value_count(&self) -> u64 {
+    pub fn visible_refused_write_count(&self) -> u64 {
         self.reads.iter().map(|r| r.refused).fold(self.refused, u64::saturating_add)
     }
 
@@ -336,7 +339,7 @@ impl VerificationResult {
     }
 
     /// Explains that only the existence of keys was checked, and why.
-    pub fn existence_only_message(&self) -> String {
+    pub fn existence_only_check_message(&self) -> String {
         let (not_compared, all) =
             (format_with_commas(self.not_compared), format_with_commas(self.present));
         let keys = if self.not_compared == self.present {

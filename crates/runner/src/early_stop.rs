@@ -10,11 +10,11 @@ use fwit_engine::live_run::LiveRun;
 use fwit_engine::recorder::Recorder;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
-use fwit_quantities::units::{Micros, format_three_digits};
-use fwit_stats::sequential::{self, ConfidenceBounds, RatioBatches};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_stats::sequential::{self, BatchedRatioEstimator, ConfidenceBounds};
 use hdrhistogram::Histogram;
 
-use crate::report::RunReport;
+use crate::report::RunReporter;
 use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_engine::run_windows::RunWindows;
@@ -25,19 +25,19 @@ const CHECK_INTERVAL: Micros = Micros(1_000_000);
 
 /// State that is carried from one threshold check to the next.
 #[derive(Debug, Default)]
-pub struct EarlyStopState {
+pub struct ThresholdCheckHistory {
     /// Whole seconds of the measured window at the last check.
     last_checked_second: u64,
     /// One entry per threshold of the plan.
-    batches: Vec<RatioBatches>,
+    batches: Vec<BatchedRatioEstimator>,
     /// Whether a request of the measured window had ended at the last check.
     had_finished_request: bool,
 }
 
-impl<T: Transport, C: Clock> RunReport<'_, T, C> {
+impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// Stops the run if an aborting threshold is certainly violated. Checks at most once per second
     /// of the measured window, however often it is called.
-    pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut EarlyStopState) {
+    pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut ThresholdCheckHistory) {
         let run: &LiveRun<T, C> = self.run;
         let recorder = run.shared.recorder.borrow();
         let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
@@ -58,11 +58,11 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let has_finished_request = live.view.total.successes() + live.view.total.errors() > 0;
         let is_first_with_data = has_finished_request && !state.had_finished_request;
         state.had_finished_request = has_finished_request;
-        state.batches.resize(thresholds.len(), RatioBatches::default());
+        state.batches.resize(thresholds.len(), BatchedRatioEstimator::default());
         let list = thresholds.iter().zip(&live.view.file.thresholds).zip(&mut state.batches);
         let mut failed = None;
         for ((threshold, result), batches) in list.filter(|((t, _), _)| t.abort) {
-            let check = SequentialCheck {
+            let check = ThresholdCheckInput {
                 recorder: &recorder,
                 live,
                 measured,
@@ -86,7 +86,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 }
 
 /// The inputs of one check of the thresholds.
-struct SequentialCheck<'a> {
+struct ThresholdCheckInput<'a> {
     recorder: &'a Recorder,
     live: &'a LiveSnapshot,
     measured: Micros,
@@ -97,14 +97,14 @@ struct SequentialCheck<'a> {
     alpha: f64,
 }
 
-impl SequentialCheck<'_> {
+impl ThresholdCheckInput<'_> {
     /// Adds the current data to `batches` and returns confidence bounds for the metric; `None` if
     /// there are none yet.
     fn update_confidence_bounds(
         &self,
         threshold: &Threshold,
         result: &ThresholdResult,
-        batches: &mut RatioBatches,
+        batches: &mut BatchedRatioEstimator,
     ) -> Option<ConfidenceBounds> {
         let empty_row = StatsRow::default();
         let row = match &threshold.op {
@@ -122,7 +122,7 @@ impl SequentialCheck<'_> {
                 let matches_op =
                     |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
                 let histogram =
-                    self.recorder.measurements().success_histogram(measure, &matches_op);
+                    self.recorder.measurements().success_latency_histogram(measure, &matches_op);
                 let n = histogram.len() as f64;
                 match stat {
                     // The maximum can only grow.
@@ -131,18 +131,21 @@ impl SequentialCheck<'_> {
                         high: f64::INFINITY,
                     }),
                     LatencyStatistic::Mean => {
-                        batches.record_sums(histogram.mean() * n, n);
+                        batches.record_cumulative_sums(histogram.mean() * n, n);
                         sequential::mean_bounds(&histogram, batches, self.alpha)
                     }
                     LatencyStatistic::Percentile(p) => {
-                        batches.record_sums(count_at_or_above(&histogram, threshold.limit), n);
+                        batches.record_cumulative_sums(
+                            count_at_or_above(&histogram, threshold.limit),
+                            n,
+                        );
                         sequential::quantile_bounds(&histogram, p, batches, self.alpha)
                     }
                 }
             }
             ThresholdMetric::Errors => {
                 let (errors, successes) = (row.errors() as f64, row.successes() as f64);
-                batches.record_sums(errors, errors + successes);
+                batches.record_cumulative_sums(errors, errors + successes);
                 sequential::proportion_bounds(batches, self.alpha)
             }
             // The rate is measured from the end of the window's first request on: the time before
@@ -152,7 +155,7 @@ impl SequentialCheck<'_> {
                 if self.is_first_with_data || !self.has_finished_request {
                     batches.set_initial_sums(successes, seconds);
                 } else {
-                    batches.record_sums(successes, seconds);
+                    batches.record_cumulative_sums(successes, seconds);
                 }
                 sequential::rate_bounds(batches, self.alpha)
             }
@@ -171,11 +174,11 @@ fn count_at_or_above(histogram: &Histogram<u64>, limit: f64) -> f64 {
 
 /// Whether all values between the bounds violate the threshold.
 fn is_certainly_violated(
-    sign: ComparisonOperator,
+    operator: ComparisonOperator,
     limit: f64,
     ConfidenceBounds { low, high }: ConfidenceBounds,
 ) -> bool {
-    match sign {
+    match operator {
         ComparisonOperator::Less => low >= limit,
         ComparisonOperator::AtMost => low > limit,
         ComparisonOperator::More => high <= limit,
@@ -197,8 +200,8 @@ fn describe_violated_bound(
     let (bound, side) = if below { (high, "at most") } else { (low, "at least") };
     let format_value = |value: f64| match threshold.metric {
         ThresholdMetric::Latency(..) => Micros(value.round() as u64).to_string(),
-        ThresholdMetric::Errors => format!("{}%", format_three_digits(100.0 * value)),
-        _ => format!("{}/s", format_three_digits(value)),
+        ThresholdMetric::Errors => format!("{}%", format_three_significant_digits(100.0 * value)),
+        _ => format!("{}/s", format_three_significant_digits(value)),
     };
     let name = match threshold.metric {
         ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => percentile_name(p),
@@ -222,7 +225,7 @@ fn describe_violated_bound(
 mod tests {
     use super::*;
     use fwit_plan::plan::threshold::parse_threshold;
-    use fwit_stats::histogram::new_histogram;
+    use fwit_stats::histogram::new_latency_histogram;
 
     #[test]
     fn compares_confidence_bound_with_limit() {
@@ -249,7 +252,7 @@ mod tests {
 
     #[test]
     fn values_at_the_limit_count_as_above() {
-        let mut histogram = new_histogram();
+        let mut histogram = new_latency_histogram();
         [10, 50, 51, 90].into_iter().for_each(|v| histogram.record(v).unwrap());
         assert_eq!(count_at_or_above(&histogram, 50.0), 3.0);
     }

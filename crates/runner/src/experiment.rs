@@ -3,9 +3,10 @@
 use std::cell::{Cell, RefCell};
 
 use crate::period::{self, PeriodEnvironment};
-use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::{
-    Experiment, ExperimentEvent, ExperimentOutcome, ExperimentStart, PeriodId, run_periods_in_order,
+    Experiment, ExperimentEvent, ExperimentOutcome, ExperimentStartingPoint, PeriodId,
+    run_periods_in_order,
 };
 use fwit_analysis::run::view::LiveSnapshot;
 use fwit_engine::environment::{Clock, Transport};
@@ -38,7 +39,7 @@ pub struct ExperimentEnvironment<'a, T, C> {
     /// instrument.
     pub on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
     /// Finished periods of an experiment that is extended or continued.
-    pub finished_periods: Vec<PeriodFile>,
+    pub finished_periods: Vec<PeriodRecord>,
     /// Time since the experiment started.
     pub since_start: Micros,
 }
@@ -56,7 +57,7 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
     check_leaders_are_trusted(experiment, &env).await?;
     require_leader_for_stickiness(experiment, &env).await?;
     let start = env.clock.now();
-    let begin = ExperimentStart {
+    let begin = ExperimentStartingPoint {
         finished_periods: env.finished_periods.clone(),
         since_start: env.since_start,
         elapsed: &|| env.clock.now().since(start),

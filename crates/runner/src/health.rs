@@ -18,7 +18,7 @@ use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::{LoadModel, NodeConfig, Plan};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::count_format::format_with_commas;
 use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 use fwit_run_file::health::{
@@ -104,7 +104,7 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
     let mut health = GeneratorHealth {
         annotations: disturbance_annotations(input),
         calibration: input.calibration.cloned(),
-        own_delay_us: client_delay_us(input.instrument.heartbeat_lag()),
+        own_delay_us: client_delay_mean_and_p99(input.instrument.heartbeat_lag()),
         ..GeneratorHealth::default()
     };
     let RunWindows { start, measured_from: from, .. } = recorder.window_bounds();
@@ -146,14 +146,14 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         text.into_iter().for_each(|text| health.add_warning(WarningLevel::Warning, kind, text));
     }
     health.verdict = health.verdict_from_warnings();
-    health.facts = health_facts(input);
+    health.facts = labeled_diagnostics(input);
     if mean_pauses_by_reason(input)
         .iter()
         .any(|(time, _)| time.0 * NOTABLE_PAUSE_DIVISOR >= input.measured_duration().0)
     {
         health.add_hint(WarningKind::ClientsPaused, clients_paused_hint(input));
     }
-    if let Some(text) = repeated_writes_hint(input) {
+    if let Some(text) = resent_writes_hint(input) {
         health.add_hint(WarningKind::RepeatedWrites, text);
     }
     if let Some(second) = recorder.first_truncated_second() {
@@ -197,7 +197,7 @@ impl HealthInput<'_> {
     }
 
     /// The p50 and p99 above which a client-side delay is significant for these service times.
-    fn delay_limits_us(&self) -> [u64; 2] {
+    fn significant_delay_limits_us(&self) -> [u64; 2] {
         let scaled = |share: f64, us: u64| (share * us as f64) as u64;
         let limits = [
             scaled(MAX_DELAY_FRACTION_OF_P50, self.service_p50_us),
@@ -207,7 +207,7 @@ impl HealthInput<'_> {
     }
 
     fn is_significant_delay(&self, delay: &Histogram<u64>) -> bool {
-        let [p50, p99] = self.delay_limits_us();
+        let [p50, p99] = self.significant_delay_limits_us();
         delay.value_at_quantile(0.5) > p50 || delay.value_at_quantile(0.99) > p99
     }
 }
@@ -245,12 +245,12 @@ fn connection_limit_warning(input: &HealthInput) -> Option<String> {
         };
         // If clients are added or removed during the run, their average is not a whole number.
         let whole = (active - active.round()).abs() < 0.05;
-        let all = if whole { format!("{active:.0}") } else { format_three_digits(active) };
+        let all = if whole { format!("{active:.0}") } else { format_three_significant_digits(active) };
         format!(
             "{} of {all} clients waited for a connection on average: {limit} limited the load. The load was {} \
              requests at a time. {remedy}, or take the wait into account.",
-            format_three_digits(waiting),
-            format_three_digits(effective),
+            format_three_significant_digits(waiting),
+            format_three_significant_digits(effective),
         )
     })
 }
@@ -292,8 +292,8 @@ fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
         format!(
             "Offered {}/s, reached {}/s: the rate was not sustained. {reason} Response times grow \
              with the length of such a run.",
-            format_three_digits(due / seconds),
-            format_three_digits(ended as f64 / seconds),
+            format_three_significant_digits(due / seconds),
+            format_three_significant_digits(ended as f64 / seconds),
         )
     })
 }
@@ -342,8 +342,9 @@ fn suspension_warning(input: &HealthInput) -> Option<String> {
 /// would have been late by more than the limit.
 fn late_timers_warning(input: &HealthInput) -> Option<String> {
     let lag = input.instrument.heartbeat_lag();
-    let is_repeated = input.instrument.count_late_heartbeats(Micros(input.delay_limits_us()[0]))
-        >= MIN_LATE_HEARTBEATS;
+    let is_repeated =
+        input.instrument.count_late_heartbeats(Micros(input.significant_delay_limits_us()[0]))
+            >= MIN_LATE_HEARTBEATS;
     (lag.len() >= 100 && is_repeated && input.is_significant_delay(lag)).then(|| {
         // Closed-model clients send fewer requests if responses are delivered late.
         let rate = match input.plan.load.model {
@@ -361,13 +362,13 @@ fn late_timers_warning(input: &HealthInput) -> Option<String> {
 }
 
 /// Mean and p99 of the timers' lateness, minus its constant part.
-fn client_delay_us(lag: &Histogram<u64>) -> Option<[u64; 2]> {
+fn client_delay_mean_and_p99(lag: &Histogram<u64>) -> Option<[u64; 2]> {
     let delays = [lag.mean() as u64, lag.value_at_quantile(0.99)];
     (lag.len() >= MIN_DELAY_SAMPLES).then(|| delays.map(|us| us.saturating_sub(lag.min())))
 }
 
 fn send_delay_warning(input: &HealthInput) -> Option<String> {
-    let stall = input.recorder.stall_histogram();
+    let stall = input.recorder.browser_stall_histogram();
     let proxy = proxy_limit_hint(&input.plan.cluster.nodes);
     (stall.len() >= 300 && input.is_significant_delay(stall)).then(|| {
         if !input.in_browser {
@@ -391,7 +392,7 @@ fn send_delay_warning(input: &HealthInput) -> Option<String> {
 /// Chromium opens at most 32 connections through a proxy, across all nodes.
 fn proxy_limit_hint(nodes: &[NodeConfig]) -> &'static str {
     let remote = nodes.iter().filter(|n| !n.url.is_loopback());
-    if remote.map(|n| 6 * n.address_urls().count()).sum::<usize>() > 32 {
+    if remote.map(|n| 6 * n.request_target_urls().count()).sum::<usize>() > 32 {
         " Through a proxy, the browser opens only 32 connections: let it reach the nodes directly."
     } else {
         ""
@@ -429,8 +430,9 @@ fn new_connections_warning(input: &HealthInput) -> Option<String> {
 
 /// How long a client paused on average, and why.
 fn mean_pauses_by_reason(input: &HealthInput) -> Vec<(Micros, &'static str)> {
-    let PauseTotals { after_failures, retry_after: asked } = input.paused;
-    let all = [(after_failures, "after failed connections"), (asked, "because nodes asked for it")];
+    let PauseTotals { after_failures, retry_after } = input.paused;
+    let all =
+        [(after_failures, "after failed connections"), (retry_after, "because nodes asked for it")];
     all.into_iter().filter(|(time, _)| *time > Micros::ZERO).collect()
 }
 
@@ -444,7 +446,7 @@ fn clients_paused_hint(input: &HealthInput) -> String {
 
 /// Chromium resends a POST if its reused connection is reset before the response. A page cannot
 /// detect that.
-fn repeated_writes_hint(input: &HealthInput) -> Option<String> {
+fn resent_writes_hint(input: &HealthInput) -> Option<String> {
     let operations = input.plan.cluster.protocol.operations();
     let writes =
         |op: u8| operations.get(usize::from(op)).is_some_and(|o| o.kind != OperationKind::Read);
@@ -473,8 +475,8 @@ fn browser_overhead_warning(input: &HealthInput) -> Option<String> {
         Some(format!(
             "{}/s is more than half of what this browser reaches against a server that does \
              nothing ({}/s): the browser itself may be the limit.",
-            format_three_digits(rate),
-            format_three_digits(calibration.requests_per_s)
+            format_three_significant_digits(rate),
+            format_three_significant_digits(calibration.requests_per_s)
         ))
     } else if input.service_p50_us > 0
         && overhead as f64 > MAX_DELAY_FRACTION_OF_P50 * input.service_p50_us as f64
@@ -525,7 +527,7 @@ fn cpu_pressure_warning(input: &HealthInput) -> Option<String> {
         format!(
             "The computer that sends the load was busy for {}% of the time: latencies can be too long. \
              Close other programs and run again.",
-            format_three_digits(100.0 * share)
+            format_three_significant_digits(100.0 * share)
         )
     })
 }
@@ -563,7 +565,7 @@ fn disturbance_annotations(input: &HealthInput) -> Vec<DisturbanceSpan> {
 }
 
 /// Diagnostic values for display, as label-value pairs.
-fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
+fn labeled_diagnostics(input: &HealthInput) -> Vec<(String, String)> {
     let recorder = input.recorder;
     let format_p50_p99 = |h: &Histogram<u64>| {
         format!(
@@ -576,7 +578,7 @@ fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
     for (label, histogram) in [
         (
             if input.in_browser { BROWSER_STALL_FACT } else { "wait for new connections" },
-            recorder.stall_histogram(),
+            recorder.browser_stall_histogram(),
         ),
         ("time by the nodes' own word (Server-Timing)", recorder.server_time_histogram()),
         ("cost of redirects", recorder.redirect_time_histogram()),
@@ -602,7 +604,9 @@ fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
     if input.instrument.reports_cpu_pressure {
         let share = format!(
             "{}% of the time",
-            format_three_digits(100.0 * input.disturbed_fraction(DisturbanceKind::Pressure))
+            format_three_significant_digits(
+                100.0 * input.disturbed_fraction(DisturbanceKind::Pressure)
+            )
         );
         list.push(("CPU under critical pressure".into(), share));
     }
@@ -610,7 +614,7 @@ fn health_facts(input: &HealthInput) -> Vec<(String, String)> {
         let service = c.service_p50_us.map(|us| format!(" (service p50 {})", Micros(us)));
         let text = format!(
             "{}/s with {} at a time{}; one alone p50 {}, p99 {}",
-            format_three_digits(c.requests_per_s),
+            format_three_significant_digits(c.requests_per_s),
             c.in_flight,
             service.unwrap_or_default(),
             Micros(c.overhead_p50_us),

@@ -51,7 +51,7 @@ pub fn violating_intervals(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)
 mod tests {
     use super::*;
     use fwit_quantities::sample::{
-        BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
+        BodyByteCounts, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
     };
 
     const SECOND_US: u64 = 1_000_000;
@@ -61,7 +61,7 @@ mod tests {
     fn record_sequential_requests(
         hang: std::ops::Range<u64>,
         suspended: std::ops::Range<u64>,
-        recorded: impl Fn(u64) -> u64,
+        to_recorded_time: impl Fn(u64) -> u64,
     ) -> Recorder {
         let within = |at: u64, span: &std::ops::Range<u64>| span.contains(&(at / SECOND_US));
         let mut r = Recorder::new(
@@ -76,9 +76,9 @@ mod tests {
             let responded = if within(at, &hang) { hang.end * SECOND_US } else { at } + 100_000;
             let done =
                 if within(responded, &suspended) { suspended.end * SECOND_US } else { responded };
-            r.record_system_entry(Micros(at), Micros(at));
-            r.record_issued(0, 0, Micros(at));
-            r.record_system_exit(Micros(done));
+            r.record_request_arrival(Micros(at), Micros(at));
+            r.record_request_issued(0, 0, Micros(at));
+            r.record_request_departure(Micros(done));
             let sample = RequestSample {
                 client: 0,
                 op: 0,
@@ -89,9 +89,9 @@ mod tests {
                 issued: Micros(at),
                 sent: Micros(at),
                 redirect: Micros(0),
-                done: Micros(at + recorded(done - at)),
+                done: Micros(at + to_recorded_time(done - at)),
                 outcome: RequestOutcome::Ok,
-                bytes: BodyBytes::default(),
+                bytes: BodyByteCounts::default(),
             };
             let wire = NetworkTiming {
                 request_start: Micros(at),

@@ -2,11 +2,11 @@
 
 use std::cell::RefCell;
 
-use crate::report::{RunMetadata, RunReport};
-use fwit_analysis::experiment::format::PeriodFile;
+use crate::report::{RunMetadata, RunReporter};
+use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::{Experiment, PeriodId, period_from_run};
 use fwit_analysis::run::view::LiveSnapshot;
-use fwit_engine::consistency::history::PendingWrites;
+use fwit_engine::consistency::history::UnresolvedWrites;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
@@ -35,7 +35,7 @@ pub struct PeriodEnvironment<'a, T, C> {
     pub on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
     /// Writes with an unknown outcome from the previous period on the same cluster. They are
     /// replaced by those of this period.
-    pub pending_writes: &'a RefCell<PendingWrites>,
+    pub pending_writes: &'a RefCell<UnresolvedWrites>,
 }
 
 /// Called at each snapshot. Its argument creates the snapshot, with seconds from the given index
@@ -51,7 +51,7 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
     period_id: PeriodId,
     environment: PeriodEnvironment<'_, T, C>,
     on_snapshot: &SnapshotCallback<'_>,
-) -> Result<Option<PeriodFile>, RunStartError> {
+) -> Result<Option<PeriodRecord>, RunStartError> {
     let Some(plan) = experiment.period_plan(period_id.variant, period_id.pair) else {
         return Ok(None);
     };
@@ -67,7 +67,7 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
         environment.stop.clone(),
     );
     run.calibration.replace(environment.calibration);
-    run.shared.history.borrow_mut().inherit_pending_writes(environment.pending_writes.take());
+    run.shared.history.borrow_mut().inherit_unresolved_writes(environment.pending_writes.take());
     let first = RefCell::new(None);
     let ended = run
         .execute(|run| {
@@ -79,16 +79,16 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
                 &mut run.shared.disturbances.borrow_mut(),
                 run.shared.clock.now(),
             );
-            on_snapshot(&|from| RunReport::new(run).live_snapshot(from));
+            on_snapshot(&|from| RunReporter::new(run).live_snapshot(from));
         })
         .await?;
     if ended != RunEndReason::Completed {
         return Ok(None);
     }
-    environment.pending_writes.replace(run.shared.history.borrow().pending_writes());
+    environment.pending_writes.replace(run.shared.history.borrow().unresolved_writes());
     let last = sole_reported_leader(&run);
     let leader = [first.into_inner().unwrap_or_else(|| last.clone()), last];
-    let run = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
+    let run = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
     Ok(Some(period_from_run(period_id, started_s, leader, run)))
 }
 

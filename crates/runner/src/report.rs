@@ -46,17 +46,17 @@ pub struct RunMetadata {
 
 /// Reports on a run: its progress while it runs, its file when it has finished.
 #[allow(missing_debug_implementations, reason = "borrows a run, which holds closures")]
-pub struct RunReport<'a, T: Transport, C: Clock> {
+pub struct RunReporter<'a, T: Transport, C: Clock> {
     pub(crate) run: &'a LiveRun<T, C>,
 }
 
-impl<'a, T: Transport, C: Clock> RunReport<'a, T, C> {
-    pub fn new(run: &'a LiveRun<T, C>) -> RunReport<'a, T, C> {
-        RunReport { run }
+impl<'a, T: Transport, C: Clock> RunReporter<'a, T, C> {
+    pub fn new(run: &'a LiveRun<T, C>) -> RunReporter<'a, T, C> {
+        RunReporter { run }
     }
 }
 
-impl<T: Transport, C: Clock> RunReport<'_, T, C> {
+impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// The file of a finished run.
     pub fn to_run_file(&self, ended: RunEndReason, metadata: &RunMetadata) -> RunFile {
         let RunWindows { start, measured_from: from, measured_to: to } =
@@ -66,7 +66,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         if self.run.shared.plan.load.stages.is_empty() && file.capacity.is_none() {
             let whole = file.series.seconds.iter().take((to.since(start).0 / 1_000_000) as usize);
             let seconds: Vec<_> = whole
-                .map(|cell| summary::build_second_view(cell, &cell.total_of_operations()))
+                .map(|cell| summary::build_second_view(cell, &cell.sum_over_operations()))
                 .collect();
             if let Some(hint) =
                 warmup_check::short_warmup_hint(&seconds, from.since(start).as_secs())
@@ -95,14 +95,15 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         from_second: usize,
     ) -> RunFile {
         let shared = &self.run.shared;
-        let mut run = self.view_without_seconds(to, self.subscriber_stats()).file;
+        let mut run = self.view_without_time_series(to, self.subscriber_stats()).file;
         let recorder = shared.recorder.borrow();
         recorder.measurements().write_to_run(&mut run);
         // Files list the counts by node first.
         let node_index = |node: &str| run.nodes.iter().position(|known| known.name == node);
         run.counts.sort_by_key(|entry| node_index(&entry.node));
         let seconds = from_second..recorder.second_tallies().len();
-        run.series.seconds = seconds.map(|second| self.second_record(&recorder, second)).collect();
+        run.series.seconds =
+            seconds.map(|second| self.record_for_second(&recorder, second)).collect();
         let ledger = shared.ledger.borrow();
         let delivery = ledger.delivery_latency();
         let mut file = RunFile {
@@ -112,7 +113,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             finished_at: metadata.finished_at.clone(),
             ended,
             environment: BTreeMap::from_iter(metadata.environment.iter().cloned()),
-            clients: self.client_files(&recorder),
+            clients: self.client_records(&recorder),
             deliveries: (!delivery.is_empty()).then(|| EncodedHistogram::from_histogram(delivery)),
             slowest: recorder
                 .slowest
@@ -141,7 +142,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// The view of the run up to `to`, without seconds. During the warm-up, its tables are those of
     /// the warm-up. The latencies of a node are only those at the cluster.
-    fn view_without_seconds(&self, to: Micros, subscribers: SubscriberResults) -> RunView {
+    fn view_without_time_series(&self, to: Micros, subscribers: SubscriberResults) -> RunView {
         let shared = &self.run.shared;
         let recorder = shared.recorder.borrow();
         let operations = shared.protocol.operations();
@@ -153,7 +154,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         };
         let measured = recorder.measurements();
         let row = |latencies: &[Measure], op, node| {
-            summary::build_row(measured, window, latencies, op, node, length.as_secs())
+            summary::build_stats_row(measured, window, latencies, op, node, length.as_secs())
         };
         let total = row(&Measure::ALL, None, None);
         let has_weight = |op: usize| shared.plan.mix.get(op).is_some_and(|(_, weight)| *weight > 0);
@@ -175,7 +176,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
                 .iter()
                 .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
                 .collect(),
-            nodes: self.node_files(&recorder, to),
+            nodes: self.node_records(&recorder, to),
             errors: self.error_groups(&recorder),
             concurrency: self.concurrency_stats(&recorder, to),
             thresholds: self.evaluate_thresholds(&total, &by_op, &health, &subscribers, to),
@@ -197,15 +198,15 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let shared = &self.run.shared;
         let now = shared.clock.now();
         // Events that are still in transit would count as lost.
-        let mut view = self.view_without_seconds(now, SubscriberResults::default());
+        let mut view = self.view_without_time_series(now, SubscriberResults::default());
         view.file.checks = view.file.thresholds.iter().map(checks::threshold_check).collect();
         let recorder = shared.recorder.borrow();
         view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
         view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
         let new = self.finished_seconds(&recorder, from_second, now);
-        let new = new.map(|second| self.second_record(&recorder, second));
+        let new = new.map(|second| self.record_for_second(&recorder, second));
         view.seconds = new
-            .map(|cell| summary::build_second_view(&cell, &cell.total_of_operations()))
+            .map(|cell| summary::build_second_view(&cell, &cell.sum_over_operations()))
             .collect();
         // The leader found by polling is more recent than what the nodes reported before the start.
         if let Some(leader) = shared.leadership.borrow().current_leader() {
@@ -219,7 +220,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             total_us: shared.plan.load.total_duration().0,
             in_flight: recorder.in_flight_and_waiting_gauges().0.value(),
             waiting: recorder.in_flight_and_waiting_gauges().1.value(),
-            latched: self.sticky_clients_by_node(),
+            clients_by_sticky_node: self.sticky_client_counts_by_node(),
             events_received: shared.ledger.borrow().total_received(),
             pending_user_actions: cluster_events::pending_user_prompts(self.run),
             target_load: shared.target_load(),
@@ -248,7 +249,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             took_us: slow.latency().0,
             client: Some(sample.client),
             node: shared.node_name(sample.first_node),
-            answered: sample
+            responding_node: sample
                 .responding_node
                 .filter(|node| *node != sample.first_node)
                 .map(|node| shared.node_name(node))
@@ -269,7 +270,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
 
     /// The number of clients that stick to each node. Clients whose home node is the leader are
     /// never redirected, and are counted there.
-    fn sticky_clients_by_node(&self) -> Vec<(String, u32)> {
+    fn sticky_client_counts_by_node(&self) -> Vec<(String, u32)> {
         let shared = &self.run.shared;
         let topology = shared.topology.borrow();
         let mut counts = vec![0_u32; topology.nodes.len()];
@@ -310,7 +311,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             effective: round_to_three_decimals(effective),
             waiting: round_to_three_decimals(waiting),
             littles_law_ratio: self.littles_law_ratio(recorder, to).map(round_to_three_decimals),
-            offered_per_s: self.offered_per_s(recorder, to).map(round_to_three_decimals),
+            offered_per_s: self.offered_load_per_s(recorder, to).map(round_to_three_decimals),
             dropped: self.run.dropped.get(),
             due: matches!(load.model, LoadModel::Open { .. }).then(|| self.run.due.get()),
         }
@@ -359,7 +360,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
                     ledger.stream_downtime(s, self.run.shared.clock.now()).as_secs(),
                 ),
                 disconnects,
-                trouble: last_error.map(ToString::to_string),
+                last_error: last_error.map(ToString::to_string),
             }
         };
         SubscriberResults {
@@ -369,7 +370,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         }
     }
 
-    fn node_files(&self, recorder: &Recorder, to: Micros) -> Vec<NodeRecord> {
+    fn node_records(&self, recorder: &Recorder, to: Micros) -> Vec<NodeRecord> {
         let topology = self.run.shared.topology.borrow();
         let leads = self.run.shared.leader_claims.borrow();
         let list = topology.nodes.iter().enumerate();
@@ -405,10 +406,10 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         .collect()
     }
 
-    fn client_files(&self, recorder: &Recorder) -> Vec<ClientRecord> {
+    fn client_records(&self, recorder: &Recorder) -> Vec<ClientRecord> {
         let measured = recorder.measurements();
         let name = |names: &[String], i: usize| names.get(i).cloned().unwrap_or_default();
-        let client_file =
+        let client_record =
             |(client, tally): (&Rc<SimulatedClient<T, C>>, &ClientTally)| ClientRecord {
                 name: format!("entity-{}", client.number),
                 home: name(&measured.nodes, client.home.into()),
@@ -441,7 +442,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             .iter()
             .zip(recorder.client_tallies())
             .filter(took_part)
-            .map(client_file)
+            .map(client_record)
             .collect()
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::health::{self, HealthInput};
 use crate::littles_law;
-use crate::report::RunReport;
+use crate::report::RunReporter;
 use fwit_analysis::run::headline_warnings::{self, SecondActivity};
 use fwit_analysis::run::threshold::{self, ThresholdInput};
 use fwit_analysis::run::view::Percentile;
@@ -20,7 +20,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::format::PerSecondRecord;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 
-impl<T: Transport, C: Clock> RunReport<'_, T, C> {
+impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// The load generator's health so far.
     pub(crate) fn current_health(
         &self,
@@ -61,8 +61,8 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
         let window = (from, now.min(to));
         let all = self.run.clients.iter().map(|client| client.pauses.totals_in_window(window));
-        let sum = all.fold((0, 0), |(failures, asked), paused| {
-            (failures + paused.after_failures.0, asked + paused.retry_after.0)
+        let sum = all.fold((0, 0), |(failures, retry_after), paused| {
+            (failures + paused.after_failures.0, retry_after + paused.retry_after.0)
         });
         let clients = u64::from(self.run.shared.plan.load.clients.max(1));
         PauseTotals {
@@ -87,7 +87,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let cells = recorder.second_tallies();
         let facts = (second(from)..second(now.min(to))).map(|s| SecondActivity {
             t_s: s as u32,
-            successes: cells.get(s).map_or(0, |cell| cell.ops.iter().map(|op| op.answers).sum()),
+            successes: cells.get(s).map_or(0, |cell| cell.ops.iter().map(|op| op.successes).sum()),
             pending_requests: (recorder.in_flight_and_waiting_gauges().0.mean_in_second(s)
                 + recorder.in_flight_and_waiting_gauges().1.mean_in_second(s))
                 as f32,
@@ -116,7 +116,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     }
 
     /// Arrivals per second that were due in the measured window so far; `None` in the closed model.
-    pub(crate) fn offered_per_s(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
+    pub(crate) fn offered_load_per_s(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
         let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
         let seconds = now.min(to).since(from).as_secs();
         let open = matches!(self.run.shared.plan.load.model, LoadModel::Open { .. });
@@ -168,7 +168,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
         let load = &self.run.shared.plan.load;
         let middle = Micros(second as u64 * 1_000_000 + 500_000);
         let target = (!load.stages.is_empty())
-            .then(|| round_to_three_decimals(load.target_level_at(middle)) as f32);
+            .then(|| round_to_three_decimals(load.target_load_at(middle)) as f32);
         let ratio = if self.is_finished() {
             littles_law::ratio_ending_at_second(recorder, second)
         } else {
@@ -178,7 +178,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
     }
 
     /// The run file's entry for one second.
-    pub(crate) fn second_record(&self, recorder: &Recorder, second: usize) -> PerSecondRecord {
+    pub(crate) fn record_for_second(&self, recorder: &Recorder, second: usize) -> PerSecondRecord {
         let (empty, measured) = (SecondTally::default(), recorder.measurements());
         let cell = recorder.second_tallies().get(second).unwrap_or(&empty);
         let (littles_law_ratio, target) = self.littles_law_ratio_and_target_load(recorder, second);
@@ -201,7 +201,7 @@ impl<T: Transport, C: Clock> RunReport<'_, T, C> {
             ) as f32,
             littles_law_ratio,
             target,
-            given_us: None,
+            reported_us: None,
             ops: ops.filter(|(_, op)| !op.is_empty()).collect(),
             nodes: nodes
                 .filter(|(_, node)| node.successes + node.errors > 0)

@@ -35,7 +35,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
                 count => {
                     vec![UncheckedCount {
                         reason: UncheckedReason::Stopped,
-                        why: INTERRUPTED_REASON.into(),
+                        description: INTERRUPTED_REASON.into(),
                         count,
                     }]
                 }
@@ -106,7 +106,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
                 broken: r.stale_violations,
                 foreign: r.foreign,
                 refused: r.rejected,
-                unjudged: r.not_checked,
+                unchecked: r.not_checked,
                 stale_foreign: r.stale_foreign,
                 stale_mean_us: round_to_three_decimals(mean(r.stale_sum_us, r.stale)),
                 stale_max_us: r.stale_max_us,
@@ -115,7 +115,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
         findings: findings
             .iter()
             .map(|f| VerificationFinding {
-                what: f.violation,
+                kind: f.violation,
                 key: f.key.clone(),
                 op: op_name(f.op),
                 node: node_name(f.node),
@@ -168,7 +168,7 @@ fn linearizability_result<T: Transport, C: Clock>(
     };
     let is_checked = not_checked.is_none();
     let contradictions =
-        orders.contradictions().iter().filter(|_| is_checked).map(|c| NonLinearizableHistory {
+        orders.violations().iter().filter(|_| is_checked).map(|c| NonLinearizableHistory {
             key: c.key.clone(),
             operations: c.events.iter().map(operation).collect(),
         });

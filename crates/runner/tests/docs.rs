@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::experiment::format::BenchmarkResults;
-use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::view::VariantComparison;
 use fwit_analysis::run::view::BrowserResult;
 use fwit_analysis::{experiment, run};
@@ -56,15 +56,17 @@ fn split_prose_and_examples() -> (String, Vec<(String, String)>) {
 }
 
 /// Reads an example and writes it again, with every field.
-fn reserialize_example(info: &str, body: &str) -> Value {
-    let failed = |error: &dyn std::fmt::Debug| -> ! { panic!("the example `{info}`: {error:?}") };
-    match info {
+fn reserialize_example(example_type: &str, body: &str) -> Value {
+    let failed =
+        |error: &dyn std::fmt::Debug| -> ! { panic!("the example `{example_type}`: {error:?}") };
+    match example_type {
         "json plan" => {
             let read = plan::parse_plan(body).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(plan::to_plan_file(&read)).unwrap()
         }
         "json run" => {
-            let (read, view) = run::open_run(body.as_bytes()).unwrap_or_else(|e| failed(&e));
+            let (read, view) =
+                run::read_run_with_view(body.as_bytes()).unwrap_or_else(|e| failed(&e));
             assert_eq!(view.warnings, Vec::<String>::new());
             let (mut provided, mut written) = (BTreeSet::new(), BTreeSet::new());
             let reserialized = serde_json::to_value(read).unwrap();
@@ -87,12 +89,13 @@ fn reserialize_example(info: &str, body: &str) -> Value {
             Value::Null
         }
         "json experiment" => {
-            let read = experiment::open_experiment(body.as_bytes()).unwrap_or_else(|e| failed(&e));
+            let read = experiment::read_and_analyze_experiment(body.as_bytes())
+                .unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read.0).unwrap()
         }
         "json period" => {
             let whole = body.replace("\"<run>\"", EXAMPLE_RUN);
-            let read: PeriodFile = serde_json::from_str(&whole).unwrap_or_else(|e| failed(&e));
+            let read: PeriodRecord = serde_json::from_str(&whole).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(read).unwrap()
         }
         "json browser" => {

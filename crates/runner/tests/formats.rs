@@ -31,7 +31,7 @@ fn plans_and_protocols_open() {
 
 #[test]
 fn old_run_versions_open_without_data_loss() {
-    let (_, first) = run::open_run(fixture!("run-1.json")).unwrap();
+    let (_, first) = run::read_run_with_view(fixture!("run-1.json")).unwrap();
     // The service time of version 1 is the latency at the cluster.
     assert_eq!(first.total.cluster.count, first.total.successes());
     assert!(
@@ -39,7 +39,7 @@ fn old_run_versions_open_without_data_loss() {
         "{:?}",
         first.file.thresholds
     );
-    let (_, second) = run::open_run(fixture!("run-2.json.gz")).unwrap();
+    let (_, second) = run::read_run_with_view(fixture!("run-2.json.gz")).unwrap();
     assert!(second.total.successes() > 20 && second.file.verification.is_some());
     assert_eq!((second.file.nodes.len(), second.file.thresholds.len()), (3, 1));
     let linked = decode_run_link(as_utf8(fixture!("link-1.txt")).trim()).unwrap();
@@ -48,10 +48,13 @@ fn old_run_versions_open_without_data_loss() {
 
 #[test]
 fn old_experiment_versions_open_and_are_upgraded() {
-    let (file, stopped) = experiment::open_experiment(fixture!("experiment-1.json")).unwrap();
+    let (file, stopped) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-1.json")).unwrap();
     assert!(file.version == 3 && stopped.pairs_used == 0 && !stopped.periods.is_empty());
-    let (_, second) = experiment::open_experiment(fixture!("experiment-2.json.gz")).unwrap();
-    let (_, third) = experiment::open_experiment(fixture!("experiment-3.json.gz")).unwrap();
+    let (_, second) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-2.json.gz")).unwrap();
+    let (_, third) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-3.json.gz")).unwrap();
     assert_eq!((second.pairs_used, third.pairs_used), (4, 4));
     let medians = |view: &experiment::view::ExperimentView| {
         let run = view.variants.iter().filter_map(|variant| variant.run.as_ref());
@@ -64,7 +67,8 @@ fn old_experiment_versions_open_and_are_upgraded() {
 /// can be read.
 #[test]
 fn results_with_now_rejected_addresses_still_open() {
-    let (mut file, _) = experiment::open_experiment(fixture!("experiment-3.json.gz")).unwrap();
+    let (mut file, _) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-3.json.gz")).unwrap();
     file.base.cluster.protocol = "insi".into();
     file.base.cluster.sim = None;
     file.base.cluster.nodes = serde_json::from_str(
@@ -72,12 +76,12 @@ fn results_with_now_rejected_addresses_still_open() {
     )
     .unwrap();
     let bytes = serde_json::to_vec(&file).unwrap();
-    let (again, view) = experiment::open_experiment(&bytes).unwrap();
+    let (again, view) = experiment::read_and_analyze_experiment(&bytes).unwrap();
     assert_eq!(again.base, file.base);
     assert_eq!(view.pairs_used, 4);
     assert!(experiment::read_experiment(&bytes).is_err(), "it can't be carried out again");
     file.periods.clear();
-    assert!(experiment::open_experiment(&serde_json::to_vec(&file).unwrap()).is_err());
+    assert!(experiment::read_and_analyze_experiment(&serde_json::to_vec(&file).unwrap()).is_err());
 }
 
 /// Files as the release of December 2026 wrote them.
@@ -86,10 +90,10 @@ fn files_of_the_last_release_open_with_their_checks() {
     use fwit_analysis::checks::{CheckKind, CheckStatus, overall_status};
     serialization::parse_plan(as_utf8(fixture!("release-2026-12/plan.json"))).unwrap();
     protocol::parse_protocol("custom", as_utf8(fixture!("release-2026-12/protocol.json"))).unwrap();
-    let (_, plain) = run::open_run(fixture!("release-2026-12/run.fwit.json")).unwrap();
+    let (_, plain) = run::read_run_with_view(fixture!("release-2026-12/run.fwit.json")).unwrap();
     assert_eq!(overall_status(&plain.file.checks), CheckStatus::Passed, "{:?}", plain.file.checks);
     let (_, verified) =
-        run::open_run(fixture!("release-2026-12/run-verify-fault.fwit.json")).unwrap();
+        run::read_run_with_view(fixture!("release-2026-12/run-verify-fault.fwit.json")).unwrap();
     for kind in [CheckKind::ReadsAreFresh, CheckKind::WritesKept] {
         let check = verified.file.checks.iter().find(|check| check.kind == kind);
         assert_eq!(
@@ -99,13 +103,14 @@ fn files_of_the_last_release_open_with_their_checks() {
             verified.file.checks
         );
     }
-    let (_, search) = run::open_run(fixture!("release-2026-12/capacity.fwit.json.gz")).unwrap();
+    let (_, search) =
+        run::read_run_with_view(fixture!("release-2026-12/capacity.fwit.json.gz")).unwrap();
     assert!(search.file.capacity.as_ref().is_some_and(|capacity| capacity.per_s > 0.0));
     for bytes in [
         fixture!("release-2026-12/experiment.fwit.json.gz"),
         fixture!("release-2026-12/ab-load.fwit.json"),
     ] {
-        let (file, view) = experiment::open_experiment(bytes).unwrap();
+        let (file, view) = experiment::read_and_analyze_experiment(bytes).unwrap();
         assert_eq!((file.version, view.pairs_used), (3, file.design.pairs));
         assert!(view.comparisons[0].primaries.iter().all(|metric| !metric.id.is_empty()));
     }
@@ -129,7 +134,8 @@ fn a_file_has_the_newest_version_only_if_it_needs_it() {
     let version = |plan: &fwit_plan::plan::Plan| serialization::to_plan_file(plan).version;
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
-    let (file, view) = experiment::open_experiment(fixture!("experiment-4.json")).unwrap();
+    let (file, view) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-4.json")).unwrap();
     assert!(
         file.version == 4 && view.comparisons[0].primaries.iter().any(|m| m.difference.is_some())
     );
@@ -137,8 +143,8 @@ fn a_file_has_the_newest_version_only_if_it_needs_it() {
 
 #[test]
 fn a_start_time_with_a_time_zone_is_converted() {
-    let (mut file, _) = run::open_run(fixture!("run-2.json.gz")).unwrap();
+    let (mut file, _) = run::read_run_with_view(fixture!("run-2.json.gz")).unwrap();
     file.started_at = "2026-01-01T12:00:00+05:30".into();
-    let (_, view) = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let (_, view) = run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(view.file.started_at, "2026-01-01T06:30:00.000Z");
 }

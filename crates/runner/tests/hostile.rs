@@ -19,7 +19,7 @@ use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_plan::plan::{decode_plan_link, encode_plan_link, preset_plan, serialization};
 use fwit_plan::protocol::{self, OperationArgs, ProtocolResponse};
 use fwit_quantities::units::Micros;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 use proptest::prelude::*;
 
 /// A whole run on a fake cluster, with stages, thresholds, events and a read-back.
@@ -31,7 +31,7 @@ static SAMPLE_RUN: LazyLock<fwit_run_file::format::RunFile> = LazyLock::new(|| {
     let clock = cluster.clock.clone();
     let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let ended = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap();
-    RunReport::new(&run).to_run_file(ended, &RunMetadata::default())
+    RunReporter::new(&run).to_run_file(ended, &RunMetadata::default())
 });
 
 /// An experiment with that run in its periods.
@@ -68,20 +68,21 @@ fn file_labels_round_trip_and_are_bounded() {
     let run_json = serde_json::to_string(&*SAMPLE_RUN).unwrap();
     assert!(!run_json.contains("labels"));
     let labelled = replace_labels_in_json(&run_json, &labels).unwrap();
-    let (file, view) = run::open_run(labelled.as_bytes()).unwrap();
+    let (file, view) = run::read_run_with_view(labelled.as_bytes()).unwrap();
     assert_eq!((&file.labels, &view.file.labels), (&labels, &labels));
     // Writing a file and editing its labels give the same text.
     assert_eq!(serde_json::to_string(&file).unwrap(), labelled);
-    let error = run::open_run(replace_labels_in_json(&run_json, &too_many).unwrap().as_bytes())
-        .unwrap_err();
+    let error =
+        run::read_run_with_view(replace_labels_in_json(&run_json, &too_many).unwrap().as_bytes())
+            .unwrap_err();
     assert_eq!(error.to_string(), "This run is damaged at labels: 21 tags: up to 20 are possible.");
 
     let experiment_json = std::str::from_utf8(&SAMPLE_EXPERIMENT_JSON).unwrap();
     let labelled = replace_labels_in_json(experiment_json, &labels).unwrap();
-    let (file, view) = experiment::open_experiment(labelled.as_bytes()).unwrap();
+    let (file, view) = experiment::read_and_analyze_experiment(labelled.as_bytes()).unwrap();
     assert_eq!((&file.labels, &view.labels), (&labels, &labels));
     let wrong = replace_labels_in_json(experiment_json, &too_many).unwrap();
-    let error = experiment::open_experiment(wrong.as_bytes()).unwrap_err();
+    let error = experiment::read_and_analyze_experiment(wrong.as_bytes()).unwrap_err();
     assert!(error.to_string().contains("at labels: 21 tags"), "{error}");
 }
 
@@ -171,34 +172,34 @@ proptest! {
             gzip.write_all(&bytes).unwrap();
             bytes = apply_mutations(&gzip.finish().unwrap(), &edits[..edits.len() - 1]);
         }
-        if let Ok((file, view)) = run::open_run(&bytes) {
+        if let Ok((file, view)) = run::read_run_with_view(&bytes) {
             assert_numbers_are_finite(&view);
-            let again = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+            let again = run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
             prop_assert_eq!(again.0, file);
         }
     }
 
     #[test]
     fn mutated_experiments_never_panic(edits in mutations_strategy()) {
-        if let Ok((file, view)) = experiment::open_experiment(&apply_mutations(&SAMPLE_EXPERIMENT_JSON, &edits)) {
+        if let Ok((file, view)) = experiment::read_and_analyze_experiment(&apply_mutations(&SAMPLE_EXPERIMENT_JSON, &edits)) {
             for variant in view.variants.iter().filter_map(|variant| variant.run.as_ref()) {
                 assert_numbers_are_finite(variant);
             }
-            prop_assert!(experiment::open_experiment(&serde_json::to_vec(&file).unwrap()).is_ok());
+            prop_assert!(experiment::read_and_analyze_experiment(&serde_json::to_vec(&file).unwrap()).is_ok());
         }
     }
 
     #[test]
     fn mutated_recovery_data_never_panics(edits in mutations_strategy(), of_head in any::<bool>()) {
-        let kept = RunCheckpoint::from_run(SAMPLE_RUN.clone());
+        let checkpoint = RunCheckpoint::from_run(SAMPLE_RUN.clone());
         let broken = |text: &str, really: bool| {
             let bytes = if really { apply_mutations(text.as_bytes(), &edits) } else { text.into() };
             String::from_utf8_lossy(&bytes).into_owned()
         };
-        let parts = [broken(&kept.seconds, !of_head), kept.seconds.clone()];
-        if let Ok(file) = recover_run(&broken(&kept.head, of_head), &parts) {
+        let parts = [broken(&checkpoint.seconds, !of_head), checkpoint.seconds.clone()];
+        if let Ok(file) = recover_run(&broken(&checkpoint.head, of_head), &parts) {
             // It may still be rejected when it is read as a file, but must not cause a panic.
-            let _ = run::open_run(&serde_json::to_vec(&file).unwrap());
+            let _ = run::read_run_with_view(&serde_json::to_vec(&file).unwrap());
         }
     }
 
@@ -225,8 +226,8 @@ proptest! {
             for op in 0..=protocol.operations().len() {
                 let request = protocol.build_request(op, &choice);
                 prop_assert!(request.path.starts_with('/'), "{request:?}");
-                let answer = ProtocolResponse { status: 200, bytes: 1, text: Some(&any) };
-                let _ = protocol.classify_response(op, &answer);
+                let response = ProtocolResponse { status: 200, bytes: 1, text: Some(&any) };
+                let _ = protocol.classify_response(op, &response);
             }
             let _ = (protocol.parse_node_status(&any), protocol.extract_published_events(&any), protocol.subscription(&any, None));
             let again = fwit_plan::json::to_compact_string(protocol.source_file());
@@ -246,8 +247,8 @@ proptest! {
                 let _ = protocol.extract_published_events(text);
                 let _ = protocol.extract_leader_hint(Some(text));
                 for op in 0..protocol.operations().len() {
-                    let answer = ProtocolResponse { status, bytes: text.len() as u64, text: Some(text) };
-                    let _ = protocol.classify_response(op, &answer);
+                    let response = ProtocolResponse { status, bytes: text.len() as u64, text: Some(text) };
+                    let _ = protocol.classify_response(op, &response);
                     let _ = (protocol.extract_value(op, text), protocol.extract_version(op, Some(text)));
                 }
             }

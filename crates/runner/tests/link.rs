@@ -54,10 +54,10 @@ fn link_preserves_tables_and_verdicts() {
     assert_eq!(before.latency_groups.headline, after.latency_groups.headline);
     assert_eq!(before.cluster_curves.len(), after.cluster_curves.len());
     // Throughput by second is unchanged.
-    let answers = |view: &fwit_analysis::run::view::RunView| -> Vec<u32> {
-        view.seconds.iter().map(|second| second.answers).collect()
+    let successes = |view: &fwit_analysis::run::view::RunView| -> Vec<u32> {
+        view.seconds.iter().map(|second| second.successes).collect()
     };
-    assert_eq!(answers(&before), answers(&after));
+    assert_eq!(successes(&before), successes(&after));
     // The result is a file like any other, and can be converted to a link again.
     let again = read_run_file(&serde_json::to_vec(&back).unwrap()).unwrap();
     assert_eq!(again, back);

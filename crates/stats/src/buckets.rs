@@ -76,16 +76,16 @@ impl BucketedSample {
     /// # Errors
     /// A bound that is not finite, a negative width, or two buckets that overlap.
     pub fn new(mut buckets: Vec<Bucket>) -> Result<Self, StatsError> {
-        let what = "histogram buckets";
+        let subject = "histogram buckets";
         buckets.retain(|b| b.count > 0);
         for (index, b) in buckets.iter().enumerate() {
-            for (value, is_valid, wanted) in [
+            for (value, is_valid, expected) in [
                 (b.low, b.low.is_finite(), "finite"),
                 (b.reported, b.reported.is_finite(), "finite"),
                 (b.width, b.width.is_finite() && b.width >= 0.0, "a width of 0 or more"),
             ] {
                 if !is_valid {
-                    return Err(StatsError::InvalidValue { what, index, value, wanted });
+                    return Err(StatsError::InvalidValue { subject, index, value, expected });
                 }
             }
         }
@@ -96,10 +96,10 @@ impl BucketedSample {
         {
             let value = buckets[position + 1].low;
             return Err(StatsError::InvalidValue {
-                what,
+                subject,
                 index: position + 1,
                 value,
-                wanted: "clear of the one before",
+                expected: "clear of the one before",
             });
         }
         let mut out = Self::default();
@@ -118,7 +118,7 @@ impl BucketedSample {
     }
 
     /// Number of samples.
-    pub fn total(&self) -> u64 {
+    pub fn sample_count(&self) -> u64 {
         self.total
     }
 
@@ -276,7 +276,10 @@ mod tests {
     fn rounded_values_become_buckets_of_a_tick() {
         let b = BucketedSample::from_values(&[3.0, 1.0, 1.0, 2.0], 1.0).unwrap();
         assert_eq!(b.buckets()[0], Bucket { low: 0.5, width: 1.0, reported: 1.0, count: 2 });
-        assert_eq!((b.total(), b.quantile(0.5), b.quantile(0.51)), (4, Some(1.0), Some(2.0)));
+        assert_eq!(
+            (b.sample_count(), b.quantile(0.5), b.quantile(0.51)),
+            (4, Some(1.0), Some(2.0))
+        );
         assert!((b.cdf(1.0) - 0.25).abs() < 1e-12 && b.cdf(99.0) == 1.0 && b.cdf(-1.0) == 0.0);
         assert_eq!(b.evenly_spaced_quantiles(4), [0.75, 1.25, 2.0, 3.0]);
         assert_eq!(b.mean(), Some(1.75));
@@ -352,7 +355,7 @@ mod tests {
                 h.record(v).unwrap();
             }
             let b = BucketedSample::from_histogram(&h);
-            prop_assert_eq!(b.total(), h.len());
+            prop_assert_eq!(b.sample_count(), h.len());
             for p in [p, 0.0, 0.5, 0.99, 1.0] {
                 prop_assert_eq!(b.quantile(p), Some(h.value_at_quantile(p) as f64));
             }

@@ -100,7 +100,7 @@ impl CapacityEstimator {
     }
 
     /// Whether the rates still change by large factors, so that short steps are enough.
-    pub fn is_bracketing(&self) -> bool {
+    pub fn is_still_bracketing(&self) -> bool {
         matches!(self.passing_and_failing_rates(), (None, _) | (_, None))
     }
 
@@ -162,9 +162,9 @@ impl CapacityEstimator {
 
     /// Fits the curve, optionally leaving out one step. Returns the logarithm of the rate at which
     /// the fraction of late requests equals the allowed one, and the slope.
-    fn fit_logistic(&self, without: Option<usize>) -> (f64, f64) {
+    fn fit_logistic(&self, excluded_step: Option<usize>) -> (f64, f64) {
         let offset = libm::log(self.allowed_late_fraction / (1.0 - self.allowed_late_fraction));
-        let steps = || self.steps.iter().enumerate().filter(|(i, _)| Some(*i) != without);
+        let steps = || self.steps.iter().enumerate().filter(|(i, _)| Some(*i) != excluded_step);
         let late_fraction = |step: &RateStepResult, capacity: f64, slope: f64| {
             let logit = offset + slope * (libm::log(step.rate) - capacity);
             1.0 / (1.0 + libm::exp(-logit.clamp(-30.0, 30.0)))
@@ -248,7 +248,7 @@ mod tests {
                 let mut queue = Mm1Queue { service_s, free_s: 0.0, now_s: 0.0, random };
                 let mut search = CapacityEstimator::new(50.0, [5.0, 5_000.0], 0.01);
                 while queue.now_s < 290.0 {
-                    let length = if search.is_bracketing() { 3.0 } else { 5.0 };
+                    let length = if search.is_still_bracketing() { 3.0 } else { 5.0 };
                     let step = queue.simulate_step(search.next_rate().unwrap(), limit_s, length);
                     if !search.is_within_limit(&step) {
                         queue.now_s = queue.now_s.max(queue.free_s);

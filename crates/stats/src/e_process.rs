@@ -27,7 +27,7 @@ const WINSORIZE_MEDIAN_MULTIPLE: f64 = 3.0;
 
 /// The direction of the alternative hypothesis.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Alternative {
+enum AlternativeHypothesis {
     TwoSided,
     Greater,
     Less,
@@ -39,9 +39,13 @@ enum Alternative {
 ///
 /// # Errors
 /// A log ratio that is not finite, or a scale that is not positive.
-pub fn log_e_values(log_ratios: &[f64], first_scale: f64) -> Result<Vec<f64>, StatsError> {
+pub fn log_e_values_for_difference(
+    log_ratios: &[f64],
+    first_scale: f64,
+) -> Result<Vec<f64>, StatsError> {
     validate_inputs(log_ratios, first_scale)?;
-    Ok(log_wealth_process(log_ratios.iter().copied(), first_scale, Alternative::TwoSided).collect())
+    Ok(log_wealth_process(log_ratios.iter().copied(), first_scale, AlternativeHypothesis::TwoSided)
+        .collect())
 }
 
 /// ln of the e-value against "the difference is at least as large as the margin", in either
@@ -55,8 +59,8 @@ pub fn log_e_values_for_equivalence(
         let shifted = log_ratios.iter().map(move |d| d - edge);
         log_wealth_process(shifted, margin, alternative)
     };
-    Ok(one_sided(margin, Alternative::Less)
-        .zip(one_sided(-margin, Alternative::Greater))
+    Ok(one_sided(margin, AlternativeHypothesis::Less)
+        .zip(one_sided(-margin, AlternativeHypothesis::Greater))
         .map(|(a, b)| a.min(b))
         .collect())
 }
@@ -81,7 +85,8 @@ pub fn anytime_valid_interval(
     let threshold = -libm::log(alpha);
     let rejects = |true_value: f64| {
         let shifted = log_ratios.iter().map(|d| d - true_value);
-        log_wealth_process(shifted, first_scale, Alternative::TwoSided).any(|log| log >= threshold)
+        log_wealth_process(shifted, first_scale, AlternativeHypothesis::TwoSided)
+            .any(|log| log >= threshold)
     };
     let n = log_ratios.len().max(1) as f64;
     let mean = log_ratios.iter().sum::<f64>() / n;
@@ -125,12 +130,12 @@ fn winsorized_rms(magnitudes: &[f64]) -> f64 {
 fn log_wealth_process(
     values: impl Iterator<Item = f64>,
     first_scale: f64,
-    alternative: Alternative,
+    alternative: AlternativeHypothesis,
 ) -> impl Iterator<Item = f64> {
     let signs: &[f64] = match alternative {
-        Alternative::TwoSided => &[1.0, -1.0],
-        Alternative::Greater => &[1.0],
-        Alternative::Less => &[-1.0],
+        AlternativeHypothesis::TwoSided => &[1.0, -1.0],
+        AlternativeHypothesis::Greater => &[1.0],
+        AlternativeHypothesis::Less => &[-1.0],
     };
     let bets: Vec<f64> =
         signs.iter().flat_map(|sign| LAMBDAS.map(|lambda| sign * lambda)).collect();
@@ -171,15 +176,21 @@ mod tests {
     #[test]
     fn matches_closed_form_values() {
         // With one value as large as the margin, the mean of exp(t) / cosh(t) over both signs is 1.
-        assert!(log_e_values(&[0.05], 0.05).unwrap()[0].abs() < 1e-12);
-        assert_eq!(log_e_values(&[], 0.05), Ok(Vec::new()));
+        assert!(log_e_values_for_difference(&[0.05], 0.05).unwrap()[0].abs() < 1e-12);
+        assert_eq!(log_e_values_for_difference(&[], 0.05), Ok(Vec::new()));
         // With two values, both are 1 after scaling.
         let factor = |t: f64| 2.0 / (1.0 + (-2.0 * t).exp());
         let product = |t: f64| factor(t).powi(2);
         let six: f64 = LAMBDAS.iter().map(|l| product(*l) + product(-l)).sum();
-        assert!((log_e_values(&[0.05, 0.05], 0.05).unwrap()[1] - (six / 6.0).ln()).abs() < 1e-12);
-        assert!(log_e_values(&[f64::NAN], 0.05).is_err() && log_e_values(&[0.1], 0.0).is_err());
-        assert!(log_e_values(&[0.0, 0.0, 1.0], 0.05).unwrap()[2].is_finite());
+        assert!(
+            (log_e_values_for_difference(&[0.05, 0.05], 0.05).unwrap()[1] - (six / 6.0).ln()).abs()
+                < 1e-12
+        );
+        assert!(
+            log_e_values_for_difference(&[f64::NAN], 0.05).is_err()
+                && log_e_values_for_difference(&[0.1], 0.0).is_err()
+        );
+        assert!(log_e_values_for_difference(&[0.0, 0.0, 1.0], 0.05).unwrap()[2].is_finite());
     }
 
     /// 2,000 experiments without a difference but with drift, evaluated 40 times each, with random
@@ -193,7 +204,7 @@ mod tests {
                 .iter()
                 .map(|e| if random_order.uniform_below(2) == 1 { 0.02 + e } else { -0.02 - e })
                 .collect();
-            max_log_e_value(&log_e_values(&d, 0.05).unwrap()) >= 20.0_f64.ln()
+            max_log_e_value(&log_e_values_for_difference(&d, 0.05).unwrap()) >= 20.0_f64.ln()
         });
         // At most 5 %, but at least 0.5 %, because a test that never finds anything has no power.
         let ever = ever.count();
@@ -204,8 +215,10 @@ mod tests {
     fn a_difference_is_found_and_a_small_one_is_equivalent() {
         let found = |n: usize, threshold: f64| {
             let is_found = |seed| {
-                max_log_e_value(&log_e_values(&normal_sample(seed, n, 0.06, 0.05), 0.05).unwrap())
-                    >= threshold.ln()
+                max_log_e_value(
+                    &log_e_values_for_difference(&normal_sample(seed, n, 0.06, 0.05), 0.05)
+                        .unwrap(),
+                ) >= threshold.ln()
             };
             (0..200).filter(|seed| is_found(*seed)).count()
         };
@@ -224,7 +237,8 @@ mod tests {
     fn the_interval_and_the_e_value_agree() {
         for seed in 0..60 {
             let d = normal_sample(seed, 20, 0.03, 0.05);
-            let ever = max_log_e_value(&log_e_values(&d, 0.05).unwrap()) >= 20.0_f64.ln();
+            let ever =
+                max_log_e_value(&log_e_values_for_difference(&d, 0.05).unwrap()) >= 20.0_f64.ln();
             let i = anytime_valid_interval(&d, 0.05, 0.05).unwrap().unwrap();
             assert_eq!(i.excludes_zero(), ever, "{seed}: {i:?}");
         }

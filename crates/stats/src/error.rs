@@ -6,11 +6,11 @@
 pub enum StatsError {
     /// Fewer values than the method needs.
     #[error(
-        "{what}: {found} values, but at least {needed} are needed; measure longer or add pairs"
+        "{subject}: {found} values, but at least {needed} are needed; measure longer or add pairs"
     )]
     TooFewValues {
         /// The method.
-        what: &'static str,
+        subject: &'static str,
         /// Its minimum sample size.
         needed: usize,
         /// The size of the sample it was given.
@@ -18,23 +18,23 @@ pub enum StatsError {
     },
     /// A value that does not meet the method's requirement.
     #[error(
-        "{what}: value {value} at position {index} is not {wanted}; leave it out or correct it"
+        "{subject}: value {value} at position {index} is not {expected}; leave it out or correct it"
     )]
     InvalidValue {
         /// The method or argument.
-        what: &'static str,
+        subject: &'static str,
         /// Position in the input, from 0.
         index: usize,
         /// The value found there.
         value: f64,
         /// What it should have been, such as "finite" or "positive".
-        wanted: &'static str,
+        expected: &'static str,
     },
     /// An argument outside its range.
-    #[error("{what} is {value}, but must lie between {low} and {high}")]
+    #[error("{subject} is {value}, but must lie between {low} and {high}")]
     OutOfRange {
         /// The argument.
-        what: &'static str,
+        subject: &'static str,
         /// What was given.
         value: f64,
         /// Smallest allowed value.
@@ -43,43 +43,46 @@ pub enum StatsError {
         high: f64,
     },
     /// Two inputs that must have the same length differ.
-    #[error("{what}: {left} values on one side and {right} on the other; they must be paired")]
+    #[error("{subject}: {left} values on one side and {right} on the other; they must be paired")]
     LengthMismatch {
         /// The method.
-        what: &'static str,
+        subject: &'static str,
         /// Length of the first input.
         left: usize,
         /// Length of the second.
         right: usize,
     },
     /// All values are equal (or their spread is 0) where the method divides by the spread.
-    #[error("{what}: the values do not vary, so there is nothing to estimate")]
+    #[error("{subject}: the values do not vary, so there is nothing to estimate")]
     NoVariance {
         /// The method.
-        what: &'static str,
+        subject: &'static str,
     },
 }
 
 /// Checks that there are at least `needed` values and that each is finite.
 pub(crate) fn require_finite(
-    what: &'static str,
+    subject: &'static str,
     values: &[f64],
     needed: usize,
 ) -> Result<(), StatsError> {
     if values.len() < needed {
-        return Err(StatsError::TooFewValues { what, needed, found: values.len() });
+        return Err(StatsError::TooFewValues { subject, needed, found: values.len() });
     }
     match values.iter().position(|v| !v.is_finite()) {
-        Some(index) => {
-            Err(StatsError::InvalidValue { what, index, value: values[index], wanted: "finite" })
-        }
+        Some(index) => Err(StatsError::InvalidValue {
+            subject,
+            index,
+            value: values[index],
+            expected: "finite",
+        }),
         None => Ok(()),
     }
 }
 
 /// Checks that `value` lies in `low..=high` (NaN does not).
 pub fn require_in_range(
-    what: &'static str,
+    subject: &'static str,
     value: f64,
     low: f64,
     high: f64,
@@ -87,7 +90,7 @@ pub fn require_in_range(
     if (low..=high).contains(&value) {
         Ok(())
     } else {
-        Err(StatsError::OutOfRange { what, value, low, high })
+        Err(StatsError::OutOfRange { subject, value, low, high })
     }
 }
 

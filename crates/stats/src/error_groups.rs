@@ -17,7 +17,7 @@ const MAX_MESSAGE_CHARS: usize = 240;
 
 /// The key of a group.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ErrorKey {
+pub struct ErrorGroupKey {
     /// How the requests ended.
     pub outcome: RequestOutcome,
     pub op: u8,
@@ -29,7 +29,7 @@ pub struct ErrorKey {
 
 /// A group's counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ErrorTally {
+pub struct ErrorGroupTally {
     /// Number of failed requests.
     pub count: u64,
     /// Time of the first failure, µs since the start of the run.
@@ -56,18 +56,18 @@ pub struct ErrorSample {
 /// Collects failed requests into groups.
 #[derive(Clone, Debug, Default)]
 pub struct ErrorAggregator {
-    groups: BTreeMap<ErrorKey, ErrorTally>,
+    groups: BTreeMap<ErrorGroupKey, ErrorGroupTally>,
 }
 
 impl ErrorAggregator {
     /// Counts a failed request.
-    pub fn record(&mut self, mut key: ErrorKey, sample: ErrorSample) {
+    pub fn record(&mut self, mut key: ErrorGroupKey, sample: ErrorSample) {
         key.text = normalize_message(&key.text);
         if self.groups.len() >= MAX_ERROR_GROUPS && !self.groups.contains_key(&key) {
             key.text = OVERFLOW_GROUP_MESSAGE.into();
         }
         let at_us = sample.at_us;
-        let group = self.groups.entry(key).or_insert_with(|| ErrorTally {
+        let group = self.groups.entry(key).or_insert_with(|| ErrorGroupTally {
             count: 0,
             first_us: at_us,
             last_us: at_us,
@@ -82,7 +82,7 @@ impl ErrorAggregator {
     }
 
     /// The groups, most frequent first.
-    pub fn groups_by_frequency(&self) -> Vec<(&ErrorKey, &ErrorTally)> {
+    pub fn groups_by_frequency(&self) -> Vec<(&ErrorGroupKey, &ErrorGroupTally)> {
         let mut list: Vec<_> = self.groups.iter().collect();
         list.sort_by(|a, b| b.1.count.cmp(&a.1.count).then(a.0.cmp(b.0)));
         list
@@ -106,7 +106,8 @@ mod tests {
     use super::*;
 
     fn record_network_error(errors: &mut ErrorAggregator, text: &str, at_us: u64) {
-        let key = ErrorKey { outcome: RequestOutcome::Network, op: 0, node: 0, text: text.into() };
+        let key =
+            ErrorGroupKey { outcome: RequestOutcome::Network, op: 0, node: 0, text: text.into() };
         errors.record(key, ErrorSample { at_us, client: 1, status: 0, took_us: 5 });
     }
 

@@ -7,7 +7,7 @@ use hdrhistogram::Histogram;
 pub const MAX_LATENCY_US: u64 = 600_000_000;
 
 /// An empty latency histogram with a resolution of 1 µs and three significant digits.
-pub fn new_histogram() -> Histogram<u64> {
+pub fn new_latency_histogram() -> Histogram<u64> {
     #[allow(
         clippy::expect_used,
         reason = "fails for more than five digits only; every test that records covers it"
@@ -16,6 +16,6 @@ pub fn new_histogram() -> Histogram<u64> {
 }
 
 /// Records a latency in µs. This can't fail, because the histogram grows.
-pub fn record_latency(histogram: &mut Histogram<u64>, value: u64) {
-    histogram.record(value.min(MAX_LATENCY_US)).ok();
+pub fn record_latency(histogram: &mut Histogram<u64>, latency_us: u64) {
+    histogram.record(latency_us.min(MAX_LATENCY_US)).ok();
 }

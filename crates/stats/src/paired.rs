@@ -42,17 +42,17 @@ impl LogRatioInterval {
 /// # Errors
 /// Different lengths, or a value that is not positive and finite.
 pub fn paired_log_ratios(a: &[f64], b: &[f64]) -> Result<Vec<f64>, StatsError> {
-    let what = "paired comparison";
+    let subject = "paired comparison";
     if a.len() != b.len() {
-        return Err(StatsError::LengthMismatch { what, left: a.len(), right: b.len() });
+        return Err(StatsError::LengthMismatch { subject, left: a.len(), right: b.len() });
     }
     for side in [a, b] {
         if let Some(index) = side.iter().position(|v| !(v.is_finite() && *v > 0.0)) {
             return Err(StatsError::InvalidValue {
-                what,
+                subject,
                 index,
                 value: side[index],
-                wanted: "positive and finite",
+                expected: "positive and finite",
             });
         }
     }

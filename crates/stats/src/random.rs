@@ -47,18 +47,18 @@ impl RandomStream {
         self.rng.next_u64()
     }
 
-    /// A uniform integer in `0..n`, without bias; 0 if `n` is 0.
+    /// A uniform integer in `0..upper_bound`, without bias; 0 if `upper_bound` is 0.
     ///
     /// Source: Lemire, "Fast Random Integer Generation in an Interval", ACM TOMACS 29(1), 2019.
-    pub fn uniform_below(&mut self, n: u32) -> u32 {
-        if n == 0 {
+    pub fn uniform_below(&mut self, upper_bound: u32) -> u32 {
+        if upper_bound == 0 {
             return 0;
         }
-        let mut product = u64::from(self.next_u32()) * u64::from(n);
-        if (product as u32) < n {
-            let threshold = n.wrapping_neg() % n;
+        let mut product = u64::from(self.next_u32()) * u64::from(upper_bound);
+        if (product as u32) < upper_bound {
+            let threshold = upper_bound.wrapping_neg() % upper_bound;
             while (product as u32) < threshold {
-                product = u64::from(self.next_u32()) * u64::from(n);
+                product = u64::from(self.next_u32()) * u64::from(upper_bound);
             }
         }
         (product >> 32) as u32

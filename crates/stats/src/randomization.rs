@@ -41,17 +41,17 @@ pub const RANDOM_ORDER_COUNT: usize = 9_999;
 /// difference.
 pub const MIN_PAIRS_PER_ORDER: usize = 2;
 
-/// The smallest possible two-sided p for this number of pairs, `ab` of which ran A first. Assumes
-/// that all orders are tried, even if the test uses random ones.
-pub fn smallest_attainable_p(pairs: usize, ab: usize) -> f64 {
-    if ab.min(pairs.saturating_sub(ab)) < MIN_PAIRS_PER_ORDER {
+/// The smallest possible two-sided p for this number of pairs, `pairs_with_a_first` of which ran A
+/// first. Assumes that all orders are tried, even if the test uses random ones.
+pub fn smallest_attainable_p(pairs: usize, pairs_with_a_first: usize) -> f64 {
+    if pairs_with_a_first.min(pairs.saturating_sub(pairs_with_a_first)) < MIN_PAIRS_PER_ORDER {
         return 1.0;
     }
     if pairs < MIN_PAIRS_FOR_ORDER_PERMUTATION {
         return libm::exp2(1.0 - pairs as f64);
     }
-    // 2 divided by the number of ways to choose `ab` of the pairs.
-    (0..ab).fold(2.0, |p, i| p * (i + 1) as f64 / (pairs - i) as f64)
+    // 2 divided by the number of ways to choose `pairs_with_a_first` of the pairs.
+    (0..pairs_with_a_first).fold(2.0, |p, i| p * (i + 1) as f64 / (pairs - i) as f64)
 }
 
 /// Values are winsorized at this many standard deviations (estimated from the median absolute
@@ -191,10 +191,14 @@ impl RandomizationTest {
     }
 
     fn validate_log_ratios(&self, log_ratios: &[f64]) -> Result<(), StatsError> {
-        let what = "randomization test";
-        require_finite(what, log_ratios, 1)?;
+        let subject = "randomization test";
+        require_finite(subject, log_ratios, 1)?;
         let (left, right) = (log_ratios.len(), self.orders.len());
-        if left == right { Ok(()) } else { Err(StatsError::LengthMismatch { what, left, right }) }
+        if left == right {
+            Ok(())
+        } else {
+            Err(StatsError::LengthMismatch { subject, left, right })
+        }
     }
 
     /// Compares two variants by their log ratios ln(B / A), one per pair, in the order of the
@@ -202,7 +206,7 @@ impl RandomizationTest {
     ///
     /// # Errors
     /// If the number of log ratios differs from the number of pairs, or one is not finite.
-    pub fn compare(&self, log_ratios: Vec<f64>) -> Result<PairedComparison, StatsError> {
+    pub fn compare_variants(&self, log_ratios: Vec<f64>) -> Result<PairedComparison, StatsError> {
         self.validate_log_ratios(&log_ratios)?;
         let estimate = self.point_estimate(&log_ratios);
         let [above, below] = self.one_sided_p_values(&log_ratios, 0.0);
@@ -286,9 +290,12 @@ impl RandomizationTest {
     /// standardised estimates, with the same orders for all metrics. Each list has one log ratio
     /// per pair. If the metrics are correlated, this loses less power than dividing the level by
     /// the number of metrics.
-    pub fn adjusted_p_values(&self, family: &[&[f64]]) -> Result<Vec<f64>, StatsError> {
-        let mut prepared = Vec::with_capacity(family.len());
-        for log_ratios in family {
+    pub fn adjusted_p_values(
+        &self,
+        log_ratios_by_metric: &[&[f64]],
+    ) -> Result<Vec<f64>, StatsError> {
+        let mut prepared = Vec::with_capacity(log_ratios_by_metric.len());
+        for log_ratios in log_ratios_by_metric {
             self.validate_log_ratios(log_ratios)?;
             prepared.push(self.winsorized_metric(log_ratios, 0.0));
         }

@@ -25,7 +25,7 @@ fn order_permutations_match_brute_force() {
         (0.00395, 0.628_571_43, [-0.0125, 0.025], [-0.0065, 0.0155]),
     ];
     for (d, (estimate, p, ci95, ci90)) in FAMILY.iter().zip(expected) {
-        let c = test.compare(d.to_vec()).unwrap();
+        let c = test.compare_variants(d.to_vec()).unwrap();
         assert_near(c.estimate, estimate, 1.1e-4);
         assert_near(c.p, p, 1e-8);
         for (found, [low, high]) in [(c.ci95.unwrap(), ci95), (c.ci90.unwrap(), ci90)] {
@@ -52,7 +52,7 @@ fn sign_flips_match_brute_force() {
     assert!(!test.permutes_orders);
     let lists: Vec<&[f64]> = FAMILY.iter().map(|d| &d[..6]).collect();
     for (d, p) in lists.iter().zip([0.0625, 0.125, 0.625]) {
-        assert_near(test.compare(d.to_vec()).unwrap().p, p, 1e-9);
+        assert_near(test.compare_variants(d.to_vec()).unwrap().p, p, 1e-9);
     }
     let p = test.adjusted_p_values(&lists).unwrap();
     assert_eq!(p, [0.15625, 0.25, 0.625]);
@@ -69,7 +69,7 @@ fn sign_flips_match_brute_force() {
         let all = RandomizationTest::new(&drawn, 1).weight_rows.len() as f64;
         assert_near(smallest_attainable_p(pairs, ab), (2.0 / all).min(1.0), 1e-9);
     }
-    let ci = test.compare(far[0].clone()).unwrap().ci95.unwrap();
+    let ci = test.compare_variants(far[0].clone()).unwrap().ci95.unwrap();
     assert_near(ci.low, 0.996, 1e-9);
     assert_near(ci.high, 1.034, 1e-9);
     assert_eq!(ci.coverage, 1.0 - 2.0 / 64.0);
@@ -79,14 +79,14 @@ fn sign_flips_match_brute_force() {
 fn needs_two_pairs_of_each_order_to_find_a_difference() {
     for orders in [vec![Ab; 6], vec![Ab; 12], [vec![Ba], vec![Ab; 9]].concat()] {
         let test = RandomizationTest::new(&orders, 1);
-        let c = test.compare(vec![0.5; orders.len()]).unwrap();
+        let c = test.compare_variants(vec![0.5; orders.len()]).unwrap();
         assert_eq!((c.p, c.ci95, c.ci90), (1.0, None, None), "{orders:?}");
         assert_eq!(test.adjusted_p_values(&[&c.log_ratios]).unwrap(), [1.0]);
     }
-    assert!(RandomizationTest::new(&[Ab, Ba], 1).compare(vec![0.1]).is_err());
-    assert!(RandomizationTest::new(&[], 1).compare(Vec::new()).is_err());
+    assert!(RandomizationTest::new(&[Ab, Ba], 1).compare_variants(vec![0.1]).is_err());
+    assert!(RandomizationTest::new(&[], 1).compare_variants(Vec::new()).is_err());
     // Two pairs are enough for an estimate and a spread.
-    let two = RandomizationTest::new(&[Ab, Ba], 1).compare(vec![0.1, 0.3]).unwrap();
+    let two = RandomizationTest::new(&[Ab, Ba], 1).compare_variants(vec![0.1, 0.3]).unwrap();
     assert_near(two.estimate, 0.2, 1e-9);
     assert_near(two.sd, 0.02_f64.sqrt(), 1e-9);
     assert_eq!((two.degrees_of_freedom, two.ci95), (1, None));
@@ -98,8 +98,10 @@ fn steady_drift_does_not_affect_estimate_or_interval() {
     let test = RandomizationTest::new(&ORDERS, 1);
     let drifting: Vec<f64> =
         FAMILY[0].iter().zip(ORDERS).map(|(d, o)| d + if o == Ab { 0.02 } else { -0.02 }).collect();
-    let (steady, with) =
-        (test.compare(FAMILY[0].to_vec()).unwrap(), test.compare(drifting).unwrap());
+    let (steady, with) = (
+        test.compare_variants(FAMILY[0].to_vec()).unwrap(),
+        test.compare_variants(drifting).unwrap(),
+    );
     assert_near(with.estimate, steady.estimate, 1e-9);
     assert_near(with.sd, steady.sd, 1e-9);
     assert_eq!(with.p, steady.p);
@@ -115,8 +117,9 @@ fn p_and_interval_never_disagree_and_equal_values_are_no_evidence() {
                 .map(|i| if (i + s.uniform_below(2) as usize).is_multiple_of(2) { Ab } else { Ba })
                 .collect();
             let test = RandomizationTest::new(&orders, 1);
-            let c =
-                test.compare((0..n).map(|_| 0.03 + 0.05 * s.standard_normal()).collect()).unwrap();
+            let c = test
+                .compare_variants((0..n).map(|_| 0.03 + 0.05 * s.standard_normal()).collect())
+                .unwrap();
             let apart = c.ci95.is_some_and(|i| i.excludes_zero());
             assert_eq!(apart, c.p <= 0.05 + 1e-12, "{n}: {c:?}");
             // With one metric, the corrected p is the two-sided p if there are as many AB as BA
@@ -127,7 +130,7 @@ fn p_and_interval_never_disagree_and_equal_values_are_no_evidence() {
             }
         }
         let test = RandomizationTest::new(&[Ab, Ba].repeat(n), 1);
-        let none = test.compare(vec![0.0; 2 * n]).unwrap();
+        let none = test.compare_variants(vec![0.0; 2 * n]).unwrap();
         assert_eq!((none.p, none.estimate), (1.0, 0.0));
         assert_eq!(test.adjusted_p_values(&[&none.log_ratios]).unwrap(), [1.0]);
         assert!(!none.ci95.unwrap().excludes_zero());
@@ -150,7 +153,7 @@ fn random_orders_keep_the_significance_level() {
             .collect();
         let lists: Vec<&[f64]> = family.iter().map(Vec::as_slice).collect();
         any += usize::from(test.adjusted_p_values(&lists).unwrap().iter().any(|p| *p <= 0.05));
-        let i = test.compare(family[0].clone()).unwrap().ci95.unwrap();
+        let i = test.compare_variants(family[0].clone()).unwrap().ci95.unwrap();
         covered += usize::from(i.low <= 0.0 && 0.0 <= i.high);
     }
     // 10 of 200 are expected; the probability of 20 or more is 0.3 %.
@@ -162,10 +165,10 @@ fn random_orders_keep_the_significance_level() {
 fn estimate_is_robust_to_one_outlier_pair() {
     let test = RandomizationTest::new(&[ORDERS, ORDERS].concat(), 1);
     let mut ratios = [0.30, 0.31, 0.29, 0.32, 0.28, 0.30, 0.33, 0.27].repeat(2);
-    let usual = test.compare(ratios.clone()).unwrap();
+    let usual = test.compare_variants(ratios.clone()).unwrap();
     // In one pair, another program ran during the period of A.
     ratios[4] = -5.0;
-    let disturbed = test.compare(ratios.clone()).unwrap();
+    let disturbed = test.compare_variants(ratios.clone()).unwrap();
     assert_near(disturbed.estimate, usual.estimate, 0.02);
     assert!(disturbed.p <= 0.05 && disturbed.ci95.unwrap().low > 0.0, "{disturbed:?}");
     assert!(disturbed.sd < 5.0 * usual.sd, "{disturbed:?}");
@@ -183,7 +186,7 @@ fn intervals_and_p_agree_with_outliers_too() {
                 if random.uniform_unit() < 0.1 { 30.0 * noise } else { noise }
             })
             .collect();
-        let c = RandomizationTest::new(&orders, 1).compare(ratios).unwrap();
+        let c = RandomizationTest::new(&orders, 1).compare_variants(ratios).unwrap();
         if let Some(ci) = c.ci95 {
             let excludes = ci.low > 1e-6 || ci.high < -1e-6;
             assert!(excludes == (c.p <= 0.05 + 1e-9), "{c:?}");

@@ -47,7 +47,7 @@ pub struct AutocorrelationCorrection {
 /// for the sections and for the whole run.
 pub fn autocorrelation_correction(series: &[f64]) -> AutocorrelationCorrection {
     let n = series.len() as f64;
-    let r = level_correlation(series);
+    let r = denoised_lag1_correlation(series);
     // One second is worth (1 - r) / (1 + r) independent ones. A section has to be worth at least
     // one.
     let section = n / SECTION_COUNT as f64;
@@ -64,7 +64,7 @@ pub fn autocorrelation_correction(series: &[f64]) -> AutocorrelationCorrection {
 /// Correlation between the levels of neighbouring seconds. If there are few requests per second,
 /// their noise reduces the correlations at lags 1 and 2 by the same factor, so the ratio of the two
 /// is not affected. The ratio is used only if the correlation at lag 1 is significant.
-fn level_correlation(series: &[f64]) -> f64 {
+fn denoised_lag1_correlation(series: &[f64]) -> f64 {
     match autocorrelation(series, 2).as_deref() {
         Ok([first, second]) if *first > 2.0 / (series.len() as f64).sqrt() => {
             first.max(second / first).min(1.0)
@@ -207,8 +207,8 @@ pub fn section_values(seconds: &[SparseHistogram], percentile: Option<f64>) -> O
     merge_into_sections(seconds).iter().map(value).map(|value| value.filter(|v| *v > 0.0)).collect()
 }
 
-fn log_t_interval(value: f64, error: f64, df: f64, level: f64) -> [f64; 2] {
-    let factor = libm::exp(t_quantile(f64::midpoint(1.0, level), df) * error);
+fn log_t_interval(value: f64, log_standard_error: f64, df: f64, level: f64) -> [f64; 2] {
+    let factor = libm::exp(t_quantile(f64::midpoint(1.0, level), df) * log_standard_error);
     [value / factor, value * factor]
 }
 

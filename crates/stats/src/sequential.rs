@@ -42,7 +42,7 @@ pub struct ConfidenceBounds {
 
 /// The increases of a ratio's numerator and denominator from one look to the next.
 #[derive(Clone, Debug)]
-pub struct RatioBatches {
+pub struct BatchedRatioEstimator {
     list: Vec<[f64; 2]>,
     /// Both sums at the last look.
     last_sums: [f64; 2],
@@ -50,20 +50,20 @@ pub struct RatioBatches {
     looks: (usize, usize),
 }
 
-impl Default for RatioBatches {
-    fn default() -> RatioBatches {
-        RatioBatches { list: Vec::new(), last_sums: [0.0; 2], looks: (1, 1) }
+impl Default for BatchedRatioEstimator {
+    fn default() -> BatchedRatioEstimator {
+        BatchedRatioEstimator { list: Vec::new(), last_sums: [0.0; 2], looks: (1, 1) }
     }
 }
 
-impl RatioBatches {
+impl BatchedRatioEstimator {
     /// Sets the initial values of the sums. Only increases from there are counted.
     pub fn set_initial_sums(&mut self, numerator: f64, denominator: f64) {
         self.last_sums = [numerator, denominator];
     }
 
     /// Records a look, with the current cumulative sums.
-    pub fn record_sums(&mut self, numerator: f64, denominator: f64) {
+    pub fn record_cumulative_sums(&mut self, numerator: f64, denominator: f64) {
         let new = [numerator - self.last_sums[0], denominator - self.last_sums[1]];
         // A batch needs a denominator above 0. Without one, this increase becomes part of the next
         // look.
@@ -111,7 +111,10 @@ impl RatioBatches {
 
 /// The proportion, and the number of independent requests that would give the same precision as
 /// these batches. That number is at most the actual number of requests.
-fn proportion_and_effective_size(batches: &RatioBatches, alpha: f64) -> Option<(f64, f64)> {
+fn proportion_and_effective_size(
+    batches: &BatchedRatioEstimator,
+    alpha: f64,
+) -> Option<(f64, f64)> {
     let (share, variance, df) = batches.ratio_estimate()?;
     let [_, n] = batches.sums();
     let independent = share * (1.0 - share) / n;
@@ -124,7 +127,7 @@ fn proportion_and_effective_size(batches: &RatioBatches, alpha: f64) -> Option<(
 /// for the effective number of independent trials. `None` if there are fewer than two batches.
 ///
 /// Source: Korn and Graubard, *Survey Methodology* 24, 1998.
-pub fn proportion_bounds(batches: &RatioBatches, alpha: f64) -> Option<ConfidenceBounds> {
+pub fn proportion_bounds(batches: &BatchedRatioEstimator, alpha: f64) -> Option<ConfidenceBounds> {
     let (share, n) = proportion_and_effective_size(batches, alpha)?;
     let hits = share * n;
     let low = if hits > 0.0 { beta_quantile(hits, n - hits + 1.0, alpha) } else { 0.0 };
@@ -142,7 +145,7 @@ pub fn proportion_bounds(batches: &RatioBatches, alpha: f64) -> Option<Confidenc
 pub fn quantile_bounds(
     histogram: &Histogram<u64>,
     p: f64,
-    batches: &RatioBatches,
+    batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<ConfidenceBounds> {
     let n = proportion_and_effective_size(batches, alpha)?.1.floor();
@@ -165,7 +168,7 @@ pub fn quantile_bounds(
 /// of the values. `None` if there are fewer than two batches.
 pub fn mean_bounds(
     histogram: &Histogram<u64>,
-    batches: &RatioBatches,
+    batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<ConfidenceBounds> {
     let (mean, variance, df) = batches.ratio_estimate()?;
@@ -176,7 +179,7 @@ pub fn mean_bounds(
 
 /// Bounds of a rate, 1/s. The batches count successful requests and seconds. The variance is at
 /// least that of Poisson arrivals. `None` if there are fewer than two batches.
-pub fn rate_bounds(batches: &RatioBatches, alpha: f64) -> Option<ConfidenceBounds> {
+pub fn rate_bounds(batches: &BatchedRatioEstimator, alpha: f64) -> Option<ConfidenceBounds> {
     let (rate, variance, df) = batches.ratio_estimate()?;
     let [successes, seconds] = batches.sums();
     let poisson_variance = (successes + 1.0) / (seconds * seconds);
@@ -198,13 +201,13 @@ fn value_of_rank(histogram: &Histogram<u64>, rank: f64) -> u64 {
     found.map_or_else(|| histogram.max(), |cell| cell.value_iterated_to())
 }
 
-/// The smallest number in `0..=n` for which `test` is true; `n` if there is none. `test` must be
-/// monotonic: false up to some number, then true.
-fn first_satisfying(n: u64, test: impl Fn(u64) -> bool) -> u64 {
-    let (mut low, mut high) = (0, n);
+/// The smallest number in `0..=upper_bound` for which `predicate` is true; `upper_bound` if there
+/// is none. `predicate` must be monotonic: false up to some number, then true.
+fn first_satisfying(upper_bound: u64, predicate: impl Fn(u64) -> bool) -> u64 {
+    let (mut low, mut high) = (0, upper_bound);
     while low < high {
         let middle = low + (high - low) / 2;
-        if test(middle) { high = middle } else { low = middle + 1 }
+        if predicate(middle) { high = middle } else { low = middle + 1 }
     }
     low
 }

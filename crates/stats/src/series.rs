@@ -4,24 +4,26 @@
 
 use super::error::{StatsError, mean_and_variance, require_finite};
 
-/// Autocovariances at lags 0..=`lags`, each divided by n. This form is biased, but consistent.
-fn autocovariance(x: &[f64], lags: usize) -> Vec<f64> {
+/// Autocovariances at lags 0..=`max_lag`, each divided by n. This form is biased, but consistent.
+fn autocovariance(x: &[f64], max_lag: usize) -> Vec<f64> {
     let n = x.len();
     let (mean, _) = mean_and_variance(x);
     let e: Vec<f64> = x.iter().map(|v| v - mean).collect();
-    (0..=lags.min(n - 1)).map(|k| (k..n).map(|i| e[i] * e[i - k]).sum::<f64>() / n as f64).collect()
+    (0..=max_lag.min(n - 1))
+        .map(|k| (k..n).map(|i| e[i] * e[i - k]).sum::<f64>() / n as f64)
+        .collect()
 }
 
-/// Autocorrelations at lags 1..=`lags` (at most n - 1 of them), biased form.
+/// Autocorrelations at lags 1..=`max_lag` (at most n - 1 of them), biased form.
 ///
 /// # Errors
 /// If there are fewer than 2 values, one is not finite, or all are equal.
-pub fn autocorrelation(x: &[f64], lags: usize) -> Result<Vec<f64>, StatsError> {
-    let what = "autocorrelation";
-    require_finite(what, x, 2)?;
-    let acv = autocovariance(x, lags);
+pub fn autocorrelation(x: &[f64], max_lag: usize) -> Result<Vec<f64>, StatsError> {
+    let subject = "autocorrelation";
+    require_finite(subject, x, 2)?;
+    let acv = autocovariance(x, max_lag);
     if acv[0] <= 0.0 {
-        return Err(StatsError::NoVariance { what });
+        return Err(StatsError::NoVariance { subject });
     }
     Ok(acv[1..].iter().map(|c| c / acv[0]).collect())
 }

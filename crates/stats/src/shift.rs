@@ -18,7 +18,7 @@ pub const SHIFT_PERCENTILES: [f64; 11] = [0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8
 
 /// The difference between B and A at one percentile, as log ratios ln(B / A).
 #[derive(Debug, Clone, PartialEq)]
-pub struct ShiftPoint {
+pub struct PercentileLogRatio {
     /// The percentile, from 0 to 1.
     pub p: f64,
     /// Pairs in which both periods have enough samples for this percentile.
@@ -42,13 +42,15 @@ pub struct ShiftPoint {
 pub fn shift_function(
     pairs: &[(BucketedSample, BucketedSample)],
     seed: u64,
-) -> Result<Vec<ShiftPoint>, StatsError> {
+) -> Result<Vec<PercentileLogRatio>, StatsError> {
     let mut points = Vec::with_capacity(SHIFT_PERCENTILES.len());
     let mut raw = Vec::with_capacity(SHIFT_PERCENTILES.len());
     for p in SHIFT_PERCENTILES {
         let mut d = Vec::with_capacity(pairs.len());
         for (index, (a, b)) in pairs.iter().enumerate() {
-            if percentile_visibility(p, a.total().min(b.total())) == PercentileVisibility::Hidden {
+            if percentile_visibility(p, a.sample_count().min(b.sample_count()))
+                == PercentileVisibility::Hidden
+            {
                 continue;
             }
             let (Some(qa), Some(qb)) = (a.interpolated_quantile(p), b.interpolated_quantile(p))
@@ -57,15 +59,15 @@ pub fn shift_function(
             };
             if let Some(value) = [qa, qb].into_iter().find(|v| *v <= 0.0) {
                 return Err(StatsError::InvalidValue {
-                    what: "shift function",
+                    subject: "shift function",
                     index,
                     value,
-                    wanted: "positive",
+                    expected: "positive",
                 });
             }
             d.push(libm::log(qb) - libm::log(qa));
         }
-        let mut point = ShiftPoint {
+        let mut point = PercentileLogRatio {
             p,
             pairs: d.len(),
             estimate: None,

@@ -82,7 +82,7 @@ impl SlowestRequestTracker {
 
     /// Records the latency parts of a request. They can arrive before or after
     /// [`SlowestRequestTracker::add`].
-    pub fn record_parts(&mut self, sample: &RequestSample, parts: LatencyBreakdown) {
+    pub fn record_latency_breakdown(&mut self, sample: &RequestSample, parts: LatencyBreakdown) {
         self.last_timed = Some((sample.client, sample.issued, parts));
         let Some((cutoff, list)) = self.ops.get_mut(usize::from(sample.op)) else { return };
         if sample_latency(sample) < *cutoff {
@@ -109,7 +109,7 @@ impl SlowestRequestTracker {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_quantities::sample::{BodyBytes, RequestOutcome};
+    use fwit_quantities::sample::{BodyByteCounts, RequestOutcome};
 
     fn successful_sample(issued: u64, latency_us: u64) -> RequestSample {
         RequestSample {
@@ -124,7 +124,7 @@ mod tests {
             redirect: Micros::ZERO,
             done: Micros(issued + latency_us),
             outcome: RequestOutcome::Ok,
-            bytes: BodyBytes::default(),
+            bytes: BodyByteCounts::default(),
         }
     }
 
@@ -166,11 +166,11 @@ mod tests {
     fn parts_may_arrive_before_or_after_the_request() {
         let mut slowest = SlowestRequestTracker::default();
         let [first, later] = [successful_sample(0, 90), successful_sample(500, 80)];
-        slowest.record_parts(&first, first.latency_breakdown(None));
+        slowest.record_latency_breakdown(&first, first.latency_breakdown(None));
         slowest.add(first, "a", Some("id"));
         slowest.add(later, "b", None);
         assert_eq!(slowest.slowest_first()[1].parts, None);
-        slowest.record_parts(&later, later.latency_breakdown(None));
+        slowest.record_latency_breakdown(&later, later.latency_breakdown(None));
         assert!(slowest.slowest_first().iter().all(|slow| slow.parts.is_some()));
     }
 }

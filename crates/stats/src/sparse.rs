@@ -26,7 +26,7 @@ pub fn bucket_index(value: u64) -> u16 {
 }
 
 /// The smallest value of a bucket, and the number of different values in it.
-pub fn bucket_range(index: u16) -> (u64, u64) {
+pub fn bucket_start_and_width(index: u16) -> (u64, u64) {
     let index = u64::from(index.min(MAX_BUCKET_INDEX));
     if index < 256 {
         return (index, 1);
@@ -90,7 +90,7 @@ impl SparseHistogram {
         let mut cumulative = 0;
         self.cells.iter().find_map(|&(bucket, count)| {
             cumulative += u64::from(count);
-            let (low, width) = bucket_range(bucket);
+            let (low, width) = bucket_start_and_width(bucket);
             (cumulative >= rank).then_some(low + (width - 1))
         })
     }
@@ -99,7 +99,7 @@ impl SparseHistogram {
     /// ([`super::buckets::BucketedSample::interpolated_quantile`]).
     pub fn interpolated_quantile(&self, p: f64) -> Option<f64> {
         let cell = |&(bucket, count): &(u16, u32)| {
-            let (low, width) = bucket_range(bucket);
+            let (low, width) = bucket_start_and_width(bucket);
             (low as f64, width as f64, u64::from(count))
         };
         super::buckets::median_unbiased_quantile(self.cells.iter().map(cell), self.count(), p)
@@ -148,7 +148,7 @@ mod tests {
     fn buckets_meet_without_gap() {
         let mut next = 0;
         for index in 0..=MAX_BUCKET_INDEX {
-            let (low, width) = bucket_range(index);
+            let (low, width) = bucket_start_and_width(index);
             assert_eq!(low, next, "bucket {index}");
             assert_eq!(bucket_index(low), index);
             assert_eq!(bucket_index(low + (width - 1)), index);

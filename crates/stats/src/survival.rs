@@ -39,14 +39,17 @@ impl CensoredEstimate {
 pub fn kaplan_meier_quantiles(
     events: &Histogram<u64>,
     censored: &Histogram<u64>,
-    ps: &[f64],
+    quantiles: &[f64],
 ) -> Option<Vec<CensoredEstimate>> {
     if events.is_empty() && censored.is_empty() {
         return None;
     }
     if censored.is_empty() {
         return Some(
-            ps.iter().map(|p| CensoredEstimate::Exact(events.value_at_quantile(*p))).collect(),
+            quantiles
+                .iter()
+                .map(|p| CensoredEstimate::Exact(events.value_at_quantile(*p)))
+                .collect(),
         );
     }
     let steps = |h: &Histogram<u64>| -> Vec<(u64, u64)> {
@@ -59,8 +62,8 @@ pub fn kaplan_meier_quantiles(
     let mut at_risk: u64 = events.iter().chain(&censored_steps).map(|(_, n)| *n).sum();
     let mut censored_steps = censored_steps.into_iter().peekable();
     let mut survival = 1.0;
-    let mut pending = ps.iter().peekable();
-    let mut found = Vec::with_capacity(ps.len());
+    let mut pending = quantiles.iter().peekable();
+    let mut found = Vec::with_capacity(quantiles.len());
     for (value, count) in events {
         // At equal times, responses come before censored requests.
         while let Some((_, n)) = censored_steps.next_if(|(time, _)| *time < value) {
@@ -115,10 +118,10 @@ pub fn censored_maximum(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::histogram::new_histogram;
+    use crate::histogram::new_latency_histogram;
 
     fn histogram_of_values(values: &[u64]) -> Histogram<u64> {
-        let mut h = new_histogram();
+        let mut h = new_latency_histogram();
         values.iter().for_each(|v| h.record(*v).unwrap());
         h
     }
@@ -152,7 +155,7 @@ mod tests {
     #[test]
     fn matches_histogram_without_censoring() {
         let events = histogram_of_values(&(1..=1_000).map(|n| n * n).collect::<Vec<_>>());
-        let none = new_histogram();
+        let none = new_latency_histogram();
         let ps = [0.5, 0.9, 0.95, 0.99, 0.999, 1.0];
         let found = kaplan_meier_quantiles(&events, &none, &ps).unwrap();
         // The estimator gives the same result: a single censored time that is the longest does not
@@ -175,20 +178,23 @@ mod tests {
         // The rank is 18.70, and the time after it is the censored one.
         assert_eq!(interpolated_censored_quantile(&events, &cut, 0.95), None);
         let buckets = crate::buckets::BucketedSample::from_histogram(&events);
-        let alone = interpolated_censored_quantile(&events, &new_histogram(), 0.5).unwrap();
+        let alone = interpolated_censored_quantile(&events, &new_latency_histogram(), 0.5).unwrap();
         assert!((alone - buckets.interpolated_quantile(0.5).unwrap()).abs() < 10.0);
     }
 
     #[test]
     fn two_percent_timeouts_make_p99_a_lower_bound() {
-        let (mut events, mut cut) = (new_histogram(), new_histogram());
+        let (mut events, mut cut) = (new_latency_histogram(), new_latency_histogram());
         events.record_n(5_000, 980).unwrap();
         cut.record_n(10_000_000, 20).unwrap();
         assert_eq!(quantile_estimate(&events, &cut, 0.5).value() / 100, 50);
         assert_eq!(quantile_estimate(&events, &cut, 0.98).value() / 100, 50);
         assert!(quantile_estimate(&events, &cut, 0.99).is_lower_bound());
         assert!(quantile_estimate(&events, &cut, 0.99).value() >= 10_000_000);
-        assert_eq!(kaplan_meier_quantiles(&new_histogram(), &new_histogram(), &[0.5]), None);
-        assert!(quantile_estimate(&new_histogram(), &cut, 0.5).is_lower_bound());
+        assert_eq!(
+            kaplan_meier_quantiles(&new_latency_histogram(), &new_latency_histogram(), &[0.5]),
+            None
+        );
+        assert!(quantile_estimate(&new_latency_histogram(), &cut, 0.5).is_lower_bound());
     }
 }

@@ -195,7 +195,7 @@ pub fn evaluate_metric_family(
         let p_equivalence = (p_equivalence[i] * times).min(1.0);
         let log_e = design
             .random_order
-            .then(|| e_process::log_e_values(&comparison.log_ratios, margins[i]))
+            .then(|| e_process::log_e_values_for_difference(&comparison.log_ratios, margins[i]))
             .transpose()?
             .map(|path| e_process::max_log_e_value(&path));
         let (is_different, is_equivalent, interval) = if design.is_sequential {
@@ -373,8 +373,8 @@ pub enum ChangeVersusControl {
 }
 
 /// Compares ln(B / A) with ln(A' / A), where A' is a control run with A's settings.
-pub fn compare_with_control(log_ratio: f64, control: f64) -> ChangeVersusControl {
-    let (change, noise) = (log_ratio.abs(), control.abs());
+pub fn compare_with_control(log_ratio: f64, control_log_ratio: f64) -> ChangeVersusControl {
+    let (change, noise) = (log_ratio.abs(), control_log_ratio.abs());
     if change <= noise {
         ChangeVersusControl::NotLarger
     } else if change <= 3.0 * noise {

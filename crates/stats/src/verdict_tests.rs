@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 const VARIANTS: VariantNames<'static> = VariantNames { a: "random", b: "sticky" };
 
-fn test_with_alternating_orders(n: usize) -> RandomizationTest {
+fn alternating_randomization_test(n: usize) -> RandomizationTest {
     let order = |i: usize| if i.is_multiple_of(2) { PairOrder::Ab } else { PairOrder::Ba };
     RandomizationTest::new(&(0..n).map(order).collect::<Vec<_>>(), 1)
 }
@@ -14,18 +14,18 @@ fn test_with_alternating_orders(n: usize) -> RandomizationTest {
 /// Log ratios spread evenly around `centre`.
 fn evenly_spread_comparison(centre: f64, spread: f64, n: usize) -> PairedComparison {
     let at = |i: usize| centre + spread * (i as f64 / (n - 1) as f64 - 0.5);
-    test_with_alternating_orders(n).compare((0..n).map(at).collect()).unwrap()
+    alternating_randomization_test(n).compare_variants((0..n).map(at).collect()).unwrap()
 }
 
 fn evaluate_single_metric(
     metric: &ComparedMetric,
     c: &PairedComparison,
-    basis: InferenceDesign,
+    design: InferenceDesign,
 ) -> MetricVerdict {
     evaluate_metric_family(
-        &test_with_alternating_orders(c.log_ratios.len()),
+        &alternating_randomization_test(c.log_ratios.len()),
         &[(metric, c)],
-        basis,
+        design,
         VARIANTS,
     )
     .unwrap()
@@ -101,7 +101,8 @@ fn multiple_comparisons_need_more_pairs() {
             (0..5).map(|_| evenly_spread_comparison(0.2, 0.02, n)).collect();
         let family: Vec<_> = compared.iter().map(|c| (&m, c)).collect();
         let basis = InferenceDesign { comparisons, ..InferenceDesign::FIXED_SAMPLE };
-        evaluate_metric_family(&test_with_alternating_orders(n), &family, basis, VARIANTS).unwrap()
+        evaluate_metric_family(&alternating_randomization_test(n), &family, basis, VARIANTS)
+            .unwrap()
     };
     for j in clear(6, 1) {
         assert_eq!((j.verdict, j.p), (ComparisonVerdict::LargerThanMargin, 2.0 / 64.0));
@@ -114,7 +115,7 @@ fn multiple_comparisons_need_more_pairs() {
     assert!(clear(9, 2).iter().all(|j| j.verdict == ComparisonVerdict::LargerThanMargin));
     assert!(
         evaluate_metric_family(
-            &test_with_alternating_orders(6),
+            &alternating_randomization_test(6),
             &[],
             InferenceDesign::FIXED_SAMPLE,
             VARIANTS
@@ -129,7 +130,7 @@ fn too_few_pairs_are_inconclusive() {
     let m = ComparedMetric::throughput();
     let one_pair = evaluate_single_metric(
         &m,
-        &test_with_alternating_orders(1).compare(vec![0.7]).unwrap(),
+        &alternating_randomization_test(1).compare_variants(vec![0.7]).unwrap(),
         InferenceDesign::FIXED_SAMPLE,
     );
     assert_eq!(
@@ -172,7 +173,7 @@ fn sequential_design_uses_only_e_values() {
     let same: Vec<f64> = (0..20).map(|i| 0.002 * f64::from(i * 7 % 5 - 2)).collect();
     let same = evaluate_single_metric(
         &m,
-        &test_with_alternating_orders(20).compare(same).unwrap(),
+        &alternating_randomization_test(20).compare_variants(same).unwrap(),
         sequential,
     );
     assert_eq!(same.verdict, ComparisonVerdict::Equivalent);
@@ -198,8 +199,8 @@ fn borderline_significant_interval_excludes_zero() {
         0.221_767_659_3,
     ];
     for sign in [1.0, -1.0] {
-        let c = test_with_alternating_orders(d.len())
-            .compare(d.map(|v| sign * (v - 0.076_441_763)).into())
+        let c = alternating_randomization_test(d.len())
+            .compare_variants(d.map(|v| sign * (v - 0.076_441_763)).into())
             .unwrap();
         assert!(c.p <= SIGNIFICANCE_LEVEL && c.ci95.unwrap().excludes_zero(), "{c:?}");
     }
@@ -211,7 +212,7 @@ proptest! {
         d in prop::collection::vec(-0.3_f64..0.3, 6..16), shift in -0.2_f64..0.2,
     ) {
         let n = d.len();
-        let c = test_with_alternating_orders(n).compare(d.into_iter().map(|v| v + shift).collect()).unwrap();
+        let c = alternating_randomization_test(n).compare_variants(d.into_iter().map(|v| v + shift).collect()).unwrap();
         let j = evaluate_single_metric(&ComparedMetric::throughput(), &c, InferenceDesign::FIXED_SAMPLE);
         let (margin, i) = (libm::log(1.05), c.ci95.unwrap());
         if j.verdict.is_difference() {
@@ -232,8 +233,8 @@ proptest! {
             (0..n).map(|i| if i.is_multiple_of(2) { PairOrder::Ba } else { PairOrder::Ab }).collect();
         let turned = RandomizationTest::new(&orders, 1);
         let m = ComparedMetric::throughput();
-        let straight = evaluate_single_metric(&m, &test_with_alternating_orders(n).compare(d.clone()).unwrap(), InferenceDesign::FIXED_SAMPLE);
-        let c = turned.compare(d.iter().map(|v| -v).collect()).unwrap();
+        let straight = evaluate_single_metric(&m, &alternating_randomization_test(n).compare_variants(d.clone()).unwrap(), InferenceDesign::FIXED_SAMPLE);
+        let c = turned.compare_variants(d.iter().map(|v| -v).collect()).unwrap();
         let back = evaluate_metric_family(&turned, &[(&m, &c)], InferenceDesign::FIXED_SAMPLE, VARIANTS).unwrap().remove(0);
         prop_assert_eq!(straight.verdict, back.verdict);
         prop_assert!((straight.p - back.p).abs() < 1e-9);

@@ -48,17 +48,17 @@ pub struct VersionTestResult {
     pub is_proven: bool,
 }
 
-/// Whether a version has a change of size `change` (a log ratio); `None` if more pairs are needed.
-/// `steps` is the number of versions tested in the whole search.
+/// Whether a version has a change of size `expected_log_ratio` (a log ratio); `None` if more pairs
+/// are needed. `search_steps` is the number of versions tested in the whole search.
 pub fn classify_version(
     summary: LogRatioSummary,
-    change: f64,
-    steps: u32,
+    expected_log_ratio: f64,
+    search_steps: u32,
     is_final_analysis: bool,
 ) -> Option<VersionTestResult> {
-    let beyond = (summary.mean / change - 0.5) * change.abs();
+    let beyond = (summary.mean / expected_log_ratio - 0.5) * expected_log_ratio.abs();
     let is_proven =
-        beyond.abs() > summary.half_width(FAMILYWISE_ALPHA / f64::from(steps.max(1)))?;
+        beyond.abs() > summary.half_width(FAMILYWISE_ALPHA / f64::from(search_steps.max(1)))?;
     (is_proven || is_final_analysis)
         .then_some(VersionTestResult { has_change: beyond > 0.0, is_proven })
 }
@@ -73,15 +73,15 @@ pub struct VersionEffectEstimate {
     pub is_confirmed: bool,
 }
 
-/// Tests whether a version has any change in the direction of `change`; `None` if more pairs are
-/// needed.
+/// Tests whether a version has any change in the direction of `expected_log_ratio`; `None` if more
+/// pairs are needed.
 pub fn confirm_change(
     summary: LogRatioSummary,
-    change: f64,
+    expected_log_ratio: f64,
     is_final_analysis: bool,
 ) -> Option<VersionEffectEstimate> {
     let half_width = summary.half_width(CONFIRMATION_ALPHA)?;
-    let is_confirmed = summary.mean * change.signum() > half_width;
+    let is_confirmed = summary.mean * expected_log_ratio.signum() > half_width;
     let interval = [summary.mean - half_width, summary.mean + half_width];
     (is_confirmed || is_final_analysis).then_some(VersionEffectEstimate {
         mean: summary.mean,

@@ -9,14 +9,17 @@ use fwit_stats::distributions::clopper_pearson_interval;
 
 #[test]
 fn single_run_intervals_reach_nominal_coverage() {
-    for (seconds, phi, least_given, most_given) in
+    for (seconds, phi, min_fraction, max_fraction) in
         [(60, 0.0, 0.98, 1.0), (60, 0.7, 0.85, 0.99), (60, 0.9, 0.2, 0.6), (120, 0.7, 0.95, 1.0)]
     {
         for (i, hits) in simulate_coverage(seconds, phi, 300).into_iter().enumerate() {
-            let given = hits.with_interval as f64 / hits.runs as f64;
-            assert!((least_given..=most_given).contains(&given), "{seconds} {phi} {i}: {hits:?}");
-            let held = hits.covered as f64 / hits.with_interval as f64;
-            assert!(held >= 0.93, "{seconds} {phi} {i}: {hits:?}");
+            let interval_fraction = hits.with_interval as f64 / hits.runs as f64;
+            assert!(
+                (min_fraction..=max_fraction).contains(&interval_fraction),
+                "{seconds} {phi} {i}: {hits:?}"
+            );
+            let coverage = hits.covered as f64 / hits.with_interval as f64;
+            assert!(coverage >= 0.93, "{seconds} {phi} {i}: {hits:?}");
         }
     }
 }

@@ -5,10 +5,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use fwit_analysis::experiment::ExperimentError;
+use fwit_analysis::experiment::ExperimentReadError;
 use fwit_run_file::RunFileError;
 use fwit_view_model::library::published::{
-    MAX_INDEX_BYTES, PublishedRun, PublishedRuns, is_plain_file_name,
+    MAX_INDEX_BYTES, PublishedRunEntry, PublishedRunIndex, is_plain_file_name,
 };
 
 fn main() -> Result<(), String> {
@@ -20,21 +20,21 @@ fn main() -> Result<(), String> {
     Ok(())
 }
 
-/// Copies the files to the folder `runs`, and returns a line about each. All files are read before
-/// any is copied.
+/// Copies the files to the folder `runs_dir`, and returns a line about each. All files are read
+/// before any is copied.
 ///
 /// # Errors
 /// A file is not one of fwit's runs, or has a name that is not valid in an address, or copying
 /// fails.
-fn publish_runs(runs: &Path, files: &[PathBuf]) -> Result<Vec<String>, String> {
-    let index = runs.join("index.json");
+fn publish_runs(runs_dir: &Path, files: &[PathBuf]) -> Result<Vec<String>, String> {
+    let index = runs_dir.join("index.json");
     let path_error =
         |path: &Path, error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
     let mut list = if index.exists() {
         let text = fs::read_to_string(&index).map_err(|error| path_error(&index, &error))?;
-        PublishedRuns::from_json(&text).map_err(|error| path_error(&index, &error))?
+        PublishedRunIndex::from_json(&text).map_err(|error| path_error(&index, &error))?
     } else {
-        PublishedRuns::default()
+        PublishedRunIndex::default()
     };
     let mut loaded = Vec::new();
     for path in files {
@@ -54,10 +54,10 @@ fn publish_runs(runs: &Path, files: &[PathBuf]) -> Result<Vec<String>, String> {
     if json.len() > MAX_INDEX_BYTES {
         return Err(path_error(&index, &"the list would be too long for the page"));
     }
-    fs::create_dir_all(runs).map_err(|error| path_error(runs, &error))?;
+    fs::create_dir_all(runs_dir).map_err(|error| path_error(runs_dir, &error))?;
     let mut lines = Vec::new();
     for (run, bytes) in loaded {
-        let path = runs.join(&run.file);
+        let path = runs_dir.join(&run.file);
         fs::write(&path, bytes).map_err(|error| path_error(&path, &error))?;
         lines.push(format!("{}: “{}”, {}", path.display(), run.name, run.about));
     }
@@ -65,14 +65,14 @@ fn publish_runs(runs: &Path, files: &[PathBuf]) -> Result<Vec<String>, String> {
     Ok(lines)
 }
 
-fn index_entry(bytes: &[u8], name: &str) -> Result<PublishedRun, String> {
+fn index_entry(bytes: &[u8], name: &str) -> Result<PublishedRunEntry, String> {
     let size = bytes.len() as u64;
-    match fwit_analysis::run::open_run(bytes) {
-        Ok((_, view)) => Ok(PublishedRun::from_run(&view, name, size)),
+    match fwit_analysis::run::read_run_with_view(bytes) {
+        Ok((_, view)) => Ok(PublishedRunEntry::from_run(&view, name, size)),
         Err(RunFileError::NotARun(reason)) => {
-            match fwit_analysis::experiment::open_experiment(bytes) {
-                Ok((_, view)) => Ok(PublishedRun::from_experiment(&view, name, size)),
-                Err(ExperimentError::NotAnExperiment(_)) => {
+            match fwit_analysis::experiment::read_and_analyze_experiment(bytes) {
+                Ok((_, view)) => Ok(PublishedRunEntry::from_experiment(&view, name, size)),
+                Err(ExperimentReadError::NotAnExperiment(_)) => {
                     Err(RunFileError::NotARun(reason).to_string())
                 }
                 Err(error) => Err(error.to_string()),
@@ -108,7 +108,7 @@ mod tests {
         // A run that is published again must be listed once.
         publish_runs(&runs, std::slice::from_ref(&a)).unwrap();
         let read =
-            || PublishedRuns::from_json(&fs::read_to_string(runs.join("index.json")).unwrap());
+            || PublishedRunIndex::from_json(&fs::read_to_string(runs.join("index.json")).unwrap());
         let files: Vec<String> = read().unwrap().runs.into_iter().map(|run| run.file).collect();
         assert_eq!(files, ["a.json", "b.json"]);
         assert_eq!(fs::read_to_string(runs.join("a.json")).unwrap(), example_run_json());

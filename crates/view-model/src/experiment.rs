@@ -20,7 +20,7 @@ use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank
 use fwit_chart::scale::ScaleKind;
 use fwit_chart::scene::MarkerShape;
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 /// A value of a metric with its unit.
 pub fn format_metric_value(unit: MetricUnit, v: f64) -> String {
@@ -46,7 +46,7 @@ pub fn format_ratio_interval(ci: Option<[f64; 2]>) -> String {
 }
 
 /// The recommendation if there is one, otherwise the comparison's finding.
-pub fn comparison_verdict<'a>(view: &ExperimentView, c: &'a VariantComparison) -> &'a str {
+pub fn recommendation_or_headline<'a>(view: &ExperimentView, c: &'a VariantComparison) -> &'a str {
     stickiness_recommendation(view, c).unwrap_or(c.headline_without_warnings())
 }
 
@@ -55,7 +55,7 @@ pub fn format_e_value(e: Option<f64>) -> String {
     match e {
         None => "–".into(),
         Some(e) if e >= 1_000.0 => ">1000".into(),
-        Some(e) => format_three_digits(e),
+        Some(e) => format_three_significant_digits(e),
     }
 }
 
@@ -74,7 +74,7 @@ pub fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
         "{}: about {} would show a difference of {} %{upper_bound}",
         m.name,
         fwit_analysis::experiment::more_pairs_label(more),
-        format_three_digits(effect * 100.0)
+        format_three_significant_digits(effect * 100.0)
     ))
 }
 
@@ -209,9 +209,9 @@ pub fn describe_confidence_bands(c: &VariantComparison) -> &'static str {
 pub fn paired_periods_chart(
     view: &ExperimentView,
     c: &VariantComparison,
-    metric: usize,
+    metric_index: usize,
 ) -> Result<OptionalChart, ChartError> {
-    let Some((name, unit)) = view.metrics.get(metric) else { return Ok(None) };
+    let Some((name, unit)) = view.metrics.get(metric_index) else { return Ok(None) };
     let mut periods = Vec::new();
     for p in &view.periods {
         let variant = match p.variant {
@@ -219,7 +219,7 @@ pub fn paired_periods_chart(
             a if a == c.variant => 1,
             _ => continue,
         };
-        let value = p.values.get(metric).copied().flatten();
+        let value = p.values.get(metric_index).copied().flatten();
         let none = || value.is_none().then(|| "too few answers for it".to_string());
         periods.push(PeriodPoint {
             variant,
@@ -248,12 +248,12 @@ pub fn paired_periods_chart(
 /// and the interval of that centre.
 pub fn variant_percentile_chart(
     view: &ExperimentView,
-    operations: &str,
+    operation_group: &str,
 ) -> Result<OptionalChart, ChartError> {
     let curves: Vec<PercentileCurve> = view
         .curves
         .iter()
-        .filter(|c| c.group == operations)
+        .filter(|c| c.group == operation_group)
         .map(|c| {
             let column =
                 |i: usize| c.points.iter().filter_map(|p| p.get(i).copied()).collect::<Vec<f64>>();
@@ -276,7 +276,7 @@ pub fn variant_percentile_chart(
     }
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     Ok(Some(Arc::new(PercentileChart::new(
-        &format!("Latency by percentile, centre of the periods, {operations}"),
+        &format!("Latency by percentile, centre of the periods, {operation_group}"),
         axis,
         curves,
     )?)))
@@ -303,12 +303,12 @@ pub fn describe_experiment_design(experiment: &Experiment) -> String {
 }
 
 /// The number of pairs that a metric needs: `7.6 % in read p50 with 12 pairs (at most 20)`.
-pub fn describe_planned_pairs(p: &RequiredPairs) -> String {
+pub fn describe_required_pairs(p: &RequiredPairs) -> String {
     let upper_bound =
         if p.at_most > p.pairs { format!(" (at most {})", p.at_most) } else { String::new() };
     format!(
         "{} % in {} with {} pairs{upper_bound}",
-        format_three_digits(p.effect * 100.0),
+        format_three_significant_digits(p.effect * 100.0),
         p.metric,
         p.pairs
     )
@@ -317,7 +317,7 @@ pub fn describe_planned_pairs(p: &RequiredPairs) -> String {
 /// Conclusions that are valid at any time during the experiment. Empty if there are none yet.
 pub fn anytime_valid_claims(p: &ExperimentProgress) -> Vec<String> {
     let decided = p.claims.iter().filter(|c| c.verdict != ReportedVerdict::Inconclusive);
-    decided.map(|c| fwit_quantities::units::capitalize(&c.words)).collect()
+    decided.map(|c| fwit_quantities::units::capitalize(&c.description)).collect()
 }
 
 /// The current pair and variant, and the number of valid pairs.
@@ -400,13 +400,13 @@ mod tests {
     use fwit_analysis::experiment::sample::sample_latency_metric;
     use fwit_analysis::experiment::stickiness_experiment;
     use fwit_analysis::experiment::view::{
-        PercentileCurveView, PercentileShift, PeriodView, VariantView,
+        PercentileCurveView, PeriodView, VariantPercentileRatio, VariantView,
     };
     use fwit_plan::plan::preset_plan;
     use fwit_plan::plan::serialization::to_plan_file;
 
     fn sample_experiment_view() -> ExperimentView {
-        let shift = |p, ratio| PercentileShift {
+        let shift = |p, ratio| VariantPercentileRatio {
             p,
             pairs: 10,
             ratio: Some(ratio),
@@ -434,7 +434,7 @@ mod tests {
             started_at: String::new(),
             finished_at: String::new(),
             ended: None,
-            trouble: None,
+            problem: None,
             half_load_setup: None,
             variants: vec![variant("plain"), variant("sticky")],
             pairs: 10,
@@ -547,15 +547,15 @@ mod tests {
     fn every_chart_builds_and_has_description() {
         let view = sample_experiment_view();
         let c = &view.comparisons[0];
-        let sentence = |d: OptionalChart| d.unwrap().summary_text();
-        let intervals = sentence(confidence_interval_chart(c).unwrap());
+        let summary = |d: OptionalChart| d.unwrap().summary_text();
+        let intervals = summary(confidence_interval_chart(c).unwrap());
         assert!(intervals.contains("read p50") && intervals.contains("A-A"), "{intervals}");
-        assert!(sentence(shift_function_chart(c).unwrap()).contains("Shift function"));
+        assert!(summary(shift_function_chart(c).unwrap()).contains("Shift function"));
         assert!(
-            sentence(paired_periods_chart(&view, c, 0).unwrap())
+            summary(paired_periods_chart(&view, c, 0).unwrap())
                 .contains("sticky below plain in 1 of 1 pairs")
         );
-        assert!(sentence(variant_percentile_chart(&view, "reads").unwrap()).contains("sticky"));
+        assert!(summary(variant_percentile_chart(&view, "reads").unwrap()).contains("sticky"));
         assert!(
             variant_percentile_chart(&view, "writes").unwrap().is_none()
                 && paired_periods_chart(&view, c, 7).unwrap().is_none()

@@ -3,20 +3,20 @@
 use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LatencySummary, PercentileVisibility, percentile_visibility};
-use fwit_quantities::units::{format_thousands, format_three_digits};
+use fwit_quantities::units::{format_thousands, format_three_significant_digits};
 
 /// A latency in milliseconds, with three significant digits. The unit is not included, because
 /// headings have it.
 pub fn format_ms(us: f64) -> String {
     let ms = us / 1_000.0;
-    if us > 0.0 && ms < 0.005 { "<0.01".into() } else { format_three_digits(ms) }
+    if us > 0.0 && ms < 0.005 { "<0.01".into() } else { format_three_significant_digits(ms) }
 }
 
 pub fn format_integer(n: u64) -> String {
     format_thousands(i64::try_from(n).unwrap_or(i64::MAX))
 }
 
-pub use fwit_run_file::count_format::format_count;
+pub use fwit_run_file::count_format::format_count_with_noun;
 
 /// Formats a fraction (0 to 1) as a percentage.
 pub fn format_percent(share: f64) -> String {
@@ -26,12 +26,12 @@ pub fn format_percent(share: f64) -> String {
     } else if percent > 0.0 && percent < 0.005 {
         "<0.01\u{202f}%".into()
     } else {
-        format!("{}\u{202f}%", format_three_digits(percent))
+        format!("{}\u{202f}%", format_three_significant_digits(percent))
     }
 }
 
 /// A duration in the form `0:07`, `9:59`, `1:02:03`.
-pub fn format_clock_time(us: u64) -> String {
+pub fn format_stopwatch_time(us: u64) -> String {
     let s = us.div_ceil(1_000_000);
     let (h, m, s) = (s / 3_600, s / 60 % 60, s % 60);
     if h > 0 { format!("{h}:{m:02}:{s:02}") } else { format!("{m}:{s:02}") }
@@ -41,9 +41,11 @@ pub fn format_clock_time(us: u64) -> String {
 pub fn format_bytes(n: u64) -> String {
     match n {
         0..1_000 => format!("{n} B"),
-        1_000..1_000_000 => format!("{} kB", format_three_digits(n as f64 / 1e3)),
-        1_000_000..1_000_000_000 => format!("{} MB", format_three_digits(n as f64 / 1e6)),
-        _ => format!("{} GB", format_three_digits(n as f64 / 1e9)),
+        1_000..1_000_000 => format!("{} kB", format_three_significant_digits(n as f64 / 1e3)),
+        1_000_000..1_000_000_000 => {
+            format!("{} MB", format_three_significant_digits(n as f64 / 1e6))
+        }
+        _ => format!("{} GB", format_three_significant_digits(n as f64 / 1e9)),
     }
 }
 
@@ -77,12 +79,12 @@ pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> Form
             caveat,
         };
     }
-    let visibility = percentile_visibility(p, summary.sample_count());
+    let visibility = percentile_visibility(p, summary.count_including_censored());
     let needed = (10.0 / (1.0 - p)).round() as u64;
-    let samples_text = if summary.sample_count() == 1 {
+    let samples_text = if summary.count_including_censored() == 1 {
         "1 answer".to_string()
     } else {
-        format!("{} answers", format_integer(summary.sample_count()))
+        format!("{} answers", format_integer(summary.count_including_censored()))
     };
     let caveat = match visibility {
         PercentileVisibility::Full => None,
@@ -104,7 +106,7 @@ pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> Form
             "{name} falls among the {} requests that were given up without an answer: it is longer \
              than this. Of answers alone it is {} ms.",
             format_integer(censored.count),
-            format_ms(censored.answers_at_us[percentile] as f64),
+            format_ms(censored.successes_at_us[percentile] as f64),
         )),
         None => caveat,
     };
@@ -122,7 +124,7 @@ pub fn format_mean_and_max(summary: &LatencySummary) -> (String, String) {
     } else {
         format_ms(summary.mean_us)
     };
-    let max = if summary.sample_count() == 0 || !summary.has_max() {
+    let max = if summary.count_including_censored() == 0 || !summary.has_max() {
         "–".into()
     } else {
         format_ms_or_lower_bound(summary.is_max_lower_bound(), summary.max_us)
@@ -140,7 +142,7 @@ fn format_ms_or_lower_bound(is_lower_bound: bool, us: u64) -> String {
 pub fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
     let censored = summary.censored?;
     let describe_percentile = |percentile: Percentile| {
-        let (p, us) = (percentile.quantile(), censored.answers_at_us[percentile]);
+        let (p, us) = (percentile.quantile(), censored.successes_at_us[percentile]);
         let known = percentile_visibility(p, summary.count) != PercentileVisibility::Hidden;
         known.then(|| format!("{} {} ms", percentile_name(p), format_ms(us as f64)))
     };
@@ -170,8 +172,8 @@ mod tests {
         assert_eq!(format_percent(0.000_01), "<0.01\u{202f}%");
         assert_eq!(format_percent(0.1234), "12.3\u{202f}%");
         assert_eq!(format_percent(f64::NAN), "–");
-        assert_eq!(format_clock_time(599_000_001), "10:00");
-        assert_eq!(format_clock_time(3_723_000_000), "1:02:03");
+        assert_eq!(format_stopwatch_time(599_000_001), "10:00");
+        assert_eq!(format_stopwatch_time(3_723_000_000), "1:02:03");
         assert_eq!(format_bytes(1_234), "1.23 kB");
         assert_eq!(
             Percentile::ALL.map(|p| percentile_name(p.quantile())),

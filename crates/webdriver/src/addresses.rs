@@ -18,7 +18,7 @@ const FIND_ADDRESSES_SCRIPT: &str =
     "return fwit.findLanes ? await fwit.findLanes(args.plan, args.options) : null;";
 
 /// The plan with the extra addresses that the first browser finds; unchanged if it finds none.
-pub(crate) async fn add_extra_addresses(
+pub(crate) async fn with_discovered_extra_addresses(
     plan: Plan,
     fleet: &BrowserFleet,
     settings: &BrowserSettings,

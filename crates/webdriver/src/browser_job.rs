@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 use crate::error::BrowserRunError;
 use crate::fleet::ReadyBrowser;
 use crate::session::{BrowserCommandError, COMMAND_TIMEOUT, json_array_strings};
-use crate::states::BrowserStates;
+use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
 use fwit_analysis::run::remote_progress::RemoteBrowserState;
 
@@ -45,7 +45,7 @@ const POLL_SCRIPT: &str = "const over = window.fwitPart.over;
     return { live, kept: kept?.parts.length ? kept : null };";
 
 /// What a browser has to run. It contains the API key, so it must never be printed.
-pub(crate) struct BrowserJob {
+pub(crate) struct BrowserRunRequest {
     /// The function of `window.fwit`: `start` or `experiment`.
     pub(crate) api_function: &'static str,
     /// The plan's or the experiment's file.
@@ -57,14 +57,14 @@ pub(crate) struct BrowserJob {
 
 /// The result: a file's text, complete or as far as it was saved, and why it is incomplete.
 #[derive(Debug)]
-pub(crate) struct BrowserJobResult {
-    pub(crate) saved: SavedBrowserData,
+pub(crate) struct BrowserRunResponse {
+    pub(crate) saved: FetchedRunCheckpoint,
     pub(crate) error: Option<String>,
 }
 
 /// The saved data of one browser's part.
 #[derive(Debug, Default)]
-pub(crate) struct SavedBrowserData {
+pub(crate) struct FetchedRunCheckpoint {
     /// The complete file; for an interrupted experiment, with the pairs until then.
     pub(crate) file: Option<String>,
     /// Whether it ran to its end.
@@ -76,7 +76,7 @@ pub(crate) struct SavedBrowserData {
     periods: u64,
 }
 
-impl SavedBrowserData {
+impl FetchedRunCheckpoint {
     /// The interrupted run, recovered from its saved parts; `None` if nothing was saved.
     pub(crate) fn recover_run(&self) -> Option<Result<RunFile, String>> {
         let head = self.head.as_ref()?;
@@ -92,39 +92,40 @@ impl SavedBrowserData {
 ///
 /// # Errors
 /// If the page rejected the job before any browser's load had begun.
-pub(crate) async fn run_job_in_browser(
-    (number, browser): (usize, &ReadyBrowser),
-    job: &BrowserJob,
+pub(crate) async fn execute_run_request(
+    (browser_index, browser): (usize, &ReadyBrowser),
+    request: &BrowserRunRequest,
     stop: &BrowserStopHandle,
-    states: &BrowserStates,
-) -> Result<BrowserJobResult, BrowserRunError> {
-    let mut saved = SavedBrowserData::default();
-    let error = match start_and_poll_job(number, browser, job, stop, states, &mut saved).await {
-        Ok(()) => None,
-        Err(BrowserCommandError::Page(problems)) if !states.has_begun() => {
-            return Err(BrowserRunError::Rejected(problems));
-        }
-        Err(error) => Some(error.into_message()),
-    };
+    states: &BrowserProgressTracker,
+) -> Result<BrowserRunResponse, BrowserRunError> {
+    let mut saved = FetchedRunCheckpoint::default();
+    let error =
+        match start_and_poll_run(browser_index, browser, request, stop, states, &mut saved).await {
+            Ok(()) => None,
+            Err(BrowserCommandError::Page(problems)) if !states.has_any_load_begun() => {
+                return Err(BrowserRunError::Rejected(problems));
+            }
+            Err(error) => Some(error.into_message()),
+        };
     states.record_end(
-        number,
+        browser_index,
         error.clone().map_or(RemoteBrowserState::Done, RemoteBrowserState::Gone),
     );
-    Ok(BrowserJobResult { saved, error })
+    Ok(BrowserRunResponse { saved, error })
 }
 
-async fn start_and_poll_job(
-    number: usize,
+async fn start_and_poll_run(
+    browser_index: usize,
     browser: &ReadyBrowser,
-    job: &BrowserJob,
+    request: &BrowserRunRequest,
     stop: &BrowserStopHandle,
-    states: &BrowserStates,
-    saved: &mut SavedBrowserData,
+    states: &BrowserProgressTracker,
+    saved: &mut FetchedRunCheckpoint,
 ) -> Result<(), BrowserCommandError> {
     let session = &browser.session;
-    let begin = json!({ "what": job.api_function, "text": job.file_json, "options": job.options });
+    let begin = json!({ "what": request.api_function, "text": request.file_json, "options": request.options });
     session.execute_script(START_JOB_SCRIPT, begin, COMMAND_TIMEOUT).await?;
-    let mut deadline = Instant::now() + job.timeout;
+    let mut deadline = Instant::now() + request.timeout;
     let (mut stopped, mut missed_polls) = (false, 0);
     loop {
         tokio::select! {
@@ -172,7 +173,7 @@ async fn start_and_poll_job(
         if !update["over"].is_null() {
             return Err(BrowserCommandError::Page(json_array_strings(&update["over"])));
         }
-        apply_poll_response(number, update, states, saved);
+        apply_poll_response(browser_index, update, states, saved);
         if Instant::now() > deadline {
             return Err(BrowserCommandError::Unresponsive(
                 "it did not come to an end, and was ended.".into(),
@@ -182,10 +183,10 @@ async fn start_and_poll_job(
 }
 
 fn apply_poll_response(
-    number: usize,
+    browser_index: usize,
     mut update: Value,
-    states: &BrowserStates,
-    saved: &mut SavedBrowserData,
+    states: &BrowserProgressTracker,
+    saved: &mut FetchedRunCheckpoint,
 ) {
     if let Some(whole) = update["whole"].as_str() {
         saved.file = Some(whole.to_string());
@@ -195,11 +196,11 @@ fn apply_poll_response(
     if let Some(head) = newest["head"].as_str() {
         saved.parts.extend(json_array_strings(&newest["parts"]));
         if let Ok(run) = fwit_run_file::read_run_file(head.as_bytes()) {
-            states.record_partial_run(number, run);
+            states.record_partial_run(browser_index, run);
         }
         saved.head = Some(head.to_string());
     }
     if let Ok(live) = serde_json::from_value::<LiveSummary>(update["live"].take()) {
-        states.record_live_summary(number, live);
+        states.record_live_summary(browser_index, live);
     }
 }

@@ -62,13 +62,13 @@ impl WebDriverProcess {
             }
         }
         let reason = format!("it ended at once. Its last words: “{last_output}”.");
-        Err(BrowserRunError::DriverStart { program: program.display().to_string(), why: reason })
+        Err(BrowserRunError::DriverStart { program: program.display().to_string(), reason })
     }
 
     fn try_start(program: &Path) -> Result<DriverStartResult, BrowserRunError> {
         let failed = |reason: String| BrowserRunError::DriverStart {
             program: program.display().to_string(),
-            why: reason,
+            reason,
         };
         if !program.is_file() {
             return Err(failed("there is no such file.".into()));

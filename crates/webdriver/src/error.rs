@@ -16,32 +16,32 @@ pub enum BrowserRunError {
     )]
     NoDriver(&'static [&'static str]),
     /// The driver did not start.
-    #[error("The driver {program} did not start: {why}")]
+    #[error("The driver {program} did not start: {reason}")]
     DriverStart {
         /// Its path.
         program: String,
         /// Its output.
-        why: String,
+        reason: String,
     },
     /// The driver or the grid did not start a browser.
-    #[error("{server} gave no browser{which}: {why}")]
+    #[error("{server} gave no browser{which}: {reason}")]
     NoBrowser {
         /// Its address or program.
         server: String,
         /// ` 3 of 4`, if several were requested.
         which: String,
         /// The server's response.
-        why: String,
+        reason: String,
     },
     /// A browser can't load the page.
-    #[error("fwit's page did not open at {page} in {browser}: {why}")]
+    #[error("fwit's page did not open at {page} in {browser}: {reason}")]
     PageLoad {
         /// Its address.
         page: String,
         /// `browser 1`.
         browser: String,
         /// The browser's error.
-        why: String,
+        reason: String,
     },
     /// The page rejected the plan, or could not begin.
     #[error("{}", .0.join("\n"))]
@@ -61,22 +61,22 @@ pub enum BrowserRunError {
     #[error("The browsers' runs can't be made one. {0}")]
     Merge(String),
     /// A browser returned something other than a run.
-    #[error("What {browser} gave can't be read. {why}")]
+    #[error("What {browser} gave can't be read. {reason}")]
     Unreadable {
         /// `browser 1`.
         browser: String,
         /// What is wrong with it.
-        why: String,
+        reason: String,
     },
     /// Stop was requested before anything had begun.
     #[error("Stopped before it began: nothing was measured.")]
     Stopped,
     /// A browser was lost in a period of an experiment, so the load no longer matches the plan.
-    #[error("{browser} went away: {why}")]
+    #[error("{browser} went away: {reason}")]
     BrowserLost {
         /// `browser 1`.
         browser: String,
         /// The reason.
-        why: String,
+        reason: String,
     },
 }

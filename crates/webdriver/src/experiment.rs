@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{
-    self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentStart, PeriodId,
+    self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentStartingPoint, PeriodId,
     run_periods_in_order,
 };
 use fwit_analysis::run::view::RunEndReason;
@@ -17,13 +17,13 @@ use fwit_run_file::format::RunFile;
 use tokio::time::Instant;
 
 use crate::addresses;
-use crate::browser_job::{self, BrowserJob};
+use crate::browser_job::{self, BrowserRunRequest};
 use crate::error::BrowserRunError;
 use crate::fleet::{BrowserFleet, ReadyBrowser};
 use crate::outcome::{BrowserCompletion, BrowserExperimentOutcome, BrowserSessionResult};
 use crate::plan::{self, await_with_progress, browser_session_result, page_options};
 use crate::settings::BrowserSettings;
-use crate::states::BrowserStates;
+use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
 use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgress};
 
@@ -50,8 +50,9 @@ pub(crate) async fn add_extra_addresses_to_experiment(
     else {
         return experiment;
     };
-    let base =
-        serialization::to_plan_file(&addresses::add_extra_addresses(base, fleet, settings).await);
+    let base = serialization::to_plan_file(
+        &addresses::with_discovered_extra_addresses(base, fleet, settings).await,
+    );
     validate_experiment(&ExperimentFile { base, ..experiment.file.clone() }).unwrap_or(experiment)
 }
 
@@ -63,8 +64,8 @@ pub(crate) async fn run_experiment_in_one_browser(
     on_progress: &mut dyn FnMut(&RemoteProgress),
 ) -> Result<BrowserExperimentOutcome, BrowserRunError> {
     let variants = experiment.variants.iter().map(|variant| variant.name.clone()).collect();
-    let states = BrowserStates::new(std::iter::once(browser.name.clone()), variants);
-    let work = BrowserJob {
+    let states = BrowserProgressTracker::new(std::iter::once(browser.name.clone()), variants);
+    let work = BrowserRunRequest {
         api_function: "experiment",
         file_json: fwit_plan::json::to_compact_string(&experiment.file),
         options: page_options(settings, None),
@@ -73,7 +74,7 @@ pub(crate) async fn run_experiment_in_one_browser(
             + EXPERIMENT_TIME_ALLOWANCE,
     };
     let result = await_with_progress(
-        browser_job::run_job_in_browser((0, browser), &work, stop, &states),
+        browser_job::execute_run_request((0, browser), &work, stop, &states),
         &states,
         on_progress,
     )
@@ -81,13 +82,13 @@ pub(crate) async fn run_experiment_in_one_browser(
     let reason = result.error.unwrap_or_else(|| "it gave no experiment.".into());
     let text = result.saved.file.ok_or_else(|| BrowserRunError::AllBrowsersLost(reason.clone()))?;
     let parsed = experiment::read_experiment(text.as_bytes()).map_err(|error| {
-        BrowserRunError::Unreadable { browser: browser.name.clone(), why: error.to_string() }
+        BrowserRunError::Unreadable { browser: browser.name.clone(), reason: error.to_string() }
     });
     let mut file = parsed?.0;
     let end = if result.saved.is_complete {
         BrowserCompletion::Complete
     } else {
-        file.trouble.get_or_insert_with(|| format!("The browser was lost: {reason}"));
+        file.problem.get_or_insert_with(|| format!("The browser was lost: {reason}"));
         BrowserCompletion::Lost(reason)
     };
     Ok(BrowserExperimentOutcome {
@@ -109,7 +110,7 @@ pub(crate) async fn run_experiment_in_several_browsers(
     let (on_progress, current_period) = (RefCell::new(on_progress), RefCell::new(None));
     let ends = RefCell::new(Vec::new());
     let about = RefCell::new(ExperimentMetadata::default());
-    let begin = ExperimentStart {
+    let begin = ExperimentStartingPoint {
         finished_periods: experiment.file.periods.clone(),
         since_start: Micros::ZERO,
         elapsed: &|| Micros(u64::try_from(start.elapsed().as_micros()).unwrap_or(u64::MAX)),
@@ -164,7 +165,7 @@ pub(crate) async fn run_experiment_in_several_browsers(
     if completed.periods.is_empty() {
         return Err(BrowserRunError::Stopped);
     }
-    let finished = experiment::finish_experiment(experiment, completed, about.take());
+    let finished = experiment::assemble_experiment_result(experiment, completed, about.take());
     let (file, _) = finished.map_err(|error| BrowserRunError::Merge(error.to_string()))?;
     // The files of single runs are dropped: the experiment has them merged.
     let browsers =
@@ -179,20 +180,20 @@ fn first_lost_browser_error(browsers: &[BrowserSessionResult]) -> Option<Browser
         BrowserCompletion::Recovered { reason, .. } | BrowserCompletion::Lost(reason) => {
             Some(BrowserRunError::BrowserLost {
                 browser: browser.name.clone(),
-                why: reason.clone(),
+                reason: reason.clone(),
             })
         }
     })
 }
 
 /// Copies id, times and environment from a period's run for the experiment's file.
-fn update_experiment_metadata(about: &mut ExperimentMetadata, run: &RunFile) {
-    if about.id.is_empty() {
-        about.id = format!("{}-pairs", run.id);
-        about.started_at.clone_from(&run.started_at);
-        about.environment = run.environment.clone().into_iter().collect();
+fn update_experiment_metadata(metadata: &mut ExperimentMetadata, run: &RunFile) {
+    if metadata.id.is_empty() {
+        metadata.id = format!("{}-pairs", run.id);
+        metadata.started_at.clone_from(&run.started_at);
+        metadata.environment = run.environment.clone().into_iter().collect();
     }
-    about.finished_at.clone_from(&run.finished_at);
+    metadata.finished_at.clone_from(&run.finished_at);
 }
 
 /// The leaders at the start and at the end of a run.

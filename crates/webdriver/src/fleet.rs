@@ -57,7 +57,7 @@ impl BrowserFleet {
             let which = if count > 1 { format!(" {number} of {count}") } else { String::new() };
             let server = urls.first().map(|url| strip_url_credentials(url)).unwrap_or_default();
             let advice = if requested.local { requested.install_advice() } else { String::new() };
-            return Err(BrowserRunError::NoBrowser { server, which, why: reason + &advice });
+            return Err(BrowserRunError::NoBrowser { server, which, reason: reason + &advice });
         }
         let ready = try_join_all((1..).zip(&sessions).map(|(number, session)| async move {
             let name = format!("browser {number}");
@@ -65,7 +65,7 @@ impl BrowserFleet {
                 Ok(clock) => Ok((name, clock)),
                 Err(command_error) => {
                     let (page, reason) = (settings.page.clone(), command_error.into_message());
-                    Err(BrowserRunError::PageLoad { page, browser: name, why: reason })
+                    Err(BrowserRunError::PageLoad { page, browser: name, reason })
                 }
             }
         }));

@@ -81,7 +81,7 @@ pub async fn run_plan_in_browsers(
     // A plan that can't be split is an error before any browser starts.
     split_plan(&plan, settings.browsers)?;
     let fleet = start_browsers(settings, stop).await?;
-    let plan = addresses::add_extra_addresses(plan, &fleet, settings).await;
+    let plan = addresses::with_discovered_extra_addresses(plan, &fleet, settings).await;
     let outcome = match split_plan(&plan, settings.browsers) {
         Ok(split) => plan::run_split_plan(&plan, &split, &fleet, settings, stop, on_progress).await,
         Err(error) => Err(error.into()),

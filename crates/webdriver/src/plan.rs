@@ -12,13 +12,13 @@ use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use crate::browser_job::{self, BrowserJob, BrowserJobResult};
+use crate::browser_job::{self, BrowserRunRequest, BrowserRunResponse};
 use crate::error::BrowserRunError;
 use crate::fleet::{BrowserFleet, ReadyBrowser};
 use crate::outcome::{BrowserCompletion, BrowserRunOutcome, BrowserSessionResult};
 use crate::session::unix_time_ms;
 use crate::settings::BrowserSettings;
-use crate::states::BrowserStates;
+use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
 use fwit_analysis::run::remote_progress::RemoteProgress;
 
@@ -45,13 +45,14 @@ pub(crate) async fn run_split_plan(
     stop: &BrowserStopHandle,
     on_progress: &mut dyn FnMut(&RemoteProgress),
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
-    let states = BrowserStates::new(fleet.browsers.iter().map(|b| b.name.clone()), Vec::new());
+    let states =
+        BrowserProgressTracker::new(fleet.browsers.iter().map(|b| b.name.clone()), Vec::new());
     let begin_ms = unix_time_ms() + common_start_delay_s(plan) * 1e3;
     let job = |(part, browser): (&Plan, &ReadyBrowser)| {
         // By the browser's own clock.
         let begin =
             (split.parts.len() > 1).then_some(begin_ms + browser.clock_offset.ahead_s * 1e3);
-        BrowserJob {
+        BrowserRunRequest {
             api_function: "start",
             file_json: serialization::plan_to_json(part),
             options: page_options(settings, begin),
@@ -59,10 +60,10 @@ pub(crate) async fn run_split_plan(
                 + RUN_TIME_ALLOWANCE,
         }
     };
-    let jobs: Vec<BrowserJob> = split.parts.iter().zip(&fleet.browsers).map(job).collect();
+    let jobs: Vec<BrowserRunRequest> = split.parts.iter().zip(&fleet.browsers).map(job).collect();
     let parts = jobs.iter().zip(fleet.browsers.iter().enumerate());
     let parts =
-        parts.map(|(job, browser)| browser_job::run_job_in_browser(browser, job, stop, &states));
+        parts.map(|(job, browser)| browser_job::execute_run_request(browser, job, stop, &states));
     let results = await_with_progress(try_join_all(parts), &states, on_progress).await?;
     let mut outcome = match &fleet.browsers[..] {
         [browser] => single_browser_outcome(plan, browser, results)?,
@@ -88,7 +89,7 @@ pub(crate) fn page_options(settings: &BrowserSettings, begin_ms: Option<f64>) ->
 /// Waits for the browsers, and reports their progress meanwhile.
 pub(crate) async fn await_with_progress<T>(
     work: impl Future<Output = T>,
-    states: &BrowserStates,
+    states: &BrowserProgressTracker,
     on_progress: &mut dyn FnMut(&RemoteProgress),
 ) -> T {
     let mut work = pin!(work);
@@ -121,9 +122,9 @@ pub(crate) fn browser_session_result(
 
 /// A part's run, complete or as far as it was saved, its file's text, and how it ended.
 fn parse_or_recover_run(
-    result: BrowserJobResult,
+    result: BrowserRunResponse,
 ) -> Result<(RunFile, String, BrowserCompletion), String> {
-    let BrowserJobResult { saved, error: error_message } = result;
+    let BrowserRunResponse { saved, error: error_message } = result;
     if let Some(text) = saved.file {
         let run =
             fwit_run_file::read_run_file(text.as_bytes()).map_err(|error| error.to_string())?;
@@ -140,7 +141,7 @@ fn parse_or_recover_run(
 fn single_browser_outcome(
     plan: &Plan,
     browser: &ReadyBrowser,
-    result: Vec<BrowserJobResult>,
+    result: Vec<BrowserRunResponse>,
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
     let result =
         result.into_iter().next().ok_or_else(|| BrowserRunError::AllBrowsersLost(String::new()))?;
@@ -155,7 +156,7 @@ fn single_browser_outcome(
 fn merged_outcome(
     plan: &Plan,
     browsers: &[ReadyBrowser],
-    result: Vec<BrowserJobResult>,
+    result: Vec<BrowserRunResponse>,
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
     let failed = |error: MergeError| BrowserRunError::Merge(error.to_string());
     let mut merge = RunMerger::new(plan, browsers.len() as u32).map_err(failed)?;
@@ -164,11 +165,11 @@ fn merged_outcome(
         let added = parse_or_recover_run(result).and_then(|(run, text, end)| {
             let run_id = run.id.clone();
             let (name, clock) = (browser.name.clone(), browser.clock_offset);
-            let trouble = match &end {
+            let problem = match &end {
                 BrowserCompletion::Recovered { reason, .. } => Some(reason.clone()),
                 BrowserCompletion::Complete | BrowserCompletion::Lost(_) => None,
             };
-            let part = RunPart { number, name, clock, error: trouble, run };
+            let part = RunPart { number, name, clock, error: problem, run };
             merge.add_part(part).map_err(|error| error.to_string())?;
             id.get_or_insert(run_id);
             Ok((end, Some(text)))

@@ -27,26 +27,29 @@ struct TrackedBrowser {
 
 /// The state of all browsers. Each browser updates its own entry.
 #[derive(Debug)]
-pub(crate) struct BrowserStates {
+pub(crate) struct BrowserProgressTracker {
     browsers: RefCell<Vec<TrackedBrowser>>,
     /// Names of an experiment's variants.
     variants: Vec<String>,
 }
 
-impl BrowserStates {
-    pub(crate) fn new(names: impl Iterator<Item = String>, variants: Vec<String>) -> BrowserStates {
+impl BrowserProgressTracker {
+    pub(crate) fn new(
+        names: impl Iterator<Item = String>,
+        variants: Vec<String>,
+    ) -> BrowserProgressTracker {
         let entry = |name| TrackedBrowser {
             name,
             state: RemoteBrowserState::Starting,
             live: LiveSummary::default(),
             head: None,
         };
-        BrowserStates { browsers: RefCell::new(names.map(entry).collect()), variants }
+        BrowserProgressTracker { browsers: RefCell::new(names.map(entry).collect()), variants }
     }
 
     /// Records a browser's report on its run.
-    pub(crate) fn record_live_summary(&self, browser: usize, live: LiveSummary) {
-        self.update_browser(browser, |entry| {
+    pub(crate) fn record_live_summary(&self, browser_index: usize, live: LiveSummary) {
+        self.update_browser(browser_index, |entry| {
             if live.phase != LiveRunPhase::Starting {
                 entry.state = RemoteBrowserState::Running;
             }
@@ -55,25 +58,25 @@ impl BrowserStates {
     }
 
     /// Records a browser's run so far.
-    pub(crate) fn record_partial_run(&self, browser: usize, head: RunFile) {
-        self.update_browser(browser, |entry| entry.head = Some(Arc::new(head)));
+    pub(crate) fn record_partial_run(&self, browser_index: usize, partial_run: RunFile) {
+        self.update_browser(browser_index, |entry| entry.head = Some(Arc::new(partial_run)));
     }
 
     /// Records that a browser ended, successfully or not.
-    pub(crate) fn record_end(&self, browser: usize, state: RemoteBrowserState) {
-        self.update_browser(browser, |entry| {
+    pub(crate) fn record_end(&self, browser_index: usize, state: RemoteBrowserState) {
+        self.update_browser(browser_index, |entry| {
             entry.state = state;
             (entry.live.in_flight, entry.live.waiting, entry.live.rate_per_s) = (0, 0, 0.0);
         });
     }
 
     /// Whether the load of any browser has begun.
-    pub(crate) fn has_begun(&self) -> bool {
+    pub(crate) fn has_any_load_begun(&self) -> bool {
         self.browsers.borrow().iter().any(|entry| entry.state != RemoteBrowserState::Starting)
     }
 
-    fn update_browser(&self, browser: usize, update: impl FnOnce(&mut TrackedBrowser)) {
-        if let Some(entry) = self.browsers.borrow_mut().get_mut(browser) {
+    fn update_browser(&self, browser_index: usize, update: impl FnOnce(&mut TrackedBrowser)) {
+        if let Some(entry) = self.browsers.borrow_mut().get_mut(browser_index) {
             update(entry);
         }
     }
@@ -85,7 +88,7 @@ impl BrowserStates {
             entries.iter().map(TrackedBrowser::to_browser_progress).collect();
         let sum = statuses.iter().fold(ProgressStats::default(), |sum, browser| ProgressStats {
             rate_per_s: sum.rate_per_s + browser.numbers.rate_per_s,
-            answers: sum.answers + browser.numbers.answers,
+            successes: sum.successes + browser.numbers.successes,
             errors: sum.errors + browser.numbers.errors,
             in_flight: sum.in_flight + browser.numbers.in_flight,
             waiting: sum.waiting + browser.numbers.waiting,
@@ -123,7 +126,7 @@ impl TrackedBrowser {
         let live = &self.live;
         let numbers = ProgressStats {
             rate_per_s: live.rate_per_s,
-            answers: live.answers,
+            successes: live.successes,
             errors: live.errors,
             p50: live.p50_us.map(Micros),
             p99: live.p99_us.map(Micros),
@@ -155,12 +158,13 @@ mod tests {
 
     #[test]
     fn progress_sums_the_running_browsers() {
-        let states = BrowserStates::new((1..=3).map(|n| format!("browser {n}")), vec!["a".into()]);
-        assert!(!states.has_begun());
-        let live = |answers| LiveSummary {
+        let states =
+            BrowserProgressTracker::new((1..=3).map(|n| format!("browser {n}")), vec!["a".into()]);
+        assert!(!states.has_any_load_begun());
+        let live = |successes| LiveSummary {
             phase: LiveRunPhase::Measuring,
-            answers,
-            rate_per_s: answers as f64,
+            successes,
+            rate_per_s: successes as f64,
             elapsed_s: 2.5,
             in_flight: 4,
             p50_us: Some(9),
@@ -169,8 +173,8 @@ mod tests {
         (0..3).for_each(|browser| states.record_live_summary(browser, live(browser as u64 + 1)));
         states.record_end(0, RemoteBrowserState::Gone("killed".into()));
         let progress = states.combined_progress();
-        assert!(states.has_begun());
-        assert_eq!((progress.sum.answers, progress.sum.in_flight), (6, 8));
+        assert!(states.has_any_load_begun());
+        assert_eq!((progress.sum.successes, progress.sum.in_flight), (6, 8));
         assert_eq!((progress.sum.rate_per_s, progress.elapsed), (5.0, Micros(2_500_000)));
         assert_eq!(progress.sum.p50, None, "percentiles are no sums");
         assert_eq!(progress.browsers[1].numbers.p50, Some(Micros(9)));

@@ -16,14 +16,14 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use serde::{Deserialize, Serialize};
 
 use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
-use fwit_analysis::run::intervals::RunIntervals;
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::OperationAliases;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, LiveSnapshot, Measure, RunView,
 };
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_engine::diagnostics::trial::TrialStep;
+use fwit_engine::diagnostics::trial::TrialRequestResult;
 use fwit_engine::live_run::RunStartError;
 use fwit_engine::load::capacity;
 use fwit_engine::load::controls::RunControl;
@@ -173,7 +173,7 @@ define_queries! {
         plan_json: String,
         /// Never saved.
         api_key: Option<String>,
-    } -> Vec<TrialStep>;
+    } -> Vec<TrialRequestResult>;
     /// Create a protocol from curl commands, a HAR file or an OpenAPI document. The reply has the
     /// new form, and a message that describes it.
     ImportProtocol {
@@ -328,7 +328,7 @@ pub enum FromWorker {
     Snapshot(Box<LiveSnapshot>),
     /// The state of a run over the network, to be saved until the run is over. Sent every five
     /// seconds.
-    RunCheckpoint(Box<RunCheckpointData>),
+    RunCheckpoint(Box<SerializedRunCheckpoint>),
     /// The run is over.
     Finished(Box<OpenedRun>),
     /// A period of an experiment begins. Its snapshots follow.
@@ -372,7 +372,7 @@ pub enum FromWorker {
         /// The number of the request.
         request: u32,
         /// The confidence intervals, or why there are none.
-        result: Result<Box<RunIntervals>, String>,
+        result: Result<Box<ComparisonIntervals>, String>,
         /// Whether it is the last response.
         is_final: bool,
     },
@@ -380,7 +380,7 @@ pub enum FromWorker {
 
 /// The saved state of a run in progress: see `fwit_analysis::run::recovery`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RunCheckpointData {
+pub struct SerializedRunCheckpoint {
     /// Its head, which replaces the one before.
     pub head: String,
     /// Its newest seconds, which are one more part.

@@ -21,11 +21,12 @@ impl<T> Default for RunCache<T> {
 impl<T> RunCache<T> {
     /// Caches the value of a run whose file has `size` bytes. Evicts the least recently used runs
     /// if the cache is full.
-    pub fn insert(&mut self, key: RunKey, size: usize, value: T) {
+    pub fn insert(&mut self, key: RunKey, file_bytes: usize, value: T) {
         self.remove(&key);
-        self.entries.push((key, size, value));
+        self.entries.push((key, file_bytes, value));
         while self.entries.len() > 1
-            && self.entries.iter().map(|(_, size, _)| size).sum::<usize>() > MAX_CACHE_BYTES
+            && self.entries.iter().map(|(_, file_bytes, _)| file_bytes).sum::<usize>()
+                > MAX_CACHE_BYTES
         {
             self.entries.remove(0);
         }

@@ -27,14 +27,14 @@ const WEBKIT_START_TOLERANCE_MS: f64 = 1.0;
 #[derive(Debug, Default)]
 pub struct TimingEntryMatcher {
     urls: HashMap<String, RequestsForUrl>,
-    fragments: FragmentHandling,
+    fragments: UrlFragmentHandling,
     /// The query parameter in the names of requests, if any.
     parameter: String,
 }
 
 /// Whether the names of entries have fragments.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-enum FragmentHandling {
+enum UrlFragmentHandling {
     #[default]
     Unknown,
     Preserved,
@@ -72,23 +72,23 @@ impl TimingEntryMatcher {
     pub fn register_request(
         &mut self,
         url: String,
-        parameter: Option<&str>,
+        query_parameter: Option<&str>,
         ticket: u64,
-        now: f64,
+        now_ms: f64,
     ) -> (String, Option<u64>) {
         let requests = self.urls.entry(url.clone()).or_default();
         let fragment = (0..).find(|turn| !requests.in_flight.contains(turn)).unwrap_or(0);
         requests.in_flight.push(fragment);
-        requests.waiting.push_back(RequestAwaitingEntry { ticket, fragment, issued_ms: now });
+        requests.waiting.push_back(RequestAwaitingEntry { ticket, fragment, issued_ms: now_ms });
         let is_over_limit = requests.waiting.len() > MAX_PENDING_PER_URL + requests.in_flight.len();
         let lost = if is_over_limit { requests.waiting.pop_front() } else { None };
-        let name = match parameter {
+        let name = match query_parameter {
             _ if fragment == 0 => url,
             None => format!("{url}#{fragment}"),
-            Some(parameter) => {
-                self.parameter = parameter.to_string();
+            Some(query_parameter) => {
+                self.parameter = query_parameter.to_string();
                 let mark = if url.contains('?') { '&' } else { '?' };
-                format!("{url}{mark}{parameter}={fragment}")
+                format!("{url}{mark}{query_parameter}={fragment}")
             }
         };
         (name, lost.map(|lost| lost.ticket))
@@ -104,35 +104,35 @@ impl TimingEntryMatcher {
     }
 
     /// Finds the request of an entry by the entry's name and its start (ms).
-    pub fn match_entry(&mut self, name: &str, start: f64) -> EntryMatch {
+    pub fn match_entry(&mut self, name: &str, start_ms: f64) -> EntryMatch {
         let (url, fragment) = self.split_entry_name(name);
         let by_parameter = fragment > 0 && !name.contains('#');
         let Some(requests) = self.urls.get_mut(url) else { return EntryMatch::default() };
         if fragment > 0 && !by_parameter {
-            self.fragments = FragmentHandling::Preserved;
+            self.fragments = UrlFragmentHandling::Preserved;
         }
         let mut found = EntryMatch::default();
-        if self.fragments != FragmentHandling::Stripped || by_parameter {
+        if self.fragments != UrlFragmentHandling::Stripped || by_parameter {
             // The entry belongs to the last request before its start. Earlier requests never got an
             // entry.
             requests.waiting.retain(|waiting| {
-                let earlier =
-                    waiting.fragment == fragment && waiting.issued_ms <= start + START_TOLERANCE_MS;
+                let earlier = waiting.fragment == fragment
+                    && waiting.issued_ms <= start_ms + START_TOLERANCE_MS;
                 if earlier {
                     found.lost.extend(found.ticket.replace(waiting.ticket));
                 }
                 !earlier
             });
         }
-        if found.ticket.is_none() && self.fragments != FragmentHandling::Preserved {
+        if found.ticket.is_none() && self.fragments != UrlFragmentHandling::Preserved {
             // The entry belongs to none of these requests, unless its name lacks the fragment.
             let before =
-                |by: f64| move |waiting: &RequestAwaitingEntry| waiting.issued_ms <= start + by;
+                |by: f64| move |waiting: &RequestAwaitingEntry| waiting.issued_ms <= start_ms + by;
             let index = requests.waiting.iter().rposition(before(START_TOLERANCE_MS));
             let index = index
                 .or_else(|| requests.waiting.iter().position(before(WEBKIT_START_TOLERANCE_MS)));
             if let Some(waiting) = index.and_then(|index| requests.waiting.remove(index)) {
-                self.fragments = FragmentHandling::Stripped;
+                self.fragments = UrlFragmentHandling::Stripped;
                 found.ticket = Some(waiting.ticket);
             }
         }

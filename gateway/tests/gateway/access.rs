@@ -77,7 +77,7 @@ async fn rejects_requests_without_origin() {
 async fn token_admits_programs_and_is_required_of_pages() {
     let node = MockNode::start().await;
     let gateway = GatewayProcess::start(&[&node.url], &["--token"]);
-    let token = gateway.printed_line_after("token: every path begins with ").to_owned();
+    let token = gateway.printed_text_after("token: every path begins with ").to_owned();
     assert_eq!(token.len(), 33);
     assert!(gateway.node_url(0).ends_with(&token));
     let response = gateway.request_without_origin("GET", "/a?b=1").send().await.unwrap();
@@ -111,7 +111,7 @@ async fn token_admits_programs_and_is_required_of_pages() {
     assert!(node.received_requests().is_empty(), "{:?}", node.received_requests());
     let other = GatewayProcess::start(&[&node.url], &["--token"]);
     assert_ne!(
-        other.printed_line_after("token: every path begins with "),
+        other.printed_text_after("token: every path begins with "),
         token,
         "new at each start"
     );
@@ -178,7 +178,7 @@ async fn listens_on_all_interfaces_only_with_flag() {
         tokio::net::TcpStream::connect((machine_address, loopback.node_port(0))).await.is_err()
     );
     let everywhere = GatewayProcess::start(&[&node.url], &["--listen-all", "--token"]);
-    let token = everywhere.printed_line_after("token: every path begins with ").to_owned();
+    let token = everywhere.printed_text_after("token: every path begins with ").to_owned();
     let url = format!("http://{machine_address}:{}{token}", everywhere.node_port(0));
     let send =
         |path: &str| everywhere.client.get(format!("{url}{path}")).header("origin", PAGE_ORIGIN);
@@ -186,5 +186,5 @@ async fn listens_on_all_interfaces_only_with_flag() {
     let moved = send("/redirect/307").header("to", "/").send().await.unwrap();
     assert_eq!(header_value(&moved, "fwit-leader"), url, "by the name that was asked");
     assert_eq!(send("/a").header("host", "evil.test").send().await.unwrap().status(), 421);
-    assert!(everywhere.stop().contains("WARNING: --listen-all"));
+    assert!(everywhere.stop_and_read_output().contains("WARNING: --listen-all"));
 }

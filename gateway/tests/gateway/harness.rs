@@ -68,14 +68,14 @@ impl GatewayProcess {
     }
 
     /// The rest of the printed line that begins with `start`.
-    pub fn printed_line_after(&self, start: &str) -> &str {
-        let found = self.lines.iter().find_map(|line| line.strip_prefix(start));
-        found.unwrap_or_else(|| panic!("no {start:?} in {:?}", self.lines))
+    pub fn printed_text_after(&self, prefix: &str) -> &str {
+        let found = self.lines.iter().find_map(|line| line.strip_prefix(prefix));
+        found.unwrap_or_else(|| panic!("no {prefix:?} in {:?}", self.lines))
     }
 
     /// The address of a node at the gateway, by the node's index.
     pub fn node_url(&self, index: usize) -> &str {
-        self.printed_line_after(&format!("gateway: n{} ", index + 1)).split(' ').next().unwrap()
+        self.printed_text_after(&format!("gateway: n{} ", index + 1)).split(' ').next().unwrap()
     }
 
     pub fn node_port(&self, index: usize) -> u16 {
@@ -100,7 +100,7 @@ impl GatewayProcess {
     }
 
     /// Stops the gateway, and returns all that it printed.
-    pub fn stop(mut self) -> String {
+    pub fn stop_and_read_output(mut self) -> String {
         drop(self.stdin.take());
         let mut printed = self.lines.join("\n");
         self.stdout.read_to_string(&mut printed).unwrap();

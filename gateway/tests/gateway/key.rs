@@ -28,7 +28,7 @@ async fn the_node_gets_the_key_and_the_page_does_not() {
     let leaking = gateway.get_as_page("/key").await;
     assert_readable_by_page(&leaking, "a node that gives the key away");
     assert!(!leaking.headers().contains_key("x-given-authorization"));
-    assert!(!gateway.stop().contains(API_KEY));
+    assert!(!gateway.stop_and_read_output().contains(API_KEY));
 }
 
 #[tokio::test]
@@ -79,7 +79,7 @@ async fn gateway_messages_never_contain_key() {
         assert!(!text.contains(API_KEY), "{text}");
         assert_eq!(text.lines().count(), 1, "{text}");
     }
-    assert!(!gateway.stop().contains(API_KEY));
+    assert!(!gateway.stop_and_read_output().contains(API_KEY));
     for flags in [
         &["--key-env", KEY_ENV_VAR, "--token", "--page", API_KEY][..],
         &["--key-env", KEY_ENV_VAR, "--token", "--node", &format!("{API_KEY}=x")],

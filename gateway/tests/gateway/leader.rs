@@ -73,7 +73,7 @@ async fn non_redirects_pass_through() {
 async fn leader_url_includes_token() {
     let (first, second) = (MockNode::start().await, MockNode::start().await);
     let gateway = GatewayProcess::start(&[&first.url, &second.url], &["--token"]);
-    let token = gateway.printed_line_after("token: every path begins with ");
+    let token = gateway.printed_text_after("token: every path begins with ");
     let response = post_with_redirect_target(&gateway, "/redirect/307", &second.url).await;
     let leader = format!("http://127.0.0.1:{}{token}", gateway.node_port(1));
     assert_eq!(header_value(&response, "fwit-leader"), leader);

@@ -14,7 +14,7 @@ async fn the_page_is_served_and_may_use_the_gateway() {
     std::fs::write(dist.join("fwit_bg.wasm"), b"\0asm").unwrap();
     let gateway =
         GatewayProcess::start(&[&first.url, &second.url], &["--page", dist.to_str().unwrap()]);
-    let (page, nodes) = gateway.printed_line_after("open: ").split_once("/#/?nodes=").unwrap();
+    let (page, nodes) = gateway.printed_text_after("open: ").split_once("/#/?nodes=").unwrap();
     assert_eq!(nodes, format!("n1={},n2={}", gateway.node_url(0), gateway.node_url(1)));
     for (path, kind, body) in [
         ("/", "text/html", "<!DOCTYPE html>"),
@@ -67,16 +67,16 @@ async fn printed_link_includes_token() {
     let flags = ["--token", "--page", folder.path().to_str().unwrap()];
     let gateway = GatewayProcess::start(&[&node.url], &flags);
     assert!(
-        gateway.node_url(0).ends_with(gateway.printed_line_after("token: every path begins with "))
+        gateway.node_url(0).ends_with(gateway.printed_text_after("token: every path begins with "))
     );
-    assert!(gateway.printed_line_after("open: ").ends_with(gateway.node_url(0)));
+    assert!(gateway.printed_text_after("open: ").ends_with(gateway.node_url(0)));
 }
 
 #[tokio::test]
 async fn serves_nodes_on_requested_number_of_addresses() {
     let (first, second) = (MockNode::start().await, MockNode::start().await);
     let gateway = GatewayProcess::start(&[&first.url, &second.url], &["--lanes=3"]);
-    let printed = gateway.printed_line_after("lanes: ");
+    let printed = gateway.printed_text_after("lanes: ");
     let mut addresses = vec!["127.0.0.1"];
     if cfg!(target_os = "linux") {
         addresses.extend(["127.0.0.2", "127.0.0.3"]);

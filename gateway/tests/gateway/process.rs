@@ -8,15 +8,17 @@ use crate::harness::{GatewayProcess, KEY_ENV_VAR, startup_failure_output};
 fn prints_configuration_at_startup() {
     let nodes = ["http://127.0.0.1:1/base/", "https://node.example:8443"];
     let gateway = GatewayProcess::start(&nodes, &["--key-env", KEY_ENV_VAR, "--insecure"]);
-    assert!(gateway.printed_line_after("gateway: n1 ").ends_with(" -> http://127.0.0.1:1/base"));
-    assert!(gateway.printed_line_after("gateway: n2 ").ends_with(" -> https://node.example:8443/"));
+    assert!(gateway.printed_text_after("gateway: n1 ").ends_with(" -> http://127.0.0.1:1/base"));
+    assert!(gateway.printed_text_after("gateway: n2 ").ends_with(" -> https://node.example:8443/"));
     assert_eq!(
-        gateway.printed_line_after("key: "),
+        gateway.printed_text_after("key: "),
         format!("from {KEY_ENV_VAR}, in the header authorization")
     );
-    assert_eq!(gateway.printed_line_after("allowed: "), "pages of https://fwit.example");
+    assert_eq!(gateway.printed_text_after("allowed: "), "pages of https://fwit.example");
     let plain = GatewayProcess::start(&["http://10.0.0.9:1"], &["--key-env", KEY_ENV_VAR]);
-    assert!(plain.stop().contains("WARNING: n1: the key goes to 10.0.0.9 unencrypted"));
+    assert!(
+        plain.stop_and_read_output().contains("WARNING: n1: the key goes to 10.0.0.9 unencrypted")
+    );
 }
 
 #[test]
@@ -64,7 +66,7 @@ fn exits_on_stdin_eof_and_releases_ports() {
     let gateway = GatewayProcess::start(&["http://127.0.0.1:1"], &[]);
     let port = gateway.node_port(0);
     assert!(TcpStream::connect(("127.0.0.1", port)).is_ok());
-    gateway.stop();
+    gateway.stop_and_read_output();
     assert!(TcpStream::connect(("127.0.0.1", port)).is_err());
 }
 

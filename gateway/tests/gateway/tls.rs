@@ -43,11 +43,11 @@ impl TestCertificate {
 
     /// A self-signed certificate. With `authority`, it is also its own authority, as `openssl req
     /// -x509` makes it.
-    fn self_signed(name: &str, authority: bool) -> Self {
+    fn self_signed(name: &str, is_ca: bool) -> Self {
         let key = KeyPair::generate().unwrap();
         let mut params = CertificateParams::new([name.to_owned()]).unwrap();
         params.distinguished_name.push(DnType::CommonName, name);
-        if authority {
+        if is_ca {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         }
         let certificate = params.self_signed(&key).unwrap();
@@ -99,7 +99,7 @@ async fn accepts_certificate_trusted_through_ca_flag() {
         assert_readable_by_page(&response, "TLS");
         assert_eq!(response.text().await.unwrap(), "GET /a\n");
         assert_eq!(node.take_only_request().headers["authorization"], format!("Bearer {API_KEY}"));
-        assert!(!gateway.stop().contains("WARNING"));
+        assert!(!gateway.stop_and_read_output().contains("WARNING"));
     }
 }
 
@@ -136,7 +136,9 @@ async fn insecure_flag_accepts_any_certificate_and_warns() {
     let node = MockNode::start_with_tls(Some(certificate.tls_acceptor(&["h2"]))).await;
     let gateway = GatewayProcess::start(&[&node.url], &["--insecure"]);
     assert_eq!(gateway.get_as_page("/a").await.status(), 200);
-    assert!(gateway.stop().contains("WARNING: --insecure: no certificate is checked"));
+    assert!(
+        gateway.stop_and_read_output().contains("WARNING: --insecure: no certificate is checked")
+    );
 }
 
 #[tokio::test]

@@ -9,11 +9,11 @@ use super::{MAX_ID_ATTEMPTS, PageActions};
 use crate::browser::fetch::fetch_blob;
 use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
 use crate::browser::run_store::RunStoreError;
-use crate::page::state::ImportedEntry;
-use crate::page::state::{AmbiguousFile, LibraryItem, navigate_to};
+use crate::page::state::ImportItemResult;
+use crate::page::state::{AmbiguousImportFile, LibraryItem, navigate_to};
 use fwit_plan::plan::serialization;
 use fwit_run_file::relabel::{
-    is_same_run, replace_id_in_json, replace_name_in_json, unused_run_id,
+    is_same_run_ignoring_labels, replace_id_in_json, replace_name_in_json, unused_run_id,
 };
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::edit::LibraryEdit;
@@ -116,7 +116,7 @@ impl PageActions {
         let mut titles = titles.to_vec();
         let cancelled = self
             .imports
-            .read_files(files, import_options, async |ImportedEntry { file_index, name, item }| {
+            .read_files(files, import_options, async |ImportItemResult { file_index, name, item }| {
                 let item = match item {
                     Ok(OpenedItem::Run(run)) => {
                         let mut run = *run;
@@ -159,7 +159,7 @@ impl PageActions {
             .await;
         for (file_index, ids) in ambiguous {
             if let Some(file) = picked.get(file_index).cloned() {
-                self.imports.remember_ambiguous_file(AmbiguousFile {
+                self.imports.remember_ambiguous_file(AmbiguousImportFile {
                     file,
                     import_options: import_options.to_vec(),
                     ids,
@@ -171,8 +171,8 @@ impl PageActions {
     }
 
     /// Navigates to the imported items and reports the errors.
-    fn show_import_outcome(self, opened: ImportOutcome, is_from_link: bool) {
-        let ImportOutcome { routes, errors, cancelled } = opened;
+    fn show_import_outcome(self, outcome: ImportOutcome, is_from_link: bool) {
+        let ImportOutcome { routes, errors, cancelled } = outcome;
         if cancelled {
             self.notices
                 .show_success("The opening was cancelled. What was opened until then is in Runs.");
@@ -226,18 +226,18 @@ impl PageActions {
     /// Opens and saves a run or experiment file, and returns its route. An experiment that has not
     /// run yet fills the form instead.
     pub async fn open_fwit_file(self, name: &str, bytes: Vec<u8>) -> Result<Route, String> {
-        self.save_imported_item(name, self.library.parse_file(bytes).await?).await
+        self.save_imported_item(name, self.library.parse_file_in_worker(bytes).await?).await
     }
 
     /// For a run that is imported again: copies the file's tags and note to the saved run if that
     /// has none.
-    async fn adopt_labels(self, stored: &LibraryItem, opened: &LibraryItem) {
+    async fn copy_labels_if_missing(self, stored: &LibraryItem, opened: &LibraryItem) {
         if stored.labels().is_empty() && !opened.labels().is_empty() {
             let labels = Some(opened.labels().clone());
             let was = Some(stored.labels().clone());
             let edit = LibraryEdit { name: None, labels, expected_labels: was };
             // Labels that another tab has changed in the meantime are kept.
-            let _ = self.library.edit_item(stored.id(), edit).await;
+            let _ = self.library.edit_name_or_labels(stored.id(), edit).await;
         }
     }
 
@@ -264,9 +264,9 @@ impl PageActions {
             let id = item.id().to_string();
             if self.library.contains_id(&id) {
                 if let Ok(stored) = self.library.open_item(&id).await
-                    && is_same_run(stored.json(), item.json())
+                    && is_same_run_ignoring_labels(stored.file_json(), item.file_json())
                 {
-                    self.adopt_labels(&stored, &item).await;
+                    self.copy_labels_if_missing(&stored, &item).await;
                     return Ok(stored.route());
                 }
                 // Another run has the same id. Keep both, unless the library already has both.
@@ -276,15 +276,15 @@ impl PageActions {
                     }
                     if let (Ok(stored), Some(renamed)) = (
                         self.library.open_item(&copy).await,
-                        replace_id_in_json(item.json(), &copy),
-                    ) && is_same_run(stored.json(), &renamed)
+                        replace_id_in_json(item.file_json(), &copy),
+                    ) && is_same_run_ignoring_labels(stored.file_json(), &renamed)
                     {
-                        self.adopt_labels(&stored, &item).await;
+                        self.copy_labels_if_missing(&stored, &item).await;
                         return Ok(stored.route());
                     }
                 }
                 let free = unused_run_id(&id, |id| self.library.contains_id(id));
-                let json = replace_id_in_json(item.json(), &free)
+                let json = replace_id_in_json(item.file_json(), &free)
                     .ok_or("The file has no id to change.")?;
                 item = item.with_id(&free, json);
                 self.notices.show_success(format!(

@@ -54,7 +54,7 @@ impl PageActions {
             let edit =
                 LibraryEdit { name: None, labels: Some(tagged), expected_labels: Some(labels) };
             self.library
-                .edit_item(&id, edit)
+                .edit_name_or_labels(&id, edit)
                 .await
                 .map_err(|error| error_message(error.to_string()))?;
         }
@@ -113,12 +113,12 @@ impl PageActions {
         self,
         cards: &[LibraryCard],
         progress: RwSignal<Option<[usize; 2]>>,
-        is_active: &impl Fn() -> bool,
+        should_continue: &impl Fn() -> bool,
     ) -> Result<(ChunkedDownload, Vec<String>), String> {
         let (archive, mut missing) = (ChunkedDownload::default(), Vec::new());
         let mut packer = ZipPacker::new();
         for (i, card) in cards.iter().enumerate() {
-            if !is_active() {
+            if !should_continue() {
                 break;
             }
             match self.library.latest_file_text(&card.id).await {
@@ -129,7 +129,7 @@ impl PageActions {
                 }
                 Err(error) => missing.push(format!("“{}”: {error}", card.name)),
             }
-            if is_active() {
+            if should_continue() {
                 progress.set(Some([i + 1, cards.len()]));
             }
         }

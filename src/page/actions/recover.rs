@@ -28,7 +28,7 @@ impl PageActions {
     }
 
     async fn recover_checkpointed_runs(self) {
-        for id in self.library.checkpoint_ids().await {
+        for id in self.library.run_ids_with_checkpoint().await {
             leptos::task::spawn_local(async move {
                 let _lock = locks::acquire_lock(&run_lock_name(&id)).await;
                 self.recover_run(&id).await;
@@ -56,13 +56,15 @@ impl PageActions {
                 return;
             }
         };
-        match self.library.add_recovered(item.clone()).await {
+        match self.library.add_recovered_run(item.clone()).await {
             Ok(()) => {
                 self.library.delete_checkpoint(id).await;
                 let route = item.route();
                 let show = Callback::new(move |()| navigate_to(&route));
-                self.notices
-                    .show_info(labels::recovered_run_message(&item.card()), ("Show".into(), show));
+                self.notices.show_info(
+                    labels::recovered_run_message(&item.summary_card()),
+                    ("Show".into(), show),
+                );
             }
             // A run that is in the library was recovered before, or ended normally.
             Err(RunStoreError::DuplicateId) => self.library.delete_checkpoint(id).await,
@@ -114,11 +116,11 @@ impl PageActions {
     }
 
     fn download_as_json(self, item: &LibraryItem) {
-        let name = run_file_name(&item.card().name, item.id());
+        let name = run_file_name(&item.summary_card().name, item.id());
         self.notices.ok_or_show_error(files::download_text_file(
             &name,
             "application/json",
-            item.json(),
+            item.file_json(),
         ));
     }
 
@@ -129,7 +131,7 @@ impl PageActions {
             Ok(Some(item)) => {
                 if self
                     .notices
-                    .ok_or_show_error(self.library.add_recovered(item.clone()).await)
+                    .ok_or_show_error(self.library.add_recovered_run(item.clone()).await)
                     .is_some()
                 {
                     self.library.delete_checkpoint(&id).await;
@@ -143,8 +145,10 @@ impl PageActions {
                 return None;
             }
         };
-        self.notices
-            .show_error(format!("{reason} {}", labels::recovered_run_message(&item.card())));
+        self.notices.show_error(format!(
+            "{reason} {}",
+            labels::recovered_run_message(&item.summary_card())
+        ));
         Some(item)
     }
 }

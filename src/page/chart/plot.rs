@@ -167,7 +167,7 @@ impl CanvasPlot {
             chart.title(),
             &chart.summary_text(),
         );
-        download::save_text(&file_name_from_title(chart.title(), "svg"), &text, "image/svg+xml")
+        download::download_text(&file_name_from_title(chart.title(), "svg"), &text, "image/svg+xml")
     }
 
     /// Saves the picture without its cursor as PNG, with two pixels per CSS pixel.
@@ -178,7 +178,7 @@ impl CanvasPlot {
             wasm_bindgen::JsCast::unchecked_into(document.create_element("canvas")?);
         let surface = CanvasSurface::new(&canvas)?;
         self.painter.paint_opaque(&surface, &scene, 2.0);
-        download::save_png(
+        download::download_png(
             &file_name_from_title(signals.chart.get_untracked().title(), "png"),
             surface.canvas(),
         )
@@ -187,11 +187,11 @@ impl CanvasPlot {
 
 /// Returns a file name for a title: lower case, with words joined by hyphens.
 fn file_name_from_title(title: &str, extension: &str) -> String {
-    let words: Vec<String> = title
+    let title_parts: Vec<String> = title
         .split(|c: char| !c.is_alphanumeric())
         .filter(|w| !w.is_empty())
         .map(str::to_ascii_lowercase)
         .collect();
-    let name = if words.is_empty() { "chart".to_owned() } else { words.join("-") };
+    let name = if title_parts.is_empty() { "chart".to_owned() } else { title_parts.join("-") };
     format!("{}.{extension}", name.chars().take(80).collect::<String>())
 }

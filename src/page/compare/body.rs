@@ -4,9 +4,9 @@ use leptos::prelude::*;
 
 use super::time_range::ComparedTimeRange;
 use crate::page::blocks::{DocumentInteraction, memo_without_eq};
-use crate::page::components::MeasureSwitch;
-use crate::page::intervals::ComputationState;
-use crate::page::intervals::{IntervalComputation, OpenedRuns};
+use crate::page::components::LatencyMeasureSwitch;
+use crate::page::intervals::IntervalComputationStatus;
+use crate::page::intervals::{ConfidenceIntervalComputation, OpenedRuns};
 use crate::page::sections::{DocumentView, SaveDocumentButtons};
 use crate::page::state::CurrentRoute;
 use fwit_analysis::run::compare::build_run_comparison;
@@ -35,7 +35,7 @@ pub(super) fn ComparisonBody(
     // Runs of other tools have only one kind of latency.
     let all_by_fwit = runs.iter().all(|run| run.view.file.source.is_none());
     let labels = Memo::new(move |_| {
-        styles.with(|styles| styles.iter().map(|look| look.name.clone()).collect::<Vec<_>>())
+        styles.with(|styles| styles.iter().map(|style| style.name.clone()).collect::<Vec<_>>())
     });
     let compared = ComparedTimeRange::new(runs.clone());
     let base_comparison = Memo::new(move |_| {
@@ -50,10 +50,11 @@ pub(super) fn ComparisonBody(
     });
     let own_control = base_comparison.with_untracked(|c| c.control.is_some());
     let is_partial = Signal::derive(move || compared.seconds.get().is_some());
-    let intervals = IntervalComputation::new(compared.runs, is_partial, own_control, measure);
+    let intervals =
+        ConfidenceIntervalComputation::new(compared.runs, is_partial, own_control, measure);
     let comparison = Memo::new(move |_| {
         let mut comparison = base_comparison.get();
-        let control = intervals.resolve_control(comparison.control.clone());
+        let control = intervals.resolve_control_run(comparison.control.clone());
         match intervals.latest.get() {
             Some(intervals) => add_intervals_to_comparison(&mut comparison, &intervals, control),
             None => comparison.control = control,
@@ -79,9 +80,11 @@ pub(super) fn ComparisonBody(
     });
     let control = move |control| match control {
         PageControl::Measure if common == Measure::Cluster && all_by_fwit => {
-            view! { <MeasureSwitch measure measures=measures.clone() /> }.into_any()
+            view! { <LatencyMeasureSwitch measure measures=measures.clone() /> }.into_any()
         }
-        PageControl::Selection => view! { <SelectionStatus compared intervals /> }.into_any(),
+        PageControl::Selection => {
+            view! { <TimeRangeAndIntervalStatus compared intervals /> }.into_any()
+        }
         PageControl::PairOperations => {
             super::operation_pairing::operation_pairing_menus(&original_runs)
         }
@@ -105,7 +108,10 @@ pub(super) fn ComparisonBody(
 
 /// Shows the selected time range and the progress of the confidence intervals.
 #[component]
-fn SelectionStatus(compared: ComparedTimeRange, intervals: IntervalComputation) -> impl IntoView {
+fn TimeRangeAndIntervalStatus(
+    compared: ComparedTimeRange,
+    intervals: ConfidenceIntervalComputation,
+) -> impl IntoView {
     let error_view = |text: String| view! { <p class="wrong" role="alert">{text}</p> }.into_any();
     let progress_view = |done: f64| {
         let text = format!("Computing intervals: {:.0} %", 100.0 * done);
@@ -122,10 +128,10 @@ fn SelectionStatus(compared: ComparedTimeRange, intervals: IntervalComputation) 
         </Show>
         {move || compared.error.get().map(error_view)}
         {move || match intervals.state.get() {
-            ComputationState::NotStarted => progress_view(0.0),
-            ComputationState::InProgress(done) => progress_view(done),
-            ComputationState::Failed(error) => error_view(format!("There are no intervals. {error}")),
-            ComputationState::Done => ().into_any(),
+            IntervalComputationStatus::NotStarted => progress_view(0.0),
+            IntervalComputationStatus::InProgress(done) => progress_view(done),
+            IntervalComputationStatus::Failed(error) => error_view(format!("There are no intervals. {error}")),
+            IntervalComputationStatus::Done => ().into_any(),
         }}
     }
 }

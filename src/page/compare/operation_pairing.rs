@@ -22,7 +22,7 @@ pub(super) fn operation_pairing_menus(runs: &OpenedRuns) -> AnyView {
     let change = move |change: &dyn Fn(&mut OperationAliases)| {
         let mut compared = untrack(|| route.compared_runs());
         change(&mut compared.pairs);
-        route.replace(Route::Compare(compared));
+        route.replace_route(Route::Compare(compared));
     };
     let suggested = suggest_aliases(&unpaired);
     let suggestion = (!suggested.is_empty()).then(|| {

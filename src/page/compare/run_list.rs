@@ -19,8 +19,8 @@ use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
 
 /// Renders a run's symbol, as in the chart legends.
-pub(super) fn run_legend_symbol(look: &RunStyle) -> impl IntoView + use<> {
-    let svg = legend_symbol::render_symbol_svg(look.legend_symbol(), look.colour());
+pub(super) fn run_legend_symbol(run_style: &RunStyle) -> impl IntoView + use<> {
+    let svg = legend_symbol::render_symbol_svg(run_style.legend_symbol(), run_style.colour());
     view! { <span class="run-sign" aria-hidden="true" inner_html=svg></span> }
 }
 
@@ -54,22 +54,22 @@ fn ComparedRunRow(
     let side = Memo::new(move |_| {
         compared_runs.with(|compared_runs| compared_runs.runs().get(position).cloned())
     });
-    let look = Memo::new(move |_| {
+    let run_style = Memo::new(move |_| {
         let styles =
             runs.with(|runs| compared_runs.with(|compared_runs| run_styles(compared_runs, runs)));
         styles.get(position).cloned().unwrap_or_else(|| RunStyle::default_for_index(position))
     });
-    let name = move || look.with(|look| look.name.clone());
+    let name = move || run_style.with(|run_style| run_style.name.clone());
     let update_style = move |change: &dyn Fn(&mut RunStyle)| {
         let new = compared_runs
             .with_untracked(|compared_runs| compared_runs.with_style(position, change));
-        route.replace(Route::Compare(new));
+        route.replace_route(Route::Compare(new));
     };
     let move_to = move |new_index: usize, focus: &str| {
         let new = compared_runs
             .with_untracked(|compared_runs| compared_runs.with_run_moved(position, new_index));
         editing.set(None);
-        route.replace(Route::Compare(new));
+        route.replace_route(Route::Compare(new));
         document::focus_when_rendered(&format!("{focus}-{new_index}"));
     };
     let remove = move |_| {
@@ -110,7 +110,7 @@ fn ComparedRunRow(
                 title="Colour and line"
                 on:click=move |_| editing.update(|e| *e = (*e != Some(position)).then_some(position))
             >
-                {move || look.with(run_legend_symbol)}
+                {move || run_style.with(run_legend_symbol)}
             </button>
             <input
                 type="text"
@@ -124,7 +124,7 @@ fn ComparedRunRow(
                 }
                 on:input:target=move |event| {
                     let name = event.target().value();
-                    update_style(&|look| look.name.clone_from(&name));
+                    update_style(&|run_style| run_style.name.clone_from(&name));
                 }
             />
             <span class="side-run">{run}</span>
@@ -190,20 +190,20 @@ fn ComparedRunRow(
                         options=(0..MAX_COMPARED_RUNS)
                             .map(|n| (legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColourName::for_series(n)), COLOR_NAMES[n].to_string()))
                             .collect()
-                        chosen=Signal::derive(move || look.with(|look| look.color))
-                        on_choice=Callback::new(move |n| update_style(&|look| look.color = n))
+                        chosen=Signal::derive(move || run_style.with(|run_style| run_style.color))
+                        on_choice=Callback::new(move |n| update_style(&|run_style| run_style.color = n))
                     />
                     <SymbolPicker
                         legend="Line"
                         name=format!("line-{position}")
                         options=(0..MAX_COMPARED_RUNS)
                             .map(|n| {
-                                let look = RunStyle { line_style: n, ..RunStyle::default_for_index(n) };
-                                (legend_symbol::render_symbol_svg(look.legend_symbol(), ColourName::Text), line_style_label(n))
+                                let run_style = RunStyle { line_style: n, ..RunStyle::default_for_index(n) };
+                                (legend_symbol::render_symbol_svg(run_style.legend_symbol(), ColourName::Text), line_style_label(n))
                             })
                             .collect()
-                        chosen=Signal::derive(move || look.with(|look| look.line_style))
-                        on_choice=Callback::new(move |n| update_style(&|look| look.line_style = n))
+                        chosen=Signal::derive(move || run_style.with(|run_style| run_style.line_style))
+                        on_choice=Callback::new(move |n| update_style(&|run_style| run_style.line_style = n))
                     />
                 </div>
             </Show>

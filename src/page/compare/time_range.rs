@@ -58,7 +58,9 @@ impl ComparedTimeRange {
                     }) == Some(true)
                 {
                     let (runs, compared_seconds, error_message) =
-                        match slice_and_pair_runs(library, &whole, seconds, &pairs).await {
+                        match slice_runs_and_rename_operations(library, &whole, seconds, &pairs)
+                            .await
+                        {
                             Ok(runs) => (runs, seconds, None),
                             Err(error) => (whole.clone(), None, Some(error)),
                         };
@@ -76,13 +78,13 @@ impl ComparedTimeRange {
 
 /// Restricts each run to these seconds, counted from the end of its warm-up, and renames paired
 /// operations.
-async fn slice_and_pair_runs(
+async fn slice_runs_and_rename_operations(
     library: RunLibrary,
-    whole: &OpenedRuns,
+    whole_runs: &OpenedRuns,
     seconds: Option<(u32, u32)>,
-    pairs: &OperationAliases,
+    aliases: &OperationAliases,
 ) -> Result<OpenedRuns, String> {
-    let (analysis, mut parts) = (library.analysis_client(), whole.to_vec());
+    let (analysis, mut parts) = (library.analysis_client(), whole_runs.to_vec());
     for (index, run) in parts.iter_mut().enumerate() {
         if let Some((from, to)) = seconds {
             let first = run.view.file.window.warmup_s.ceil() as u32;
@@ -92,8 +94,8 @@ async fn slice_and_pair_runs(
             };
             *run = analysis.slice_run(run, selection).await?;
         }
-        if index > 0 && !applicable_aliases(pairs, &run.view.op_names()).is_empty() {
-            *run = analysis.rename_paired_operations(run, pairs.clone()).await?;
+        if index > 0 && !applicable_aliases(aliases, &run.view.op_names()).is_empty() {
+            *run = analysis.rename_paired_operations(run, aliases.clone()).await?;
         }
     }
     Ok(Arc::new(parts))

@@ -6,7 +6,7 @@ use fwit_view_model::statistical_methods::StatisticalMethod;
 
 /// A question mark that shows the name of a method on hover, and links to its explanation.
 #[component]
-pub fn MethodLink(method: StatisticalMethod) -> impl IntoView {
+pub fn StatisticalMethodLink(method: StatisticalMethod) -> impl IntoView {
     view! {
         <a
             class="method"

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 /// Selects the latency measure for the tables and curves.
 #[component]
-pub fn MeasureSwitch(
+pub fn LatencyMeasureSwitch(
     measure: RwSignal<Measure>,
     /// The measures that the run has.
     measures: Vec<Measure>,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
-use crate::page::components::{Icon, MethodLink};
+use crate::page::components::{Icon, StatisticalMethodLink};
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
 use fwit_analysis::experiment::view::ReportedVerdict;
 use fwit_quantities::units::parse_decimal;
@@ -103,7 +103,7 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
                      look could not be judged. A new experiment can be set up so that it may be \
                      extended."
                 }}
-                <MethodLink method=POWER />
+                <StatisticalMethodLink method=POWER />
             </p>
         </details>
     })

@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 
-use crate::page::components::MethodLink;
+use crate::page::components::StatisticalMethodLink;
 use crate::page::plan_form::ToggleField;
 use crate::page::resource::detached_resource;
 use crate::page::state::{ExperimentFormState, RunLibrary};
@@ -17,7 +17,7 @@ const MAX_EXPERIMENTS_SEARCHED: usize = 5;
 
 /// Whether the experiment can be extended, and whether it stops when a metric is decided.
 #[component]
-pub fn ExtensionSettings(form: ExperimentFormState) -> impl IntoView {
+pub fn ExtendAndEarlyStopSettings(form: ExperimentFormState) -> impl IntoView {
     let extendable =
         Memo::new(move |_| form.draft.with(|d| d.as_ref().is_some_and(|d| d.extendable)));
     let stop = Memo::new(move |_| form.draft_text(|d| d.stop_when_decided.clone()));
@@ -41,7 +41,7 @@ pub fn ExtensionSettings(form: ExperimentFormState) -> impl IntoView {
     view! {
         <ToggleField id="x-extendable" label="Pairs may be added later" on=extendable set=set>
             "The order is then random, and you may look, stop and add pairs at any time "
-            <MethodLink method=E_VALUES />
+            <StatisticalMethodLink method=E_VALUES />
             ". Balanced orders find a little more with few pairs, and can't be extended."
         </ToggleField>
         <Show when=move || extendable.get()>
@@ -93,7 +93,7 @@ pub fn RequiredPairsHint(form: ExperimentFormState) -> impl IntoView {
                 let lines: Vec<String> = earlier
                     .estimate_required_pairs(experiment)
                     .iter()
-                    .map(experiment_text::describe_planned_pairs)
+                    .map(experiment_text::describe_required_pairs)
                     .collect();
                 (!lines.is_empty()).then(|| (earlier.name.clone(), lines))
             })
@@ -107,7 +107,7 @@ pub fn RequiredPairsHint(form: ExperimentFormState) -> impl IntoView {
             view! {
                 <p class="hint">
                     {format!("Going by “{name}”, four of five experiments detect: ")}
-                    {lines.join("; ")} ". " <MethodLink method=POWER />
+                    {lines.join("; ")} ". " <StatisticalMethodLink method=POWER />
                 </p>
             }
         })

@@ -20,7 +20,7 @@ use super::state::{EngineClient, EngineStatus};
 
 /// The form, or the progress of the current experiment.
 #[component]
-pub fn ExperimentPage() -> impl IntoView {
+pub fn ExperimentSetupOrProgress() -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let is_running = Memo::new(move |_| {
         engine.status.with(EngineStatus::is_busy) && engine.experiment.with(Option::is_some)

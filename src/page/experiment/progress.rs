@@ -5,7 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::page::blocks::render_plain_blocks;
-use crate::page::components::{Icon, MethodLink, SimulatedBadge};
+use crate::page::components::{Icon, SimulatedBadge, StatisticalMethodLink};
 use crate::page::live::UnresponsiveWorkerWarning;
 use crate::page::state::{EngineClient, EngineStatus};
 use fwit_analysis::experiment::view::ExperimentView;
@@ -67,7 +67,7 @@ fn ConfirmedFindings(engine: EngineClient) -> impl IntoView {
             };
             view! {
                 <section class="panel">
-                    <h2>"Certain so far " <MethodLink method=E_VALUES /></h2>
+                    <h2>"Certain so far " <StatisticalMethodLink method=E_VALUES /></h2>
                     {lines}
                 </section>
             }
@@ -149,7 +149,7 @@ fn ExperimentProgressBar(engine: EngineClient) -> impl IntoView {
         if remaining_us == 0 {
             String::new()
         } else {
-            format!("about {} left", number_format::format_clock_time(remaining_us))
+            format!("about {} left", number_format::format_stopwatch_time(remaining_us))
         }
     });
     view! {

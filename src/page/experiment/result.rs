@@ -46,8 +46,8 @@ pub fn ExperimentResultView(id: String) -> impl IntoView {
 
 #[component]
 fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
-    let (shown, extended, id) = (opened.clone(), opened.clone(), opened.view.id.clone());
-    let document = memo_without_eq(move || experiment_document(&shown.view));
+    let (for_document, extended, id) = (opened.clone(), opened.clone(), opened.view.id.clone());
+    let document = memo_without_eq(move || experiment_document(&for_document.view));
     let control =
         Callback::new(move |_| view! { <AddPairsPanel opened=extended.clone() /> }.into_any());
     let interaction =

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::design::{ExtensionSettings, RequiredPairsHint};
+use super::design::{ExtendAndEarlyStopSettings, RequiredPairsHint};
 use super::variants::VariantsEditor;
 use crate::browser::document;
 use crate::browser::files;
@@ -16,19 +16,19 @@ use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState,
 };
 use fwit_analysis::experiment::{
-    Experiment, ExperimentDraft, ExperimentTemplate, min_pairs_for_order,
+    Experiment, ExperimentDraft, ExperimentTemplate, min_pairs_for_period_order,
 };
-use fwit_page_forms::address_messages::summarize_connections;
+use fwit_page_forms::address_messages::summarize_connection_count;
 use fwit_page_forms::experiment_form;
 use fwit_plan::plan::PlanDraft;
 use fwit_view_model::experiment as experiment_text;
 use fwit_view_model::run::messages;
 
 /// Getter and setter of a text field of the draft.
-type TextAccessors = (fn(&ExperimentDraft) -> String, fn(&mut ExperimentDraft, String));
+type DraftFieldAccessors = (fn(&ExperimentDraft) -> String, fn(&mut ExperimentDraft, String));
 
 /// Path, label, unit, hint and accessors of the plain text fields.
-const DESIGN_FIELDS: [(&str, &str, &str, &str, TextAccessors); 4] = [
+const DESIGN_FIELDS: [(&str, &str, &str, &str, DraftFieldAccessors); 4] = [
     (
         "name",
         "Name",
@@ -91,7 +91,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
         let plan = plan_form.draft.with(PlanDraft::to_plan).ok()?;
         plan_form
             .address_cache
-            .with(|cache| Some(summarize_connections(&plan, cache)?.is_insufficient))
+            .with(|cache| Some(summarize_connection_count(&plan, cache)?.is_insufficient))
     });
     let connections_per_origin = fwit_engine::environment::ConcurrencyLimits::BROWSER.per_address;
     if form.draft.with_untracked(Option::is_none) {
@@ -111,7 +111,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
         let matches_template = |d: &Option<ExperimentDraft>| {
             d.as_ref()
                 .zip(plan.as_ref())
-                .is_some_and(|(draft, plan)| template.matches_draft(draft, plan))
+                .is_some_and(|(draft, plan)| template.is_used_by_draft(draft, plan))
         };
         form.draft.with(matches_template).to_string()
     };
@@ -165,11 +165,11 @@ pub fn ExperimentSetupForm() -> impl IntoView {
                 title="The experiment can't start yet"
                 label=experiment_form::experiment_field_label
                 show=move |field: String| {
-                    let id = form.validation.field_id(&field);
+                    let id = form.validation.field_dom_id(&field);
                     request_animation_frame(move || document::reveal_and_focus(&id));
                 }
             />
-            <section class="panel" id=form.validation.field_id("base") tabindex="-1">
+            <section class="panel" id=form.validation.field_dom_id("base") tabindex="-1">
                 <h2>"Plan"</h2>
                 <p>{plan}</p>
                 <p class="hint">
@@ -250,7 +250,7 @@ fn DesignSettings(form: ExperimentFormState) -> impl IntoView {
                     <legend>"Design"</legend>
                     <div class="fields">{plain}</div>
                     <RequiredPairsHint form />
-                    <ExtensionSettings form />
+                    <ExtendAndEarlyStopSettings form />
                 </fieldset>
                 <fieldset>
                     <legend>"Margins"</legend>
@@ -282,7 +282,7 @@ fn ExperimentActionBar() -> impl IntoView {
             Some(Ok(experiment)) => {
                 let (pairs, needed) = (
                     experiment.pair_count() as u32,
-                    min_pairs_for_order(
+                    min_pairs_for_period_order(
                         experiment.variants.len(),
                         experiment.file.design.extendable,
                     ),
@@ -337,7 +337,7 @@ fn experiment_or_show_problems(form: ExperimentFormState) -> Option<Experiment> 
     experiment
         .map_err(|_| {
             form.validation.submit_attempted.set(true);
-            let id = form.validation.field_id("");
+            let id = form.validation.field_dom_id("");
             request_animation_frame(move || document::reveal_and_focus(&id));
         })
         .ok()

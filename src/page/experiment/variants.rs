@@ -7,7 +7,7 @@ use crate::page::components::Icon;
 use crate::page::plan_form::{SelectField, TextAreaField, TextField};
 use crate::page::state::{ExperimentFormState, PlanFormState};
 use fwit_analysis::experiment::MAX_VARIANTS;
-use fwit_page_forms::experiment_form::{cell_options, plan_field_label, variant_label};
+use fwit_page_forms::experiment_form::{plan_field_label, variant_cell_options, variant_label};
 use fwit_plan::plan::PlanField;
 use fwit_view_model::page::plan_form::input_mode;
 
@@ -34,7 +34,7 @@ pub fn VariantsEditor(form: ExperimentFormState) -> impl IntoView {
         focus_field(form, &format!("arms.{new}.name"));
     };
     view! {
-        <fieldset class="panel" id=form.validation.field_id("arms") tabindex="-1">
+        <fieldset class="panel" id=form.validation.field_dom_id("arms") tabindex="-1">
             <legend>"Variants"</legend>
             {move || {
                 if form.as_text.get() {
@@ -71,31 +71,31 @@ pub fn VariantsEditor(form: ExperimentFormState) -> impl IntoView {
 
 /// Focuses a field that will be rendered in the next frame.
 fn focus_field(form: ExperimentFormState, field: &str) {
-    let id = form.validation.field_id(field);
+    let id = form.validation.field_dom_id(field);
     request_animation_frame(move || document::reveal_and_focus(&id));
 }
 
 /// Renders a variant's name field. Until the user types a name, it is derived from the differences.
 fn variant_name_field(
     form: ExperimentFormState,
-    i: usize,
+    variant_index: usize,
     names: Memo<Vec<String>>,
 ) -> impl IntoView {
     view! {
         <TextField
             form
-            field=format!("arms.{i}.name")
+            field=format!("arms.{variant_index}.name")
             owner="Name"
-            label=variant_label(i)
+            label=variant_label(variant_index)
             placeholder=Signal::derive(move || {
-                names.with(|n| n.get(i).cloned().unwrap_or_default())
+                names.with(|n| n.get(variant_index).cloned().unwrap_or_default())
             })
             value=Signal::derive(move || {
-                form.draft_text(|d| d.variants.get(i).map(|variant| variant.name.clone()).unwrap_or_default())
+                form.draft_text(|d| d.variants.get(variant_index).map(|variant| variant.name.clone()).unwrap_or_default())
             })
             set=move |text: String| {
                 form.edit_draft(|d| {
-                    if let Some(variant) = d.variants.get_mut(i) {
+                    if let Some(variant) = d.variants.get_mut(variant_index) {
                         variant.name = text;
                     }
                 });
@@ -107,18 +107,18 @@ fn variant_name_field(
 /// The button that removes a variant, if there are more than two.
 fn remove_variant_button(
     form: ExperimentFormState,
-    i: usize,
-    count: usize,
+    variant_index: usize,
+    variant_count: usize,
 ) -> Option<impl IntoView> {
-    (count > 2).then(|| {
+    (variant_count > 2).then(|| {
         view! {
             <button
                 type="button"
                 class="button-icon"
-                aria-label=format!("Remove variant {}", i + 1)
+                aria-label=format!("Remove variant {}", variant_index + 1)
                 title="Remove this variant"
                 on:click=move |_| {
-                    form.edit_draft(|d| d.remove_variant(i));
+                    form.edit_draft(|d| d.remove_variant(variant_index));
                     form.validation.clear_touched();
                     focus_field(form, "arms.0.name");
                 }
@@ -162,7 +162,7 @@ fn VariantsTable(
                             aria-label=format!("{label}: as in the plan in all variants")
                             title="Remove: as in the plan in all variants"
                             on:click=move |_| {
-                                form.edit_draft(|d| d.deselect_field(&path));
+                                form.edit_draft(|d| d.remove_field_row(&path));
                                 document::reveal_and_focus("x-add");
                             }
                         >
@@ -194,7 +194,7 @@ fn VariantsTable(
                         let count = count.get();
                         form.rows.get().into_iter().map(|f| row(f, count)).collect_view()
                     }}
-                    {move || view! { <OtherChangesRow form count=count.get() base /> }}
+                    {move || view! { <OtherVariantChangesRow form count=count.get() base /> }}
                 </tbody>
             </table>
         </div>
@@ -203,19 +203,25 @@ fn VariantsTable(
 }
 
 /// Renders one field of one variant, with the same control as in the plan form.
-fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) -> AnyView {
+fn variant_field_cell(
+    form: ExperimentFormState,
+    field: &PlanField,
+    variant_index: usize,
+) -> AnyView {
     let base = expect_context::<PlanFormState>().draft;
-    let field_path = format!("arms.{i}.{}", field.path);
+    let field_path = format!("arms.{variant_index}.{}", field.path);
     let path = StoredValue::new(field.path.to_string());
-    let value =
-        Signal::derive(move || path.with_value(|path| form.draft_text(|d| d.cell_text(i, path))));
+    let value = Signal::derive(move || {
+        path.with_value(|path| form.draft_text(|d| d.cell_text(variant_index, path)))
+    });
     let plan = Signal::derive(move || {
         path.with_value(|path| base.with(|b| b.field_text(path)).unwrap_or_default())
     });
-    let set =
-        move |text: String| path.with_value(|path| form.edit_draft(|d| d.set_cell(i, path, &text)));
-    let (field_name, label) = (plan_field_label(&field.path), variant_label(i));
-    if cell_options(field, "", "").is_empty() {
+    let set = move |text: String| {
+        path.with_value(|path| form.edit_draft(|d| d.set_cell(variant_index, path, &text)));
+    };
+    let (field_name, label) = (plan_field_label(&field.path), variant_label(variant_index));
+    if variant_cell_options(field, "", "").is_empty() {
         let placeholder = Signal::derive(move || format!("plan: {}", plan.get()));
         view! {
             <TextField
@@ -233,7 +239,8 @@ fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) ->
         .into_any()
     } else {
         let field = field.clone();
-        let options = Signal::derive(move || cell_options(&field, &plan.get(), &value.get()));
+        let options =
+            Signal::derive(move || variant_cell_options(&field, &plan.get(), &value.get()));
         view! { <SelectField form field=field_path owner=field_name label options value set /> }
             .into_any()
     }
@@ -241,7 +248,7 @@ fn variant_field_cell(form: ExperimentFormState, field: &PlanField, i: usize) ->
 
 /// The changes of variants that have no row in the table, and the problems of a variant as a whole.
 #[component]
-fn OtherChangesRow(
+fn OtherVariantChangesRow(
     form: ExperimentFormState,
     count: usize,
     base: RwSignal<fwit_plan::plan::PlanDraft>,
@@ -253,7 +260,7 @@ fn OtherChangesRow(
                 .with(|d| d.as_ref().map(|d| base.with(|b| d.changes_outside_table(i, b))));
             (
                 rest.unwrap_or_default(),
-                form.validation.visible_messages(&format!("arms.{i}.changes")),
+                form.validation.visible_problem_messages(&format!("arms.{i}.changes")),
             )
         };
         (0..count).map(variant).collect::<Vec<_>>()
@@ -271,7 +278,7 @@ fn OtherChangesRow(
         let cell = |(i, (lines, problems)): (usize, (Vec<String>, Vec<String>))| {
             let has_content = !(lines.is_empty() && problems.is_empty());
             view! {
-                <td id=form.validation.field_id(&format!("arms.{i}.changes")) tabindex="-1">
+                <td id=form.validation.field_dom_id(&format!("arms.{i}.changes")) tabindex="-1">
                     {has_content.then(|| view! { <span class="arm-of-cell">{variant_label(i)}</span> })}
                     {lines.into_iter().map(|l| view! { <code>{l}</code> }).collect_view()}
                     <div class="problems">
@@ -308,8 +315,9 @@ fn OtherChangesRow(
 fn AddFieldMenu(form: ExperimentFormState) -> impl IntoView {
     let base = expect_context::<PlanFormState>().draft;
     let unused_fields = Memo::new(move |_| {
-        form.draft
-            .with(|d| d.as_ref().map(|d| base.with(|b| d.unselected_fields(b))).unwrap_or_default())
+        form.draft.with(|d| {
+            d.as_ref().map(|d| base.with(|b| d.fields_without_row(b))).unwrap_or_default()
+        })
     });
     let select = NodeRef::<leptos::html::Select>::new();
     let add = move |_| {
@@ -319,7 +327,7 @@ fn AddFieldMenu(form: ExperimentFormState) -> impl IntoView {
             document::reveal_and_focus("x-add");
             return;
         }
-        form.edit_draft(|d| d.select_field(&path));
+        form.edit_draft(|d| d.add_field_row(&path));
         select.set_value("");
         focus_field(form, &format!("arms.0.{path}"));
     };

@@ -23,7 +23,7 @@ fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCar
 /// Compares the selected runs, or combines the selected experiments. Disabled if both kinds are
 /// selected.
 #[component]
-pub(super) fn CompareButton() -> impl IntoView {
+pub(super) fn CompareOrCombineButton() -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let counts = Memo::new(move |_| {

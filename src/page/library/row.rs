@@ -9,7 +9,7 @@ use crate::page::components::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge
 use crate::page::labels::TagButtons;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
 use fwit_analysis::run::view::RunEndReason;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::library::edit::LibraryEdit;
 use fwit_view_model::library::labels;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
@@ -66,7 +66,7 @@ pub(super) fn LibraryRow(
         let Some(name) = new else { return };
         leptos::task::spawn_local(async move {
             let edit = LibraryEdit { name: Some(name), ..LibraryEdit::default() };
-            notices.ok_or_show_error(library.edit_item(&id, edit).await);
+            notices.ok_or_show_error(library.edit_name_or_labels(&id, edit).await);
         });
     });
     let on_keydown = move |event: leptos::ev::KeyboardEvent| {
@@ -182,7 +182,7 @@ fn RunNameCell(card: Memo<Option<LibraryCard>>) -> impl IntoView {
         </a>
         {badges}
         <TagButtons tags=tags />
-        {line("row-answer", text(|c| c.answer.clone()))}
+        {line("row-answer", text(|c| c.headline.clone()))}
         {line("row-note", text(|c| c.labels.note.clone()))}
     }
 }
@@ -202,7 +202,7 @@ fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
         <td class="when" role="cell">{text(|c| format_start_time(&c.started_at))}</td>
         <td class="name run-plan" role="cell" title=move || plan.get()>{plan}</td>
         <td class="number" role="cell" data-label="per second">
-            {text(|c| if c.measured_s > 0.0 { format_three_digits(c.rate_per_s) } else { "–".into() })}
+            {text(|c| if c.measured_s > 0.0 { format_three_significant_digits(c.rate_per_s) } else { "–".into() })}
         </td>
         <td class="number" role="cell" data-label="p50 ms">{text(|c| format_percentile_ms(c.p50_us))}</td>
         <td class="number" role="cell" data-label="p99 ms">{text(|c| format_percentile_ms(c.p99_us))}</td>

@@ -18,7 +18,7 @@ pub(super) fn LibrarySearchBar(
 ) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     // Typing creates no entries in the browser's history.
-    let set_query = move |text: String| route.replace(Route::Library(text));
+    let set_query = move |text: String| route.replace_route(Route::Library(text));
     let escape = move |event: leptos::ev::KeyboardEvent| {
         if event.key() == "Escape" && !search.with_untracked(String::is_empty) {
             event.prevent_default();
@@ -63,7 +63,7 @@ pub(super) fn NoSearchResults() -> impl IntoView {
         <section class="empty empty-found">
             <h2>"No run matches"</h2>
             <p class="wrap">
-                "None has all of “"{move || route.library_query()}
+                "None has all of “"{move || route.library_search_text()}
                 "”. Words are looked for in names, tags, notes, tools, nodes and plans."
             </p>
             <p>

@@ -8,7 +8,7 @@ use fwit_view_model::library::labels::{self, BrowserStorageInfo};
 
 /// The storage usage, and a button that requests persistent storage.
 #[component]
-pub(super) fn StoragePanel() -> impl IntoView {
+pub(super) fn StorageUsagePanel() -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let state = RwSignal::new(BrowserStorageInfo::default());
     // Refresh the usage whenever the saved runs change.

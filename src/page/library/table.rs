@@ -76,8 +76,9 @@ fn SortableColumnHeader(
 fn SelectAllCheckbox(visible_ids: Memo<Vec<String>>) -> impl IntoView {
     let list = expect_context::<LibraryListState>();
     let all = Memo::new(move |_| {
-        visible_ids
-            .with(|visible_ids| list.selection.with(|choice| choice.select_all_state(visible_ids)))
+        visible_ids.with(|visible_ids| {
+            list.selection.with(|choice| choice.select_all_checkbox_state(visible_ids))
+        })
     });
     let toggle_all = move |_| {
         let select = all.get_untracked() != Some(true);

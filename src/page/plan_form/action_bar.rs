@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::capacity::CapacityPanel;
+use super::capacity::CapacitySearchPanel;
 use super::plan_or_show_problems;
 use crate::browser::files;
 use crate::browser::{document, environment};
@@ -49,7 +49,7 @@ pub fn PlanActionBar(
             d.to_plan().map_or_else(
                 |_| String::new(),
                 |plan| {
-                    let duration_text = simulated::describe_simulation_duration(&plan);
+                    let duration_text = simulated::describe_simulation_wall_time(&plan);
                     let duration_text =
                         duration_text.map(|t| format!(" Takes {t}.")).unwrap_or_default();
                     let requirements =
@@ -109,7 +109,7 @@ pub fn PlanActionBar(
     let is_trial_running = Memo::new(move |_| engine.trial.get() == TrialState::Running);
     let run_trial = move |_| {
         if let Some(plan) = plan_or_show_problems(form) {
-            engine.run_trial(&plan, form.entered_api_key());
+            engine.run_protocol_trial(&plan, form.entered_api_key());
             request_animation_frame(|| document::reveal_and_focus("trial"));
         }
     };
@@ -145,7 +145,7 @@ pub fn PlanActionBar(
     view! {
         {move || preflight_warning.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
         <p class="hint" id="speed" tabindex="-1" aria-live="polite">{speed}</p>
-        <CapacityPanel open=capacity />
+        <CapacitySearchPanel open=capacity />
         <div class="actions">
             {children()}
             <p class="actions-sentence">{description}</p>

@@ -7,7 +7,7 @@ use super::plan_or_show_problems;
 use crate::browser::document;
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, ManualLink};
-use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState, RunMode};
+use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState, RunStartOptions};
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
@@ -35,7 +35,7 @@ fn prepare_capacity_search(
 
 /// Shown after its button was pressed. No requests are sent before *Start the search*.
 #[component]
-pub fn CapacityPanel(open: RwSignal<bool>) -> impl IntoView {
+pub fn CapacitySearchPanel(open: RwSignal<bool>) -> impl IntoView {
     let (form, engine) = (expect_context::<PlanFormState>(), expect_context::<EngineClient>());
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let (limit, max_rate) =
@@ -59,8 +59,9 @@ pub fn CapacityPanel(open: RwSignal<bool>) -> impl IntoView {
         let started =
             prepare_capacity_search(limit.get_untracked(), &max_rate.get_untracked(), plan)
                 .and_then(|(settings, plan)| {
-                    let mode = RunMode { capacity: Some(settings), ..RunMode::default() };
-                    actions.start_run_in_mode(mode, plan, form.entered_api_key(), None, false)
+                    let mode =
+                        RunStartOptions { capacity: Some(settings), ..RunStartOptions::default() };
+                    actions.start_run_with_options(mode, plan, form.entered_api_key(), None, false)
                 });
         notices.ok_or_show_error(started);
     };

@@ -50,8 +50,8 @@ pub fn ConnectionCheckReport() -> impl IntoView {
     }
 }
 
-fn badge_tone_for_grade(grade: FindingSeverity) -> BadgeTone {
-    match grade {
+fn badge_tone_for_severity(severity: FindingSeverity) -> BadgeTone {
+    match severity {
         FindingSeverity::Good => BadgeTone::Good,
         FindingSeverity::Limited => BadgeTone::Warn,
         FindingSeverity::Bad => BadgeTone::Bad,
@@ -133,27 +133,27 @@ fn render_node_check(check: NodeConnectionCheck) -> impl IntoView {
     }
 }
 
-fn render_address_check(label: String, facts: AddressProbeResult) -> impl IntoView {
+fn render_address_check(label: String, probe: AddressProbeResult) -> impl IntoView {
     let mut details = Vec::new();
-    details.extend(facts.role.clone());
-    details.extend((!facts.http_version.is_empty()).then(|| facts.http_version.clone()));
-    details.extend(facts.round_trip_us.map(|us| format!("round trip {}", Micros(us))));
-    let findings = facts.findings();
+    details.extend(probe.role.clone());
+    details.extend((!probe.http_version.is_empty()).then(|| probe.http_version.clone()));
+    details.extend(probe.round_trip_us.map(|us| format!("round trip {}", Micros(us))));
+    let findings = probe.findings();
     let advice: Vec<_> =
         findings.iter().map(|f| f.advice.clone()).filter(|a| !a.is_empty()).collect();
     view! {
         <div class="check-address">
             <strong>{label}</strong>
-            <code>{facts.url}</code>
+            <code>{probe.url}</code>
             <span class="check-facts">{details.join(" · ")}</span>
             <span class="badges">
                 {findings
                     .into_iter()
-                    .map(|f| view! { <Badge text=f.what tone=badge_tone_for_grade(f.grade) /> })
+                    .map(|f| view! { <Badge text=f.subject tone=badge_tone_for_severity(f.grade) /> })
                     .collect_view()}
             </span>
             {advice.into_iter().map(|a| view! { <p class="advice">{a}</p> }).collect_view()}
-            {facts.failure.map(|f| view! { <p class="hint">"The browser says: "{f}</p> })}
+            {probe.failure.map(|f| view! { <p class="hint">"The browser says: "{f}</p> })}
         </div>
     }
 }

@@ -17,7 +17,7 @@ pub fn FormErrorSummary(
 ) -> impl IntoView {
     let is_visible = move || form.submit_attempted.get() && form.problems.with(|p| !p.is_empty());
     view! {
-        <div id=form.field_id("") tabindex="-1" class="problems-box" role="alert">
+        <div id=form.field_dom_id("") tabindex="-1" class="problems-box" role="alert">
             <Show when=is_visible>
                 <h2>{title}</h2>
                 <ul>

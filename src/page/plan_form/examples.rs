@@ -4,7 +4,7 @@
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
-use crate::page::state::{NoticeQueue, RunMode};
+use crate::page::state::{NoticeQueue, RunStartOptions};
 use fwit_analysis::experiment::{Experiment, stickiness_experiment};
 use fwit_engine::load::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
 use fwit_plan::plan::{Plan, preset_plan};
@@ -40,7 +40,13 @@ fn start_example_capacity_search(actions: PageActions, plan: Plan) -> Result<(),
     };
     let (plan, search) = question.prepare_search(plan)?;
     let capacity = Some(CapacityOptions { at_most: Some(search.max_rate()), ..question });
-    actions.start_run_in_mode(RunMode { capacity, ..RunMode::default() }, plan, None, None, false)
+    actions.start_run_with_options(
+        RunStartOptions { capacity, ..RunStartOptions::default() },
+        plan,
+        None,
+        None,
+        false,
+    )
 }
 
 #[component]

@@ -9,7 +9,7 @@ use crate::browser::document;
 use crate::page::components::Icon;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
 use futures_channel::oneshot;
-use fwit_page_forms::address_messages::{describe_address_search, summarize_connections};
+use fwit_page_forms::address_messages::{describe_address_search, summarize_connection_count};
 use fwit_page_forms::extra_addresses::AddressSearchTrigger;
 use fwit_plan::plan::PlanDraft;
 use fwit_view_model::page::plan_form::is_loopback_host;
@@ -24,10 +24,10 @@ fn find_extra_addresses(
     engine: EngineClient,
     trigger: AddressSearchTrigger,
 ) -> impl Future {
-    form.resize_extra_addresses();
+    form.adjust_extra_address_count();
     let (done, is_done) = oneshot::channel();
     // Without a search, `done` is dropped, which also completes the future.
-    if let Some(probe_plan) = untrack(|| form.address_search_plan(trigger)) {
+    if let Some(probe_plan) = untrack(|| form.plan_for_address_search(trigger)) {
         let key = form.entered_api_key().filter(|_| trigger == AddressSearchTrigger::UserRequest);
         let on_probed = move |checks: &[_]| {
             form.add_found_addresses(trigger, checks);
@@ -79,11 +79,11 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
     // Everything that the extra addresses depend on. A change restarts the debounce timer.
     let inputs = Memo::new(move |_| {
         let probe_plan =
-            form.address_search_plan(AddressSearchTrigger::AddressEntered).map(|p| p.cluster);
+            form.plan_for_address_search(AddressSearchTrigger::AddressEntered).map(|p| p.cluster);
         let needed = form
             .draft
             .with(|d| d.to_plan().ok())
-            .map(|p| fwit_engine::cluster::addresses::addresses_needed_per_node(&p));
+            .map(|p| fwit_engine::cluster::addresses::extra_addresses_per_node(&p));
         (probe_plan, needed, form.may_probe.get(), engine.status.with(EngineStatus::is_busy))
     });
     Effect::new(move |_| {
@@ -96,7 +96,7 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
             if may_probe && is_loopback_host(&document::page_host()) {
                 drop(find_extra_addresses(form, engine, AddressSearchTrigger::AddressEntered));
             } else {
-                form.resize_extra_addresses();
+                form.adjust_extra_address_count();
             }
         };
         timer.set_value(set_timeout_with_handle(on_debounced, PROBE_DEBOUNCE).ok());
@@ -108,8 +108,9 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
 #[component]
 pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
-    let can_add =
-        Memo::new(move |_| form.address_search_plan(AddressSearchTrigger::UserRequest).is_some());
+    let can_add = Memo::new(move |_| {
+        form.plan_for_address_search(AddressSearchTrigger::UserRequest).is_some()
+    });
     let can_remove = Memo::new(move |_| {
         form.draft
             .with(|d| d.nodes.iter().any(|n| n.extra_addresses.split_whitespace().count() > 1))
@@ -147,7 +148,7 @@ pub fn ExtraAddressNotes(form: PlanFormState) -> impl IntoView {
     let notes = Memo::new(move |_| {
         let plan = form.draft.with(PlanDraft::to_plan).ok()?;
         form.address_cache.with(|cache| {
-            Some((describe_address_search(&plan, cache), summarize_connections(&plan, cache)?))
+            Some((describe_address_search(&plan, cache), summarize_connection_count(&plan, cache)?))
         })
     });
     view! {

@@ -6,16 +6,16 @@ use crate::page::state::FormValidation;
 
 /// A field's DOM id and validation messages.
 #[derive(Clone, Copy)]
-struct FieldState {
+struct FieldIdAndErrors {
     id: Memo<String>,
     messages: Memo<Vec<String>>,
 }
 
-impl FieldState {
-    fn new(form: FormValidation, field: Signal<String>) -> FieldState {
-        FieldState {
-            id: Memo::new(move |_| form.field_id(&field.get())),
-            messages: Memo::new(move |_| form.visible_messages(&field.get())),
+impl FieldIdAndErrors {
+    fn new(form: FormValidation, field: Signal<String>) -> FieldIdAndErrors {
+        FieldIdAndErrors {
+            id: Memo::new(move |_| form.field_dom_id(&field.get())),
+            messages: Memo::new(move |_| form.visible_problem_messages(&field.get())),
         }
     }
 
@@ -38,7 +38,7 @@ impl FieldState {
 
 /// A field's validation messages, shown below it.
 #[component]
-fn FieldErrors(parts: FieldState) -> impl IntoView {
+fn FieldErrors(parts: FieldIdAndErrors) -> impl IntoView {
     view! {
         <div id=move || format!("{}-problem", parts.id.get()) class="problems">
             {move || parts.messages.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
@@ -87,7 +87,7 @@ pub fn TextField(
     #[prop(default = "field")]
     class: &'static str,
 ) -> impl IntoView {
-    let parts = FieldState::new(form, field);
+    let parts = FieldIdAndErrors::new(form, field);
     let has_hint = !hint.is_empty();
     view! {
         <div class=class class:field-wrong=move || parts.aria_invalid().is_some()>
@@ -115,7 +115,7 @@ pub fn TextField(
 }
 
 /// Renders a field's hint, which screen readers read with the field.
-fn render_field_hint(parts: FieldState, hint: impl IntoView) -> impl IntoView {
+fn render_field_hint(parts: FieldIdAndErrors, hint: impl IntoView) -> impl IntoView {
     view! {
         <p class="hint" id=move || format!("{}-hint", parts.id.get())>
             {hint}
@@ -141,7 +141,7 @@ pub fn SelectField(
     #[prop(into)] value: Signal<String>,
     #[prop(into)] set: Callback<String>,
 ) -> impl IntoView {
-    let parts = FieldState::new(form, field);
+    let parts = FieldIdAndErrors::new(form, field);
     let options = move || {
         let options = options.get().into_iter();
         options
@@ -185,7 +185,7 @@ pub fn TextAreaField(
     #[prop(into)] set: Callback<String>,
     #[prop(optional)] hint: &'static str,
 ) -> impl IntoView {
-    let parts = FieldState::new(form, field);
+    let parts = FieldIdAndErrors::new(form, field);
     let has_hint = !hint.is_empty();
     view! {
         <div class="field field-wide" class:field-wrong=move || parts.aria_invalid().is_some()>

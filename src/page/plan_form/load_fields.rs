@@ -10,14 +10,14 @@ use fwit_plan::plan::{
     SECTION_LOAD_MODEL, fields_in_section,
 };
 use fwit_view_model::page::plan_form::{
-    DISABLE_STICKINESS_FIELD, control_id, input_mode, is_preset,
+    DISABLE_STICKINESS_FIELD, control_id, input_mode, matches_preset,
 };
 
 /// Renders the fields of a section in the order of [`fields_in_section`], followed by its switches.
-fn render_section_fields(form: PlanFormState, group: &'static str) -> impl IntoView {
+fn render_section_fields(form: PlanFormState, section: &'static str) -> impl IntoView {
     let model = Memo::new(move |_| form.draft.with(|d| d.load_model().to_string()));
     move || {
-        let (switches, others): (Vec<_>, Vec<_>) = fields_in_section(group, &model.get())
+        let (switches, others): (Vec<_>, Vec<_>) = fields_in_section(section, &model.get())
             .filter(|field| field.path != DISABLE_STICKINESS_FIELD)
             .partition(|field| field.kind == PlanFieldKind::Switch);
         view! {
@@ -127,7 +127,7 @@ fn PresetButtons(form: PlanFormState) -> impl IntoView {
             <legend>"Preset"</legend>
             {PLAN_PRESETS
                 .map(|preset| {
-                    let on = Memo::new(move |_| form.draft.with(|d| is_preset(d, preset.name)));
+                    let on = Memo::new(move |_| form.draft.with(|d| matches_preset(d, preset.name)));
                     view! {
                         <button
                             type="button"
@@ -223,7 +223,7 @@ fn OperationMixFields(form: PlanFormState) -> impl IntoView {
     let set_all_weights = move |weight: &'static str| {
         form.edit_draft(|d| d.mix.iter_mut().for_each(|(_, w)| *w = weight.to_string()));
     };
-    let mix_errors = Memo::new(move |_| form.validation.visible_messages("mix"));
+    let mix_errors = Memo::new(move |_| form.validation.visible_problem_messages("mix"));
     view! {
         <fieldset id="f-mix" tabindex="-1">
             <legend>"Mix"</legend>

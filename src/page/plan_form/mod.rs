@@ -33,8 +33,8 @@ use self::connection_check::ConnectionCheckReport;
 use self::load_fields::{EssentialLoadFields, MoreSettings};
 use self::nodes::ClusterSection;
 use self::start::RunStarter;
-use self::start_prompt::StartPrompt;
-use self::trial::TrialReport;
+use self::start_prompt::UnavailableNodesPrompt;
+use self::trial::ProtocolTrialReport;
 use super::published::SampleResultLinks;
 use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
@@ -45,7 +45,7 @@ use fwit_view_model::page::route::PlanPrefill;
 #[component]
 pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     let (form, notices) = (expect_context::<PlanFormState>(), expect_context::<NoticeQueue>());
-    form.apply_prefill(&prefill, notices);
+    form.apply_url_prefill(&prefill, notices);
     let engine = expect_context::<EngineClient>();
     extra_addresses::auto_find_extra_addresses(form, engine);
     node_status::auto_probe_nodes(form, engine);
@@ -89,11 +89,11 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
                 <examples::ExamplesPanel />
             </div>
             <ConnectionCheckReport />
-            <TrialReport />
+            <ProtocolTrialReport />
             <EssentialLoadFields form />
             <MoreSettings form />
             <PlanActionBar>
-                <StartPrompt prompt=starter.prompt choose />
+                <UnavailableNodesPrompt prompt=starter.prompt choose />
             </PlanActionBar>
         </form>
     }

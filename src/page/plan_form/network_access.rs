@@ -10,7 +10,7 @@ use leptos::prelude::*;
 use crate::browser::{document, fetch, permissions};
 use crate::page::state::{NoticeQueue, PlanFormState};
 use fwit_page_forms::reachability::{
-    IpAddressSpace, PermissionState, ReachabilityReport, check_reachability,
+    BrowserPermissionState, IpAddressSpace, ReachabilityReport, check_reachability,
 };
 use fwit_plan::plan::{BaseUrl, PlanDraft};
 
@@ -20,15 +20,15 @@ const PERMISSION_PROBE_TIMEOUT_MS: u32 = 30_000;
 /// The browser's permissions for access to this machine and to the local network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct NetworkPermissions {
-    loopback: Option<PermissionState>,
-    local: Option<PermissionState>,
+    loopback: Option<BrowserPermissionState>,
+    local: Option<BrowserPermissionState>,
 }
 
 async fn query_network_permissions() -> NetworkPermissions {
     let state_of = async |space: IpAddressSpace| {
-        permissions::permission_state(space.permission_names())
+        permissions::first_supported_permission_state(space.browser_permission_names())
             .await
-            .map(|state| PermissionState::from_browser_state(&state))
+            .map(|state| BrowserPermissionState::from_browser_state(&state))
     };
     NetworkPermissions {
         loopback: state_of(IpAddressSpace::Loopback).await,
@@ -105,6 +105,6 @@ pub async fn ensure_network_access(form: PlanFormState, notices: NoticeQueue) ->
 
 /// Assumes that the browser would ask for each permission.
 const ALL_PERMISSIONS_PROMPT: NetworkPermissions = NetworkPermissions {
-    loopback: Some(PermissionState::Prompt),
-    local: Some(PermissionState::Prompt),
+    loopback: Some(BrowserPermissionState::Prompt),
+    local: Some(BrowserPermissionState::Prompt),
 };

@@ -21,7 +21,7 @@ use fwit_worker_protocol::IdentifyNode;
 pub fn probe_nodes(
     form: PlanFormState,
     engine: EngineClient,
-    key: Option<String>,
+    api_key: Option<String>,
     should_probe: fn(Option<NodeProbeState>) -> bool,
 ) -> impl Future {
     let mut completions = Vec::new();
@@ -33,7 +33,7 @@ pub fn probe_nodes(
     // Each probe's plan has one node, but the faults may name the others.
     plan.chaos.clear();
     for node in std::mem::take(&mut plan.cluster.nodes) {
-        let (url, with_key) = (node.url.clone(), key.is_some());
+        let (url, with_key) = (node.url.clone(), api_key.is_some());
         if !should_probe(form.node_statuses.read_untracked().probe_state(&url)) {
             continue;
         }
@@ -42,7 +42,10 @@ pub fn probe_nodes(
         let (done, is_done) = oneshot::channel();
         completions.push(is_done);
         engine.send_request(
-            IdentifyNode { plan_json: serialization::plan_to_json(&plan), api_key: key.clone() },
+            IdentifyNode {
+                plan_json: serialization::plan_to_json(&plan),
+                api_key: api_key.clone(),
+            },
             move |reply| {
                 let facts = reply.ok().and_then(|mut nodes| nodes.pop()?.addresses.pop());
                 form.node_statuses.write().record_result(

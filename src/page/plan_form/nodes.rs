@@ -18,9 +18,9 @@ use fwit_page_forms::extra_addresses::{
 };
 use fwit_page_forms::node_list::format_node_list;
 use fwit_plan::plan::{NodeDraft, PlanDraft, SIM_PRESETS};
-use fwit_plan::secret::api_key_problem;
+use fwit_plan::secret::invalid_api_key_message;
 use fwit_view_model::document::Block;
-use fwit_view_model::page::plan_form::simulated_preset;
+use fwit_view_model::page::plan_form::simulated_cluster_preset_name;
 
 /// The cluster: the user's own, or a simulated one.
 #[component]
@@ -38,7 +38,7 @@ pub fn ClusterSection(form: PlanFormState) -> impl IntoView {
                         if value {
                             form.apply_simulation_preset(SIM_PRESETS[0].name, notices);
                         } else {
-                            form.use_own_cluster();
+                            form.restore_own_cluster();
                         }
                     }
                 />
@@ -71,7 +71,7 @@ pub fn ClusterSection(form: PlanFormState) -> impl IntoView {
 #[component]
 fn SimulatedClusterFields(form: PlanFormState) -> impl IntoView {
     let notices = expect_context::<NoticeQueue>();
-    let preset = Memo::new(move |_| form.draft.with(simulated_preset));
+    let preset = Memo::new(move |_| form.draft.with(simulated_cluster_preset_name));
     let about = move || {
         let known = SIM_PRESETS.iter().find(|p| Some(p.name) == preset.get());
         known.map_or("Parameters of its own.", |p| p.description)
@@ -206,7 +206,7 @@ fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoV
 #[component]
 fn NodeStatusList(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoView {
     let lines =
-        move || vec![Block::Nodes(form.node_statuses.read().status_lines(&form.draft.read()))];
+        move || vec![Block::Nodes(form.node_statuses.read().node_status_rows(&form.draft.read()))];
     view! { <div class="node-states" class:outdated=typing aria-live="polite">{render_plain_blocks(lines)}</div> }
 }
 
@@ -217,7 +217,8 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
         drop(node_status::probe_nodes(form, engine, form.entered_api_key(), |_| true));
         drop(find_addresses_on_request(form, engine));
     };
-    let key_error = Memo::new(move |_| form.api_key.with(|key| api_key_problem(key.trim())));
+    let key_error =
+        Memo::new(move |_| form.api_key.with(|key| invalid_api_key_message(key.trim())));
     view! {
         <div class="field field-key" class:field-wrong=move || key_error.with(Option::is_some)>
             <label for="f-api-key">"API key"</label>
@@ -288,7 +289,7 @@ fn NodeRow(form: PlanFormState, row: u32) -> impl IntoView {
     };
     let has_address_errors = Memo::new(move |_| {
         let field = path("lanes").get();
-        !form.validation.visible_messages(&field).is_empty()
+        !form.validation.visible_problem_messages(&field).is_empty()
     });
     let add = move |kind| {
         let count = form.draft.with_untracked(address_count_to_add);

@@ -57,7 +57,7 @@ impl RunStarter {
         }
         self.is_preparing.set_value(true);
         leptos::task::spawn_local(async move {
-            let may_start = self.prepare_nodes().await;
+            let may_start = self.check_access_and_probe_nodes().await;
             // The value can't be set if the user has left the form in the meantime.
             let is_form_shown = self.is_preparing.try_set_value(false).is_none();
             if may_start && is_form_shown {
@@ -68,7 +68,7 @@ impl RunStarter {
 
     /// Finds extra addresses and the nodes' status. Returns `false` if the browser blocks the
     /// nodes.
-    async fn prepare_nodes(self) -> bool {
+    async fn check_access_and_probe_nodes(self) -> bool {
         let RunStarter { form, engine, notices, .. } = self;
         if !network_access::ensure_network_access(form, notices).await {
             return false;

@@ -47,7 +47,10 @@ impl StartPromptState {
 
 /// Renders the prompt while it is open.
 #[component]
-pub fn StartPrompt(prompt: StartPromptState, choose: Callback<StartPromptChoice>) -> impl IntoView {
+pub fn UnavailableNodesPrompt(
+    prompt: StartPromptState,
+    choose: Callback<StartPromptChoice>,
+) -> impl IntoView {
     let close = move |choice: Option<StartPromptChoice>| {
         prompt.unavailable.set(None);
         choice.into_iter().for_each(|choice| choose.run(choice));

@@ -5,13 +5,13 @@ use leptos::prelude::*;
 
 use crate::page::components::{Badge, BadgeTone};
 use crate::page::state::{EngineClient, PlanFormState, TrialState};
-use fwit_engine::diagnostics::trial::TrialStep;
+use fwit_engine::diagnostics::trial::TrialRequestResult;
 use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 
 /// The report. Empty until the user starts a trial.
 #[component]
-pub fn TrialReport() -> impl IntoView {
+pub fn ProtocolTrialReport() -> impl IntoView {
     let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
     // Ignore the extra addresses, because a search may add them while the trial is running.
     let trial_inputs = Memo::new(move |_| {
@@ -46,7 +46,7 @@ pub fn TrialReport() -> impl IntoView {
     }
 }
 
-fn render_trial_report(steps: Vec<TrialStep>) -> impl IntoView {
+fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
     let failed = steps.iter().filter(|s| s.is_error).count();
     let not_found = steps.iter().filter(|s| s.status == 404).count();
     let count = steps.len();
@@ -67,13 +67,13 @@ fn render_trial_report(steps: Vec<TrialStep>) -> impl IntoView {
     }
 }
 
-fn render_trial_step(step: TrialStep) -> impl IntoView {
+fn render_trial_step(step: TrialRequestResult) -> impl IntoView {
     let tone = if step.is_error { BadgeTone::Bad } else { BadgeTone::Good };
     let status = if step.status == 0 { String::new() } else { format!("HTTP {} · ", step.status) };
     let needs_preflight = !step.preflight_reasons.is_empty();
     let lines: Vec<(&str, String)> = [
         ("sent", step.body),
-        ("answer", step.answer),
+        ("answer", step.response),
         ("value", step.value.unwrap_or_default()),
         ("version", step.version.unwrap_or_default()),
         ("permission", step.preflight_reasons.join(", ")),

@@ -9,7 +9,7 @@ use super::header::sticky_experiment_click_handler;
 use super::small_multiples::SmallMultiplesPanel;
 use crate::browser::{files, prefs};
 use crate::page::actions::PageActions;
-use crate::page::components::{Icon, ManualLink, MeasureSwitch};
+use crate::page::components::{Icon, LatencyMeasureSwitch, ManualLink};
 use crate::page::plan_form::find_addresses_on_request;
 use crate::page::selection::SelectionPanel;
 use crate::page::state::{
@@ -41,7 +41,7 @@ pub fn render_control(
     control: PageControl,
     run: Arc<OpenedRun>,
     filters: ResultFilters,
-    viewer: RwSignal<String>,
+    trace_viewer_url: RwSignal<String>,
 ) -> AnyView {
     let view = &run.view;
     match control {
@@ -49,7 +49,7 @@ pub fn render_control(
             .ok()
             .map(|plan| view! { <NearReadsExperimentButton plan /> })
             .into_any(),
-        PageControl::Remedies => render_remedies(view),
+        PageControl::Remedies => render_warning_remedies(view),
         PageControl::ImporterChoice => {
             let interpretations = view.file.source.as_ref().map(|source| source.readings.clone());
             view! { <ReimportButtons id=view.file.id.clone() interpretations=interpretations.unwrap_or_default() /> }
@@ -57,34 +57,43 @@ pub fn render_control(
         }
         PageControl::Measure => {
             let measures = available_measures(&[&view.total]);
-            view! { <MeasureSwitch measure=filters.measure measures /> }.into_any()
+            view! { <LatencyMeasureSwitch measure=filters.measure measures /> }.into_any()
         }
         PageControl::Selection => view! { <SelectionPanel run filters /> }.into_any(),
         PageControl::Clients => view! { <SelectedClientsPanel run filters /> }.into_any(),
         PageControl::SmallMultiples => view! { <SmallMultiplesPanel run filters /> }.into_any(),
-        PageControl::TraceViewer => view! { <TraceViewerField viewer /> }.into_any(),
+        PageControl::TraceViewer => {
+            view! { <TraceViewerField viewer=trace_viewer_url /> }.into_any()
+        }
         PageControl::Contradiction(i) => save_contradiction_button(view, i).into_any(),
         PageControl::MorePairs | PageControl::PairOperations | PageControl::Load => ().into_any(),
     }
 }
 
-fn render_remedies(run: &RunView) -> AnyView {
+fn render_warning_remedies(run: &RunView) -> AnyView {
     // Fewer clients don't help if the nodes fail.
     let is_limited =
         !run.file.health.limits.is_empty() && run.total.error_share() <= MAX_ERROR_SHARE_FOR_ADVICE;
     let plan = validate_plan(&run.file.plan)
         .ok()
-        .filter(|_| is_limited && run.has_browser() && run.file.browsers.is_empty());
+        .filter(|_| is_limited && run.is_browser_run() && run.file.browsers.is_empty());
     view! {
         <ManualLink page="warnings.html" text="What each warning means, and what to do" />
-        {plan.map(|plan| view! { <RerunButtons plan /> })}
+        {plan.map(|plan| view! { <AdjustAndRerunButtons plan /> })}
     }
     .into_any()
 }
 
-fn save_contradiction_button(run: &RunView, i: usize) -> Option<AnyView> {
+fn save_contradiction_button(run: &RunView, contradiction_index: usize) -> Option<AnyView> {
     let notices = expect_context::<NoticeQueue>();
-    let found = run.file.verification.as_ref()?.linearizable.as_ref()?.contradictions.get(i)?;
+    let found = run
+        .file
+        .verification
+        .as_ref()?
+        .linearizable
+        .as_ref()?
+        .contradictions
+        .get(contradiction_index)?;
     let (name, json) =
         (format!("contradiction-{}.json", found.key), fwit_plan::json::to_pretty_string(found));
     let save = move |_| {
@@ -111,7 +120,7 @@ fn NearReadsExperimentButton(plan: fwit_plan::plan::Plan) -> impl IntoView {
 
 /// Buttons that change the plan and run it again, for when the browser could not keep up.
 #[component]
-fn RerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
+fn AdjustAndRerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
     let (engine, notices) = (expect_context::<EngineClient>(), expect_context::<NoticeQueue>());
     let plan = StoredValue::new(plan);

@@ -14,7 +14,7 @@ use crate::page::labels::TagsAndNoteLine;
 use crate::page::sections::render_byline;
 use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
-    RunMode, navigate_to,
+    RunStartOptions, navigate_to,
 };
 use fwit_analysis::experiment::ExperimentTemplate;
 use fwit_engine::load::capacity::CapacityOptions;
@@ -67,7 +67,7 @@ fn RecoveredRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let id = run.view.file.id.clone();
     let stored_id = StoredValue::new(id.clone());
-    let expiry = Memo::new(move |_| library.expiry_time(&id));
+    let expiry = Memo::new(move |_| library.recovered_run_expiry(&id));
     let keep = move |_| {
         let id = stored_id.get_value();
         leptos::task::spawn_local(async move {
@@ -241,8 +241,9 @@ pub(super) fn RunActionButtons(
         let run_again = move |_| {
             if engine.was_run_in_this_tab(&run_id) {
                 form.fill_from_plan(&plan);
-                let mode = RunMode { capacity: capacity.clone(), ..RunMode::default() };
-                notices.ok_or_show_error(actions.start_run_in_mode(
+                let mode =
+                    RunStartOptions { capacity: capacity.clone(), ..RunStartOptions::default() };
+                notices.ok_or_show_error(actions.start_run_with_options(
                     mode,
                     plan.clone(),
                     form.entered_api_key(),

@@ -94,13 +94,14 @@ fn SmallMultiplesCharts(drawn: SmallMultiples, filters: ResultFilters) -> impl I
             </li>
         }
     };
-    let mut shown = drawn.charts;
-    let rest = StoredValue::new(shown.split_off(shown.len().min(MAX_EXPANDED_CHARTS)));
+    let mut expanded_charts = drawn.charts;
+    let rest =
+        StoredValue::new(expanded_charts.split_off(expanded_charts.len().min(MAX_EXPANDED_CHARTS)));
     let more = rest.with_value(Vec::len);
     let open = RwSignal::new(false);
     view! {
         <ul class="chart-legend">{legend_entries.into_iter().map(key).collect_view()}</ul>
-        <ChartGrid charts=shown filters />
+        <ChartGrid charts=expanded_charts filters />
         {(more > 0)
             .then(|| {
                 view! {

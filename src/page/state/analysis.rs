@@ -13,7 +13,7 @@ use gloo_timers::future::TimeoutFuture;
 use super::item::LibraryItem;
 use crate::browser::worker_link::WorkerLink;
 use crate::browser::worker_module;
-use fwit_analysis::run::intervals::RunIntervals;
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::OperationAliases;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::Measure;
@@ -30,7 +30,7 @@ pub enum ComparisonUpdate {
     /// The completed fraction, from 0 to 1.
     Progress(f64),
     /// The intervals so far, and whether they are complete.
-    Intervals(Arc<RunIntervals>, bool),
+    Intervals(Arc<ComparisonIntervals>, bool),
     /// The comparison failed, for this reason.
     Failed(String),
 }
@@ -43,24 +43,24 @@ struct ActiveComparison {
 }
 
 /// A handle to a comparison in progress. Dropping it cancels the comparison and stops the updates.
-pub struct PendingComparison {
-    client: AnalysisClient,
+pub struct ComparisonHandle {
+    client: AnalysisWorkerClient,
     request: u32,
 }
 
-impl Drop for PendingComparison {
+impl Drop for ComparisonHandle {
     fn drop(&mut self) {
         self.client.cancel_comparison(self.request);
     }
 }
 
 #[derive(Clone, Default)]
-pub struct AnalysisClient {
-    inner: Rc<RefCell<AnalysisClientInner>>,
+pub struct AnalysisWorkerClient {
+    inner: Rc<RefCell<AnalysisWorkerClientInner>>,
 }
 
 #[derive(Default)]
-struct AnalysisClientInner {
+struct AnalysisWorkerClientInner {
     link: Option<WorkerLink>,
     comparisons: Vec<ActiveComparison>,
     /// The runs whose files the worker has cached.
@@ -69,7 +69,7 @@ struct AnalysisClientInner {
     last_request_id: u32,
 }
 
-impl AnalysisClient {
+impl AnalysisWorkerClient {
     /// Reads a run's or an experiment's file.
     pub async fn open_file(&self, bytes: Vec<u8>) -> Result<LibraryItem, String> {
         match try_open_on_main_thread(&bytes) {
@@ -118,11 +118,12 @@ impl AnalysisClient {
     pub async fn rename_paired_operations(
         &self,
         run: &OpenedRun,
-        pairs: OperationAliases,
+        aliases: OperationAliases,
     ) -> Result<Arc<OpenedRun>, String> {
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
-        let result = self.send_request(RenameOperations { run: key.clone(), json, pairs }).await;
+        let result =
+            self.send_request(RenameOperations { run: key.clone(), json, pairs: aliases }).await;
         self.invalidate_cache_on_error(&key, result).map(Arc::from)
     }
 
@@ -169,7 +170,7 @@ impl AnalysisClient {
                     client.send_uncached_runs(request, indexes);
                 }
                 Ok(FromWorker::ComparisonProgress { request, fraction_done: done }) => {
-                    client.notify_listener(request, ComparisonUpdate::Progress(done));
+                    client.notify_comparison_listener(request, ComparisonUpdate::Progress(done));
                 }
                 Ok(FromWorker::ComparisonResult { request, result, is_final }) => {
                     let update = match result {
@@ -178,7 +179,7 @@ impl AnalysisClient {
                         }
                         Err(error) => ComparisonUpdate::Failed(error),
                     };
-                    client.notify_listener(request, update);
+                    client.notify_comparison_listener(request, update);
                 }
                 Ok(_) => {}
                 Err(error) => client.handle_worker_death(&error.to_string()),
@@ -201,7 +202,7 @@ impl AnalysisClient {
         runs: Vec<Arc<OpenedRun>>,
         measure: Measure,
         on_update: impl Fn(ComparisonUpdate) + 'static,
-    ) -> Result<PendingComparison, String> {
+    ) -> Result<ComparisonHandle, String> {
         self.ensure_worker_started()?;
         let request = {
             let mut inner = self.inner.borrow_mut();
@@ -213,7 +214,7 @@ impl AnalysisClient {
         self.inner.borrow_mut().comparisons.push(comparison);
         self.send_message(ToWorker::CompareRuns { request, measure, runs: keys })
             .inspect_err(|_| self.cancel_comparison(request))?;
-        Ok(PendingComparison { client: self.clone(), request })
+        Ok(ComparisonHandle { client: self.clone(), request })
     }
 
     /// Sends the runs that the worker has not cached.
@@ -235,18 +236,18 @@ impl AnalysisClient {
                 if let Err(error) =
                     client.send_message(ToWorker::ProvideRun { request, index, json })
                 {
-                    client.notify_listener(request, ComparisonUpdate::Failed(error));
+                    client.notify_comparison_listener(request, ComparisonUpdate::Failed(error));
                 }
             }
         });
     }
 
     /// Returns a no-op handle, for a comparison that is already complete.
-    pub fn completed_handle(&self) -> PendingComparison {
-        PendingComparison { client: self.clone(), request: 0 }
+    pub fn noop_comparison_handle(&self) -> ComparisonHandle {
+        ComparisonHandle { client: self.clone(), request: 0 }
     }
 
-    fn notify_listener(&self, request: u32, update: ComparisonUpdate) {
+    fn notify_comparison_listener(&self, request: u32, update: ComparisonUpdate) {
         let inner = self.inner.borrow();
         let comparison = inner.comparisons.iter().find(|c| c.request == request);
         let on_update = comparison.map(|c| c.on_update.clone());
@@ -295,6 +296,6 @@ pub fn try_open_on_main_thread(bytes: &[u8]) -> Option<OpenedItem> {
     {
         return None;
     }
-    let (file, view) = fwit_analysis::run::open_run(bytes).ok()?;
+    let (file, view) = fwit_analysis::run::read_run_with_view(bytes).ok()?;
     Some(OpenedItem::Run(Box::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view))))
 }

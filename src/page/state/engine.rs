@@ -27,9 +27,9 @@ use crate::browser::page_lifecycle::PageLifecycleWatcher;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::{document, environment};
 use fwit_analysis::experiment::Experiment;
-use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
-use fwit_analysis::run::view::{BrowserCalibration, LiveSnapshot, SecondView};
+use fwit_analysis::run::view::{BrowserCalibration, LiveSnapshot, PerSecondView};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
@@ -71,7 +71,7 @@ impl EngineStatus {
 
 /// How a plan is run: its start time, and whether it is a capacity search.
 #[derive(Clone, Debug, Default)]
-pub struct RunMode {
+pub struct RunStartOptions {
     /// The earliest start of the load, in milliseconds since the Unix epoch.
     pub begin_at_ms: Option<f64>,
     /// Search for the capacity, instead of running the plan as it is.
@@ -115,7 +115,7 @@ pub struct EngineClient {
     /// The latest snapshot.
     pub live: RwSignal<LiveSnapshot>,
     /// The per-second metrics so far.
-    pub history: RwSignal<Vec<SecondView>>,
+    pub history: RwSignal<Vec<PerSecondView>>,
     /// The state of the connection check.
     pub check: RwSignal<ConnectionCheckState>,
     /// The state of the trial, which sends one request of each operation.
@@ -230,11 +230,11 @@ impl EngineClient {
         self,
         plan: Plan,
         api_key: Option<String>,
-        mode: RunMode,
+        mode: RunStartOptions,
         on_checkpoint: CheckpointCallback,
         on_end: RunFinishedCallback,
     ) -> Result<(), String> {
-        let RunMode { begin_at_ms, capacity } = mode;
+        let RunStartOptions { begin_at_ms, capacity } = mode;
         let message = |start: Box<StartRequest>| {
             ToWorker::Start(Box::new(StartRequest { begin_at_ms, capacity, ..*start }))
         };
@@ -256,7 +256,7 @@ impl EngineClient {
     pub fn start_experiment(
         self,
         experiment: &Experiment,
-        periods: Vec<PeriodFile>,
+        periods: Vec<PeriodRecord>,
         api_key: Option<String>,
         on_checkpoint: CheckpointCallback,
         on_end: RunFinishedCallback,
@@ -359,7 +359,10 @@ impl EngineClient {
         let before = self.status.get_untracked();
         self.inner.update_value(|inner| inner.pending_start = Some((before, false)));
         self.status.set(EngineStatus::Starting);
-        document::set_root_data("fwit", Some(EngineStatus::Starting.data_attribute_value()));
+        document::set_root_data_attribute(
+            "fwit",
+            Some(EngineStatus::Starting.data_attribute_value()),
+        );
     }
 
     /// Ends the pending start after the check of other tabs, and restores the previous status.
@@ -386,7 +389,7 @@ impl EngineClient {
         }
         if matches!(self.status.get_untracked(), EngineStatus::Starting | EngineStatus::Running) {
             self.status.set(EngineStatus::Stopping);
-            self.schedule_forced_stop();
+            self.force_stop_if_unresponsive();
             if let Err(error) = self.send_message(ToWorker::Stop) {
                 self.finish_run(Err(error.to_string().into()));
             }
@@ -403,13 +406,13 @@ impl EngineClient {
 
     /// Records that the run with this id has finished, and whether it was saved in the browser's
     /// store.
-    pub fn mark_finished(self, id: &str, is_saved: bool) {
+    pub fn mark_run_finished(self, id: &str, is_saved: bool) {
         if is_saved {
             self.inner.update_value(|inner| inner.unload_guard = None);
         }
         self.inner.update_value(|inner| inner.finished_runs.push(id.to_string()));
         self.status.set(EngineStatus::Done(id.to_string()));
-        self.release_idle_worker();
+        self.release_locks_and_idle_worker();
     }
 
     /// Returns whether this page has executed this run since it was loaded.
@@ -418,10 +421,10 @@ impl EngineClient {
     }
 
     /// Records that the run failed to start or to continue.
-    pub fn mark_failed(self, messages: Vec<String>) {
+    pub fn mark_run_failed(self, messages: Vec<String>) {
         self.inner.update_value(|inner| inner.unload_guard = None);
         self.status.set(EngineStatus::Failed(messages));
-        self.release_idle_worker();
+        self.release_locks_and_idle_worker();
     }
 
     fn ensure_worker_started(self) -> Result<(), WorkerLinkError> {
@@ -538,7 +541,7 @@ impl EngineClient {
 
     /// Releases the run's locks, and terminates the worker if it has no pending requests, because
     /// only that frees its memory. A new worker is started when needed.
-    fn release_idle_worker(self) {
+    fn release_locks_and_idle_worker(self) {
         self.inner.update_value(|inner| inner.locks.clear());
         let has_pending_requests = self
             .inner

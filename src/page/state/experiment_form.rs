@@ -33,11 +33,11 @@ pub struct ExperimentFormState {
 impl ExperimentFormState {
     /// Restores the draft from before a reload, if there is one.
     pub fn new(form: PlanFormState) -> ExperimentFormState {
-        let before = prefs::get_tab_value(DRAFT_STORAGE_KEY);
+        let before = prefs::get_session_value(DRAFT_STORAGE_KEY);
         let before = before.and_then(|text| json::parse_json::<Option<_>>(text.as_bytes()).ok());
         let draft: RwSignal<Option<ExperimentDraft>> = RwSignal::new(before.flatten());
         Effect::new(move |_| {
-            prefs::set_tab_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
+            prefs::set_session_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
         });
         let as_text = RwSignal::new(false);
         let experiment = Memo::new(move |_| {

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use leptos::prelude::*;
 
 use fwit_plan::plan::ValidationProblem;
-use fwit_view_model::page::plan_form::{control_for_field, control_id, problem_messages_for_field};
+use fwit_view_model::page::plan_form::{
+    control_id, control_path_for_field, problem_messages_for_field,
+};
 
 /// A form's validation state. A field's problems are shown once the user has left the field or has
 /// tried to start.
@@ -31,14 +33,14 @@ impl FormValidation {
     }
 
     /// Returns the DOM id of a field's control.
-    pub fn field_id(self, field: &str) -> String {
+    pub fn field_dom_id(self, field: &str) -> String {
         control_id(self.id_prefix, field)
     }
 
     /// Records that the user has left a field, so that its problems are shown.
     pub fn mark_touched(self, field: &str) {
         self.touched.update(|t| {
-            t.insert(control_for_field(field));
+            t.insert(control_path_for_field(field));
         });
     }
 
@@ -54,11 +56,12 @@ impl FormValidation {
     }
 
     pub fn should_show_problems(self, field: &str) -> bool {
-        self.submit_attempted.get() || self.touched.with(|t| t.contains(&control_for_field(field)))
+        self.submit_attempted.get()
+            || self.touched.with(|t| t.contains(&control_path_for_field(field)))
     }
 
     /// Returns the problems to show at a field.
-    pub fn visible_messages(self, field: &str) -> Vec<String> {
+    pub fn visible_problem_messages(self, field: &str) -> Vec<String> {
         if self.should_show_problems(field) {
             self.problems.with(|p| problem_messages_for_field(p, field))
         } else {

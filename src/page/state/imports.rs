@@ -29,7 +29,7 @@ pub struct FileImportProgress {
 }
 
 /// One item of an import, or the reason why a file could not be read.
-pub struct ImportedEntry {
+pub struct ImportItemResult {
     /// The index of its file in the list.
     pub file_index: usize,
     /// The name of the file or archive entry.
@@ -55,14 +55,14 @@ struct ImportQueueInner {
     /// Locked while files are being opened. Later imports wait for it.
     import_lock: Rc<Mutex<()>>,
     /// Files that can be imported with other options, oldest first.
-    ambiguous_files: VecDeque<AmbiguousFile>,
+    ambiguous_files: VecDeque<AmbiguousImportFile>,
 }
 
 const MAX_AMBIGUOUS_FILES: usize = 50;
 
 /// A file that can be imported with other options, and the runs that it produced.
 #[derive(Clone, Debug)]
-pub struct AmbiguousFile {
+pub struct AmbiguousImportFile {
     pub file: InputFile,
     /// The import options that the user has chosen.
     pub import_options: Vec<String>,
@@ -88,7 +88,7 @@ impl ImportQueue {
         });
     }
 
-    pub fn remember_ambiguous_file(self, file: AmbiguousFile) {
+    pub fn remember_ambiguous_file(self, file: AmbiguousImportFile) {
         self.inner.update_value(|inner| {
             inner.ambiguous_files.push_back(file);
             if inner.ambiguous_files.len() > MAX_AMBIGUOUS_FILES {
@@ -99,13 +99,13 @@ impl ImportQueue {
 
     /// Returns the ambiguous file that a run came from, if it was imported since the page was
     /// loaded.
-    pub fn ambiguous_source_file(self, id: &str) -> Option<AmbiguousFile> {
+    pub fn ambiguous_source_file(self, run_id: &str) -> Option<AmbiguousImportFile> {
         self.inner.with_value(|inner| {
             inner
                 .ambiguous_files
                 .iter()
                 .rev()
-                .find(|file| file.ids.iter().any(|run| run == id))
+                .find(|file| file.ids.iter().any(|run| run == run_id))
                 .cloned()
         })
     }
@@ -121,7 +121,7 @@ impl ImportQueue {
         self,
         files: Vec<InputFile>,
         import_options: &[String],
-        mut on_item: impl AsyncFnMut(ImportedEntry),
+        mut on_item: impl AsyncFnMut(ImportItemResult),
     ) -> bool {
         let initial_cancel_count = self.cancel_count();
         let import_lock = self.inner.with_value(|inner| inner.import_lock.clone());
@@ -132,7 +132,7 @@ impl ImportQueue {
                 return true;
             }
             if file.size == 0 {
-                on_item(ImportedEntry {
+                on_item(ImportItemResult {
                     file_index: i,
                     name: file.name,
                     item: Err("It is empty.".into()),
@@ -149,7 +149,8 @@ impl ImportQueue {
             if let Err(error) =
                 self.read_file((i, &file), import_options, initial_cancel_count, &mut on_item).await
             {
-                on_item(ImportedEntry { file_index: i, name: file.name, item: Err(error) }).await;
+                on_item(ImportItemResult { file_index: i, name: file.name, item: Err(error) })
+                    .await;
             }
         }
         self.progress.set(None);
@@ -161,14 +162,14 @@ impl ImportQueue {
         (file_index, file): (usize, &InputFile),
         import_options: &[String],
         initial_cancel_count: u32,
-        on_item: &mut impl AsyncFnMut(ImportedEntry),
+        on_item: &mut impl AsyncFnMut(ImportItemResult),
     ) -> Result<(), String> {
         if !worker_module::is_loaded()
             && file.size <= MAX_MAIN_THREAD_FILE_BYTES as u64
             && let Ok(bytes) = file.read_bytes().await
             && let Some(run) = try_open_on_main_thread(&bytes)
         {
-            on_item(ImportedEntry { file_index, name: file.name.clone(), item: Ok(run) }).await;
+            on_item(ImportItemResult { file_index, name: file.name.clone(), item: Ok(run) }).await;
             return Ok(());
         }
         let mut messages =
@@ -184,7 +185,7 @@ impl ImportQueue {
             };
             match message {
                 Ok(FromWorker::Imported { name, item }) => {
-                    on_item(ImportedEntry { file_index, name, item }).await;
+                    on_item(ImportItemResult { file_index, name, item }).await;
                 }
                 Ok(FromWorker::ImportFinished) => break,
                 Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),

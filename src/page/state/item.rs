@@ -37,7 +37,7 @@ impl LibraryItem {
     }
 
     /// Returns the JSON text of the item's file.
-    pub fn json(&self) -> &str {
+    pub fn file_json(&self) -> &str {
         match self {
             LibraryItem::Run(run) => &run.json,
             LibraryItem::Experiment(experiment) => &experiment.json,
@@ -53,7 +53,7 @@ impl LibraryItem {
     }
 
     /// Returns the item's summary card for the list.
-    pub fn card(&self) -> LibraryCard {
+    pub fn summary_card(&self) -> LibraryCard {
         match self {
             LibraryItem::Run(run) => LibraryCard::from_run(&run.view, run.json.len() as u64),
             LibraryItem::Experiment(experiment) => {

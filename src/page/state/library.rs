@@ -14,16 +14,16 @@ use futures_util::future::{LocalBoxFuture, Shared};
 use leptos::prelude::*;
 
 use self::deleted::UndoableDeletion;
-use super::analysis::{AnalysisClient, ComparisonUpdate, PendingComparison};
+use super::analysis::{AnalysisWorkerClient, ComparisonHandle, ComparisonUpdate};
 use super::item::LibraryItem;
 use crate::browser::environment::now_rfc3339;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
 use crate::browser::tab_channel::TabChannel;
-use fwit_analysis::run::intervals::{RunIntervals, have_same_settings, settings_hash};
+use fwit_analysis::run::intervals::{ComparisonIntervals, have_same_settings, settings_hash};
 use fwit_analysis::run::view::Measure;
 use fwit_view_model::library::{
-    LibraryCard, expired_run_ids, nearest_run_with_setting, next_card_to_evict, parse_card_expiry,
-    sort_newest_first,
+    LibraryCard, expired_run_ids, nearest_run_with_settings_hash, next_card_to_evict,
+    parse_card_expiry, sort_newest_first,
 };
 use fwit_worker_protocol::{OpenedExperiment, OpenedRun, RunKey};
 
@@ -39,7 +39,7 @@ const STORE_BLOCKED_MESSAGE: &str = "Another tab has this page open in an older 
                        read as long as it does: close that tab, or reload it. This page then goes \
                        on by itself.";
 
-fn is_open_or_opening(opening: &SharedStoreFuture) -> bool {
+fn is_open_or_opening(opening: &OpenStoreFuture) -> bool {
     match opening.peek() {
         None => true,
         Some(Ok(store)) => !store.is_closed(),
@@ -59,18 +59,18 @@ pub struct RunLibrary {
 }
 
 /// The attempt to open the store, shared by all functions that need it.
-type SharedStoreFuture = Shared<LocalBoxFuture<'static, Result<Rc<RunStore>, RunStoreError>>>;
+type OpenStoreFuture = Shared<LocalBoxFuture<'static, Result<Rc<RunStore>, RunStoreError>>>;
 
 #[derive(Default)]
 struct RunLibraryInner {
-    store: Option<SharedStoreFuture>,
-    analysis: AnalysisClient,
+    store: Option<OpenStoreFuture>,
+    analysis: AnalysisWorkerClient,
     /// Cache of opened items, least recently used first.
     cache: VecDeque<LibraryItem>,
     /// Items that could not be saved. They stay in memory until the page closes.
     unsaved: Vec<LibraryItem>,
     /// The last comparisons of separate runs, with the keys of their runs.
-    comparisons: VecDeque<(Vec<RunKey>, Arc<RunIntervals>)>,
+    comparisons: VecDeque<(Vec<RunKey>, Arc<ComparisonIntervals>)>,
     /// Sends the ids of changed items to the other tabs.
     channel: Option<TabChannel>,
     /// Deleted items that can still be restored.
@@ -106,10 +106,10 @@ impl RunLibrary {
     }
 
     /// Notifies the other tabs that an item has changed.
-    fn broadcast_change(self, id: &str) {
+    fn broadcast_change(self, item_id: &str) {
         self.inner.with_value(|inner| {
             if let Some(channel) = &inner.channel {
-                channel.post(id);
+                channel.post(item_id);
             }
         });
     }
@@ -153,7 +153,7 @@ impl RunLibrary {
             }
         };
         self.inner.with_value(|inner| {
-            cards.extend(inner.unsaved.iter().map(LibraryItem::card));
+            cards.extend(inner.unsaved.iter().map(LibraryItem::summary_card));
         });
         sort_newest_first(&mut cards);
         // A refresh that started later may have finished earlier; its list is newer.
@@ -175,9 +175,10 @@ impl RunLibrary {
             if let Some(card) = LibraryCard::from_json(&text) {
                 cards.push(card);
             } else if let Some(json) = store.load_run_text(&id).await?
-                && let Ok(opened) = self.parse_file(json.clone().into_bytes()).await
+                && let Ok(opened) = self.parse_file_in_worker(json.clone().into_bytes()).await
             {
-                let card = LibraryCard { expires_at: parse_card_expiry(&text), ..opened.card() };
+                let card =
+                    LibraryCard { expires_at: parse_card_expiry(&text), ..opened.summary_card() };
                 let new = card.to_json();
                 // If another tab has changed the run in the meantime, the next refresh reads it.
                 let saved = store
@@ -197,14 +198,14 @@ impl RunLibrary {
         Ok(cards)
     }
 
-    pub fn analysis_client(self) -> AnalysisClient {
+    pub fn analysis_client(self) -> AnalysisWorkerClient {
         self.inner.with_value(|inner| inner.analysis.clone())
     }
 
     /// Saves an item. If that fails, the item stays in memory until the page closes. An item with
     /// the same id is replaced, but the user's changes to its name and labels are preserved.
     pub async fn save_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let card = item.card();
+        let card = item.summary_card();
         self.save_and_refresh(item, card, false).await
     }
 
@@ -214,7 +215,7 @@ impl RunLibrary {
     /// As [`RunLibrary::save_item`], and [`RunStoreError::DuplicateId`] if another item has its id.
     /// In that case the item is not kept in memory either.
     pub async fn save_new_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let card = item.card();
+        let card = item.summary_card();
         self.save_and_refresh(item, card, true).await
     }
 
@@ -230,7 +231,7 @@ impl RunLibrary {
         loop {
             let result = if is_new {
                 store
-                    .save_run(&card.id, item.json(), &card.to_json(), true)
+                    .save_run(&card.id, item.file_json(), &card.to_json(), true)
                     .await
                     .map(|()| item.clone())
             } else {
@@ -287,7 +288,7 @@ impl RunLibrary {
     }
 
     /// Parses a file in the analysis worker.
-    pub async fn parse_file(self, bytes: Vec<u8>) -> Result<LibraryItem, String> {
+    pub async fn parse_file_in_worker(self, bytes: Vec<u8>) -> Result<LibraryItem, String> {
         self.analysis_client().open_file(bytes).await
     }
 
@@ -297,7 +298,7 @@ impl RunLibrary {
         runs: Vec<Arc<OpenedRun>>,
         measure: Measure,
         on_update: impl Fn(ComparisonUpdate) + 'static,
-    ) -> Result<PendingComparison, String> {
+    ) -> Result<ComparisonHandle, String> {
         let ids: Vec<RunKey> = runs.iter().map(|run| RunKey::from_run(run)).collect();
         let (analysis, cached) = self.inner.with_value(|inner| {
             let cached =
@@ -306,7 +307,7 @@ impl RunLibrary {
         });
         if let Some(cached) = cached {
             on_update(ComparisonUpdate::Intervals(cached, true));
-            return Ok(analysis.completed_handle());
+            return Ok(analysis.noop_comparison_handle());
         }
         analysis.compare_separate_runs(runs, measure, move |update| {
             if let ComparisonUpdate::Intervals(intervals, true) = &update {
@@ -329,7 +330,7 @@ impl RunLibrary {
         self,
         runs: Vec<Arc<OpenedRun>>,
         measure: Measure,
-    ) -> Result<Arc<RunIntervals>, String> {
+    ) -> Result<Arc<ComparisonIntervals>, String> {
         let (send, receive) = futures_channel::oneshot::channel();
         let send = std::cell::RefCell::new(Some(send));
         let _pending = self.compare_separate_runs(runs, measure, move |update| {
@@ -350,13 +351,16 @@ impl RunLibrary {
 
     /// Finds another saved run with the same settings as the first of these runs. It shows how much
     /// the results vary when nothing changes.
-    pub async fn find_control_run(self, runs: &[Arc<OpenedRun>]) -> Option<Arc<OpenedRun>> {
+    pub async fn find_run_with_same_settings(
+        self,
+        runs: &[Arc<OpenedRun>],
+    ) -> Option<Arc<OpenedRun>> {
         let first = &runs.first()?.view;
         self.ensure_cards_loaded().await;
         let key = settings_hash(&first.file.plan);
         let others: Vec<&str> = runs.iter().map(|r| r.view.file.id.as_str()).collect();
         let id = self.cards.with_untracked(|cards| {
-            nearest_run_with_setting(cards.as_deref()?, key, &others, &first.file.started_at)
+            nearest_run_with_settings_hash(cards.as_deref()?, key, &others, &first.file.started_at)
         })?;
         let run = self.open_run(&id).await.ok()?;
         have_same_settings(&first.file.plan, &run.view.file.plan).then_some(run)
@@ -399,7 +403,7 @@ impl RunLibrary {
             Some(item) => item,
             None => {
                 let json = self.load_json(id).await?;
-                self.parse_file(json.into_bytes()).await?
+                self.parse_file_in_worker(json.into_bytes()).await?
             }
         };
         self.cache_item(item.clone());
@@ -408,7 +412,7 @@ impl RunLibrary {
 
     async fn load_json(self, id: &str) -> Result<String, String> {
         if let Some(item) = self.find_in_memory(id) {
-            return Ok(item.json().to_string());
+            return Ok(item.file_json().to_string());
         }
         let missing = || {
             format!(
@@ -430,8 +434,9 @@ impl RunLibrary {
         self.inner.update_value(|inner| {
             inner.cache.retain(|other| other.id() != item.id());
             inner.cache.push_back(item);
-            let bytes =
-                |inner: &RunLibraryInner| inner.cache.iter().map(|o| o.json().len()).sum::<usize>();
+            let bytes = |inner: &RunLibraryInner| {
+                inner.cache.iter().map(|o| o.file_json().len()).sum::<usize>()
+            };
             while inner.cache.len() > MAX_CACHED_ITEMS
                 || (inner.cache.len() > 1 && bytes(inner) > MAX_CACHE_BYTES)
             {

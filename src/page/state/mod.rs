@@ -21,14 +21,14 @@ mod plan_form;
 mod result_filters;
 mod theme;
 
-pub use self::analysis::{ComparisonUpdate, PendingComparison};
+pub use self::analysis::{ComparisonHandle, ComparisonUpdate};
 pub use self::engine::{
-    ConnectionCheckState, EngineClient, EngineStatus, ProgressCheckpoint, RunMode, RunOutcome,
-    TrialState, run_lock_name, run_name_from_lock,
+    ConnectionCheckState, EngineClient, EngineStatus, ProgressCheckpoint, RunOutcome,
+    RunStartOptions, TrialState, run_lock_name, run_name_from_lock,
 };
 pub use self::experiment_form::ExperimentFormState;
 pub use self::form_validation::FormValidation;
-pub use self::imports::{AmbiguousFile, FileImportProgress, ImportQueue, ImportedEntry};
+pub use self::imports::{AmbiguousImportFile, FileImportProgress, ImportItemResult, ImportQueue};
 pub use self::item::LibraryItem;
 pub use self::library::RunLibrary;
 pub use self::library::edit::LibraryEditError;

@@ -42,7 +42,7 @@ impl CurrentRoute {
     }
 
     /// Returns the search text of the library, and tracks it.
-    pub fn library_query(self) -> String {
+    pub fn library_search_text(self) -> String {
         self.0.with(|route| match route {
             Route::Library(search) => search.clone(),
             _ => String::new(),
@@ -58,7 +58,7 @@ impl CurrentRoute {
     }
 
     /// Returns the runs whose trend is shown, and tracks them.
-    pub fn trend_selection(self) -> TrendQuery {
+    pub fn trend_query(self) -> TrendQuery {
         self.0.with(|route| match route {
             Route::Trend(trend) => trend.clone(),
             _ => TrendQuery::default(),
@@ -66,7 +66,7 @@ impl CurrentRoute {
     }
 
     /// Replaces the current route, without a new entry in the browser's history.
-    pub fn replace(self, route: Route) {
+    pub fn replace_route(self, route: Route) {
         document::replace_hash(&route.to_string());
         self.0.set(route);
     }

@@ -97,9 +97,9 @@ impl NoticeQueue {
     }
 
     /// Shows a question, replacing any earlier one.
-    pub fn show_question(self, text: impl Into<String>, answers: Vec<NoticeAction>) {
+    pub fn show_question(self, text: impl Into<String>, choices: Vec<NoticeAction>) {
         self.withdraw_question();
-        self.push_notice(NoticeKind::Question, text.into(), answers);
+        self.push_notice(NoticeKind::Question, text.into(), choices);
     }
 
     pub fn withdraw_question(self) {

@@ -20,8 +20,8 @@ use fwit_plan::plan::{
 };
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_view_model::page::plan_form::{
-    apply_preset, draft_with_nodes, edit_draft, is_loopback_host, next_unused_node_name,
-    sort_problems, use_own_cluster, use_simulated_cluster,
+    apply_preset, draft_with_nodes, edit_draft_updating_name, is_loopback_host,
+    next_unused_node_name, sort_problems_by_field, use_own_cluster, use_simulated_cluster,
 };
 use fwit_view_model::page::route::{PlanPrefill, Route};
 
@@ -58,7 +58,7 @@ fn next_row_key() -> u32 {
 impl PlanFormState {
     /// Restores the draft from before a reload, or the last used plan, or uses the preset `quick`.
     pub fn new() -> PlanFormState {
-        let before = prefs::get_tab_value(DRAFT_STORAGE_KEY)
+        let before = prefs::get_session_value(DRAFT_STORAGE_KEY)
             .and_then(|json| json::parse_json(json.as_bytes()).ok());
         let last =
             prefs::get_preference("plan").and_then(|json| serialization::parse_plan(&json).ok());
@@ -68,7 +68,7 @@ impl PlanFormState {
         let first = before.unwrap_or_else(|| {
             let mut first = plan.as_ref().map(PlanDraft::from_plan).unwrap_or_default();
             // Replaces the name of a preset by one that describes the plan.
-            edit_draft(&mut first, |_| {});
+            edit_draft_updating_name(&mut first, |_| {});
             if simulates {
                 use_simulated_cluster(&mut first, SIM_PRESETS[0].name);
             }
@@ -76,12 +76,12 @@ impl PlanFormState {
         });
         let draft = RwSignal::new(first);
         Effect::new(move |_| {
-            prefs::set_tab_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
+            prefs::set_session_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
         });
         let rows = draft.with_untracked(|d| d.nodes.iter().map(|_| next_row_key()).collect());
         let problems = Memo::new(move |_| {
             let mut problems = draft.with(|d| d.to_plan().err().unwrap_or_default());
-            sort_problems(&mut problems);
+            sort_problems_by_field(&mut problems);
             problems
         });
         PlanFormState {
@@ -97,18 +97,18 @@ impl PlanFormState {
     }
 
     /// Fills the form with the whole plan of a simulated cluster.
-    pub fn apply_simulation_preset(self, name: &str, notices: NoticeQueue) {
+    pub fn apply_simulation_preset(self, preset_name: &str, notices: NoticeQueue) {
         let before = self.draft.get_untracked();
         if !before.is_simulated() {
             self.own_cluster.set_value(Some(before.clone()));
         }
-        self.apply_preset(name);
+        self.apply_preset(preset_name);
         let undo = Callback::new(move |()| self.replace_draft(before.clone()));
-        notices.show_success_with_undo(format!("The form has the plan “{name}” now."), undo);
+        notices.show_success_with_undo(format!("The form has the plan “{preset_name}” now."), undo);
     }
 
     /// Returns to the user's own cluster.
-    pub fn use_own_cluster(self) {
+    pub fn restore_own_cluster(self) {
         if let Some(Some(draft)) = self.own_cluster.try_update_value(Option::take) {
             return self.replace_draft(draft);
         }
@@ -131,7 +131,7 @@ impl PlanFormState {
     }
 
     pub fn edit_draft(self, change: impl FnOnce(&mut PlanDraft)) {
-        self.draft.update(|draft| edit_draft(draft, change));
+        self.draft.update(|draft| edit_draft_updating_name(draft, change));
     }
 
     /// Fills the form with a plan, without adding extra addresses to it.
@@ -155,14 +155,14 @@ impl PlanFormState {
     }
 
     /// Fills the form with a preset, and keeps the nodes.
-    pub fn apply_preset(self, name: &str) {
-        if let Some(draft) = self.draft.with_untracked(|d| apply_preset(d, name)) {
+    pub fn apply_preset(self, preset_name: &str) {
+        if let Some(draft) = self.draft.with_untracked(|d| apply_preset(d, preset_name)) {
             self.replace_draft(draft);
         }
     }
 
     /// Fills the form with the settings in the URL, and removes them from the URL.
-    pub fn apply_prefill(self, prefill: &PlanPrefill, notices: NoticeQueue) {
+    pub fn apply_url_prefill(self, prefill: &PlanPrefill, notices: NoticeQueue) {
         if prefill.is_empty() {
             return;
         }
@@ -187,7 +187,7 @@ impl PlanFormState {
         prefill.node_problems().into_iter().for_each(|problem| notices.show_error(problem));
         if !prefill.nodes.is_empty() && !prefill.has_too_many_nodes() {
             if self.draft.with_untracked(PlanDraft::is_simulated) {
-                self.use_own_cluster();
+                self.restore_own_cluster();
             }
             self.address_cache.update(ExtraAddressStates::clear);
             self.replace_draft(draft_with_nodes(self.draft.get_untracked(), &prefill.nodes));
@@ -223,7 +223,7 @@ impl PlanFormState {
 
     /// Returns the plan to use in a search for extra addresses, and tracks it; `None` if no search
     /// is necessary.
-    pub fn address_search_plan(self, trigger: AddressSearchTrigger) -> Option<Plan> {
+    pub fn plan_for_address_search(self, trigger: AddressSearchTrigger) -> Option<Plan> {
         let plan = self.draft.with(PlanDraft::to_plan).ok()?;
         self.address_cache.with(|cache| extra_addresses::plan_address_probes(&plan, cache, trigger))
     }
@@ -240,9 +240,9 @@ impl PlanFormState {
     }
 
     /// Adapts the number of extra addresses that the page found to what the plan needs now.
-    pub fn resize_extra_addresses(self) {
+    pub fn adjust_extra_address_count(self) {
         self.update_extra_addresses(|draft, cache| {
-            extra_addresses::resize_found_addresses(draft, cache);
+            extra_addresses::adjust_found_address_count(draft, cache);
         });
     }
 
@@ -251,8 +251,8 @@ impl PlanFormState {
     }
 
     /// Records that the user has edited this node's extra addresses.
-    pub fn mark_addresses_user_edited(self, address: &str) {
-        if let Ok(url) = BaseUrl::parse(address) {
+    pub fn mark_addresses_user_edited(self, node_url: &str) {
+        if let Ok(url) = BaseUrl::parse(node_url) {
             self.address_cache.update(|cache| {
                 cache.insert(url, ExtraAddressState::ChosenByUser);
             });
@@ -303,7 +303,9 @@ impl PlanFormState {
         self.may_probe.set(true);
         let before = self.draft.get_untracked();
         let mut draft = before.clone();
-        edit_draft(&mut draft, |draft| *draft = with_nodes_from_text(std::mem::take(draft), text));
+        edit_draft_updating_name(&mut draft, |draft| {
+            *draft = with_nodes_from_text(std::mem::take(draft), text);
+        });
         if draft.nodes != before.nodes {
             let count = draft.nodes.len();
             self.replace_draft(draft);
@@ -320,25 +322,25 @@ impl PlanFormState {
     }
 
     /// Removes the node of a row.
-    pub fn remove_node(self, row: u32) {
-        let Some(i) = self.node_index(row) else { return };
+    pub fn remove_node(self, row_key: u32) {
+        let Some(i) = self.node_index(row_key) else { return };
         self.edit_draft(|d| {
             if i < d.nodes.len() {
                 d.nodes.remove(i);
             }
         });
         self.validation.clear_touched();
-        self.row_keys.update(|rows| rows.retain(|r| *r != row));
+        self.row_keys.update(|rows| rows.retain(|r| *r != row_key));
     }
 
     /// Returns the index in the draft of a row's node.
-    pub fn node_index(self, row: u32) -> Option<usize> {
-        self.row_keys.with(|rows| rows.iter().position(|r| *r == row))
+    pub fn node_index(self, row_key: u32) -> Option<usize> {
+        self.row_keys.with(|rows| rows.iter().position(|r| *r == row_key))
     }
 
     /// Scrolls to a field and focuses it.
     pub fn focus_field(self, field: &str) {
-        document::reveal_and_focus(&self.validation.field_id(field));
+        document::reveal_and_focus(&self.validation.field_dom_id(field));
     }
 }
 

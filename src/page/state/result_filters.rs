@@ -41,7 +41,7 @@ pub struct ResultFilters {
     pub hidden: RwSignal<BTreeMap<String, Vec<String>>>,
 }
 
-fn hash_path(hash: &str) -> &str {
+fn hash_without_query(hash: &str) -> &str {
     hash.split('?').next().unwrap_or_default()
 }
 
@@ -61,13 +61,13 @@ impl ResultFilters {
 
             hidden: RwSignal::new(BTreeMap::new()),
         };
-        let view_path = hash_path(&document::location_hash()).to_string();
+        let view_path = hash_without_query(&document::location_hash()).to_string();
         filters.apply_view_state(ResultViewState::from_fragment(&document::location_hash()));
         let listener_path = view_path.clone();
         let hash_listener = EventListener::on_window("hashchange", move |_| {
             let hash = document::location_hash();
             let state = ResultViewState::from_fragment(&hash);
-            if hash_path(&hash) == listener_path
+            if hash_without_query(&hash) == listener_path
                 && filters.view_state_untracked().is_some_and(|current| current != state)
             {
                 filters.apply_view_state(state);
@@ -81,7 +81,8 @@ impl ResultFilters {
             let later = Timeout::new(URL_DEBOUNCE_MS, move || {
                 let (hash, state) = (document::location_hash(), state);
                 // The user may have left the page in the meantime.
-                if hash_path(&hash) == view_path && state.apply_to_fragment(&hash) != hash {
+                if hash_without_query(&hash) == view_path && state.apply_to_fragment(&hash) != hash
+                {
                     document::replace_hash(&state.apply_to_fragment(&hash));
                 }
             });

@@ -24,7 +24,7 @@ impl Theme {
 
     /// Returns the name that is stored and set as the root element's `data-theme`; `None` is the
     /// system's theme.
-    pub fn attribute_value(self) -> Option<&'static str> {
+    pub fn data_theme_value(self) -> Option<&'static str> {
         match self {
             Theme::System => None,
             Theme::Light => Some("light"),

@@ -3,7 +3,7 @@
 //! SECONDS LANES WRITES (1 for as many writes as reads, 0 for reads only).
 
 use anyhow::{Context as _, Result, bail};
-use fwit_e2e::bench::{BenchConfig, RoundResult, median, run_rounds};
+use fwit_e2e::bench::{BenchConfig, BenchRoundRates, median, run_rounds};
 
 fn main() -> Result<()> {
     let numbers: Vec<u32> = std::env::args()
@@ -26,8 +26,8 @@ fn main() -> Result<()> {
             round.engine_to_loop_ratio()
         );
     })?;
-    let column = |f: fn(&RoundResult) -> f64| results.iter().map(f).collect::<Vec<_>>();
-    let ratios = column(RoundResult::engine_to_loop_ratio);
+    let column = |f: fn(&BenchRoundRates) -> f64| results.iter().map(f).collect::<Vec<_>>();
+    let ratios = column(BenchRoundRates::engine_to_loop_ratio);
     println!(
         "  all {:>10.0} {:>10.0} {:>7.3}   medians; ratios from {:.3} to {:.3}; {} at a time over \
          {addresses} lanes, {}, {measured_s} s each",

@@ -16,18 +16,20 @@ mod power;
 
 use fwit_studies::format_proportion_with_interval;
 use power::{
-    CpuContention, DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, MetricVerdict, run_case,
+    CpuContention, DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, MetricVerdict,
+    run_experiment_case,
 };
 
 /// All experiments of a case, on two threads. Each row of the tables has its own seeds.
 fn run_experiments(
     case: ExperimentCase,
     experiment_count: u64,
-    row: u64,
+    table_row: u64,
 ) -> Vec<ExperimentVerdicts> {
     let part = |from: u64| {
-        let seeds = (from..experiment_count).step_by(2).map(|number| 1_000_000 * row + number);
-        seeds.map(|seed| run_case(case, seed)).collect::<Vec<ExperimentVerdicts>>()
+        let seeds =
+            (from..experiment_count).step_by(2).map(|number| 1_000_000 * table_row + number);
+        seeds.map(|seed| run_experiment_case(case, seed)).collect::<Vec<ExperimentVerdicts>>()
     };
     std::thread::scope(|scope| {
         let other = scope.spawn(|| part(1));

@@ -23,7 +23,7 @@ const RULES: [&str; 4] =
     ["get.cluster.p95 +5 %", "get.cluster.p95 +10 %", "get.cluster.p95 +20 %", "rate -5 %"];
 
 /// Runs twelve clients for a minute; all times at the cluster are multiplied by `factor`.
-fn simulate_run(seed: u64, factor: f64) -> (RunFile, RunView) {
+fn simulate_run(seed: u64, latency_factor: f64) -> (RunFile, RunView) {
     let mut plan = serialization::parse_plan(
         r#"{"cluster":{"dialect":"sim","sim":{"preset":"no difference"}},"mix":{"get":2,"set":1},"subscribers":0,
             "load":{"entities":12,"think_ms":20,"think_jitter_ms":20,"warmup_s":2,"duration_s":62}}"#,
@@ -32,20 +32,20 @@ fn simulate_run(seed: u64, factor: f64) -> (RunFile, RunView) {
     plan.seed = seed;
     let sim = plan.cluster.sim.as_mut().unwrap();
     for node in &mut sim.nodes {
-        node.distance.mean_ms *= factor;
-        node.distance.jitter_ms *= factor;
-        node.read.mean_ms *= factor;
-        node.write.mean_ms *= factor;
+        node.distance.mean_ms *= latency_factor;
+        node.distance.jitter_ms *= latency_factor;
+        node.read.mean_ms *= latency_factor;
+        node.write.mean_ms *= latency_factor;
     }
-    sim.between.mean_ms *= factor;
-    sim.fsync.mean_ms *= factor;
+    sim.between.mean_ms *= latency_factor;
+    sim.fsync.mean_ms *= latency_factor;
     let file = simulated::simulate_plan(plan, "r", None, &RunMetadata::default());
     let view = build_run_view(&file);
     (file, view)
 }
 
 /// For each rule: how often it failed the second run, and how often it was inconclusive.
-fn count_rule_outcomes(factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
+fn count_rule_outcomes(latency_factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
     let rules: Vec<BaselineRule> = RULES
         .iter()
         .map(|rule| regression::parse_baseline_rule(rule, &["get", "set"]).unwrap())
@@ -53,7 +53,8 @@ fn count_rule_outcomes(factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
     let part = |from: u64| {
         let mut counts = vec![[0, 0]; rules.len()];
         for pair in (from..pair_count).step_by(2) {
-            let (a, b) = (simulate_run(2 * pair + 1, 1.0), simulate_run(2 * pair + 2, factor));
+            let (a, b) =
+                (simulate_run(2 * pair + 1, 1.0), simulate_run(2 * pair + 2, latency_factor));
             let (before, now) =
                 (RunWithView { file: &a.0, view: &a.1 }, RunWithView { file: &b.0, view: &b.1 });
             for (count, result) in
@@ -84,10 +85,11 @@ fn main() {
     let slower: u64 = number(2).unwrap_or(300);
     println!("| all times of the cluster | rule | pairs of runs | failed | not decided |");
     println!("| --- | --- | ---: | ---: | ---: |");
-    for (factor, label, pair_count) in [(1.0, "the same", unchanged), (1.15, "15 % longer", slower)]
+    for (latency_factor, label, pair_count) in
+        [(1.0, "the same", unchanged), (1.15, "15 % longer", slower)]
     {
         for (rule, [failed, inconclusive]) in
-            RULES.iter().zip(count_rule_outcomes(factor, pair_count))
+            RULES.iter().zip(count_rule_outcomes(latency_factor, pair_count))
         {
             println!(
                 "| {label} | `{rule}` | {pair_count} | {} | {} |",

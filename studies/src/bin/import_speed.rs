@@ -13,7 +13,7 @@ fn main() {
     match args.as_slice() {
         [make, kind, megabytes] if make == "make" => {
             let bytes = megabytes.parse::<u64>().expect("a number of megabytes") * 1_000_000;
-            write_test_file(kind, bytes);
+            print_synthetic_results(kind, bytes);
         }
         [path] => benchmark_import(path),
         _ => eprintln!("speed FILE | speed make k6|jtl MEGABYTES"),
@@ -39,7 +39,7 @@ fn benchmark_import(path: &str) {
 }
 
 /// Writes requests of 50 users, 2 ms apart. One in a hundred fails.
-fn write_test_file(kind: &str, bytes: u64) {
+fn print_synthetic_results(kind: &str, bytes: u64) {
     let mut out = BufWriter::with_capacity(1 << 20, std::io::stdout().lock());
     let mut written = 0;
     let mut put = |text: &str| {

@@ -20,9 +20,9 @@ fn main() -> Result<()> {
     for sticky in [true, false] {
         let name = if sticky { "sticky" } else { "not sticky" };
         let plan = twenty_client_plan(name, "insi", &cluster.plan_nodes_json(), sticky, seconds);
-        let before = cluster.request_counts();
+        let before = cluster.request_counts_by_op();
         let output = k6.run_plan(&plan)?;
-        output.verify_counts(&before, &cluster.request_counts())?;
+        output.verify_counts_match_cluster(&before, &cluster.request_counts_by_op())?;
         print_run_summary(name, &output)?;
         println!("the nodes have as many");
     }

@@ -11,10 +11,10 @@
 use std::io::Write;
 
 use fwit_stats::buckets::BucketedSample;
-use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
+use fwit_stats::latency_groups::clients::{PooledMeanLatency, cluster_clients};
 use fwit_stats::latency_groups::dip::dip_test;
 use fwit_stats::latency_groups::kmeans::optimal_kmeans_1d;
-use fwit_stats::latency_groups::pipeline::find_request_modes;
+use fwit_stats::latency_groups::pipeline::find_bimodal_split;
 use fwit_stats::latency_groups::valley::find_clearest_valley;
 use fwit_stats::random::RandomStream;
 
@@ -33,7 +33,7 @@ fn main() -> std::io::Result<()> {
         for (name, hills, draw) in latency_scenarios() {
             let mut hits = [0_u64; 4];
             for round in 0..rounds {
-                let found = run_detectors(n, &draw, round, &name);
+                let found = run_multimodality_detectors(n, &draw, round, &name);
                 hits.iter_mut().zip(found).for_each(|(h, f)| *h += u64::from(f));
             }
             let cells: Vec<String> =
@@ -44,17 +44,22 @@ fn main() -> std::io::Result<()> {
     Ok(())
 }
 
-fn run_detectors(n: usize, draw: &LatencySampler, round: u64, name: &str) -> [bool; 4] {
+fn run_multimodality_detectors(
+    sample_size: usize,
+    draw: &LatencySampler,
+    round: u64,
+    name: &str,
+) -> [bool; 4] {
     let mut stream = RandomStream::new(4, name, round);
     let values: Vec<f64> =
-        (0..n).map(|_| (draw(&mut stream) * 10.0).round().max(1.0) / 10.0).collect();
+        (0..sample_size).map(|_| (draw(&mut stream) * 10.0).round().max(1.0) / 10.0).collect();
     let Ok(sample) = BucketedSample::from_values(&values, 0.1) else { return [false; 4] };
-    let spread = sample.evenly_spaced_quantiles(n);
+    let spread = sample.evenly_spaced_quantiles(sample_size);
     let ln: Vec<f64> = spread.iter().map(|v| libm::log(*v)).collect();
-    let pipeline = if n >= 500 {
-        find_request_modes(&sample, 0.1).is_some()
+    let pipeline = if sample_size >= 500 {
+        find_bimodal_split(&sample, 0.1).is_some()
     } else {
-        let mean = |v: &f64| Some(PooledMean { count: 1, mean_us: v * 1000.0, sd_us: None });
+        let mean = |v: &f64| Some(PooledMeanLatency { count: 1, mean_us: v * 1000.0, sd_us: None });
         cluster_clients(&values.iter().map(mean).collect::<Vec<_>>())
             .is_ok_and(|c| c.latency_groups.len() > 1)
     };

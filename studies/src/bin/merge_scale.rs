@@ -17,7 +17,7 @@ use fwit_test_support::simulated;
 
 /// Number of browsers, clients per browser, seconds, and operations.
 #[derive(Clone, Copy)]
-struct MergeCase(u32, u32, u32, usize);
+struct MergeBenchmarkSize(u32, u32, u32, usize);
 
 fn main() {
     let number = |n: usize| std::env::args().nth(n).and_then(|n| n.parse().ok());
@@ -27,19 +27,21 @@ fn main() {
     );
     println!("| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |");
     for case in [
-        MergeCase(browsers / 100, 10, 60, 9),
-        MergeCase(browsers / 10, 10, 60, 9),
-        MergeCase(browsers, 10, 60, 9),
-        MergeCase(browsers / 10, 10, 60, 1),
-        MergeCase(8, 50, longest / 60, 9),
-        MergeCase(8, 50, longest / 6, 9),
-        MergeCase(8, 50, longest, 9),
+        MergeBenchmarkSize(browsers / 100, 10, 60, 9),
+        MergeBenchmarkSize(browsers / 10, 10, 60, 9),
+        MergeBenchmarkSize(browsers, 10, 60, 9),
+        MergeBenchmarkSize(browsers / 10, 10, 60, 1),
+        MergeBenchmarkSize(8, 50, longest / 60, 9),
+        MergeBenchmarkSize(8, 50, longest / 6, 9),
+        MergeBenchmarkSize(8, 50, longest, 9),
     ] {
         measure_merge(case);
     }
 }
 
-fn plan_for_case(MergeCase(browsers, clients, seconds, operations): MergeCase) -> Plan {
+fn plan_for_size(
+    MergeBenchmarkSize(browsers, clients, seconds, operations): MergeBenchmarkSize,
+) -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.clients = browsers.max(2) * clients;
     plan.load.warmup = Micros(0);
@@ -49,8 +51,8 @@ fn plan_for_case(MergeCase(browsers, clients, seconds, operations): MergeCase) -
     plan
 }
 
-fn measure_merge(case: MergeCase) {
-    let plan = plan_for_case(case);
+fn measure_merge(case: MergeBenchmarkSize) {
+    let plan = plan_for_size(case);
     let browsers = case.0.max(2);
     let before = resident_memory_bytes();
     let mut merge = RunMerger::new(&plan, browsers).unwrap();

@@ -13,7 +13,7 @@ use fwit_analysis::run::summary;
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LatencyBreakdown, RunView};
 use fwit_e2e::bench::median;
-use fwit_e2e::reference_loop::{self, LoopConfig};
+use fwit_e2e::reference_loop::{self, ReferenceLoopConfig};
 use fwit_e2e::{Browser, K6Runner, PageServer, TestCluster};
 use serde_json::{Value, json};
 
@@ -23,7 +23,7 @@ const WARMUP: Duration = Duration::from_secs(2);
 
 /// Results of one tool in one round.
 #[derive(Debug, Clone, Copy)]
-struct ToolResult {
+struct ToolLatencyAndRate {
     /// Median network latency, ms.
     p50: f64,
     p99: f64,
@@ -46,7 +46,7 @@ fn main() -> Result<()> {
     let browser = Browser::start()?;
     browser.open(&page.url("#/runs"))?;
     browser.wait_for("window.fwit", WAIT_TIMEOUT)?;
-    let mut results: [Vec<ToolResult>; 3] = Default::default();
+    let mut results: [Vec<ToolLatencyAndRate>; 3] = Default::default();
     let mut parts = Vec::new();
     for round in 0..rounds as usize {
         // The tools take turns in going first.
@@ -56,7 +56,7 @@ fn main() -> Result<()> {
                 0 => measure_k6(&k6, &base, seconds)?,
                 1 => measure_reference_loop(&browser, &base, seconds)?,
                 _ => {
-                    let (result, latency_parts) = measure_page(&browser, &base, seconds)?;
+                    let (result, latency_parts) = measure_fwit_page(&browser, &base, seconds)?;
                     parts.push(latency_parts);
                     result
                 }
@@ -71,11 +71,11 @@ fn main() -> Result<()> {
 
 const TOOL_NAMES: [&str; 3] = ["k6", "bare loop", "fwit"];
 
-fn print_comparison(results: &[Vec<ToolResult>; 3], parts: &[LatencyBreakdown]) {
-    let median_of = |tool: usize, metric: fn(&ToolResult) -> f64| {
+fn print_comparison(results: &[Vec<ToolLatencyAndRate>; 3], parts: &[LatencyBreakdown]) {
+    let median_of = |tool: usize, metric: fn(&ToolLatencyAndRate) -> f64| {
         median(results[tool].iter().map(metric).collect())
     };
-    let ratio = |a: usize, b: usize, metric: fn(&ToolResult) -> f64| {
+    let ratio = |a: usize, b: usize, metric: fn(&ToolLatencyAndRate) -> f64| {
         median(results[a].iter().zip(&results[b]).map(|(a, b)| metric(a) / metric(b)).collect())
     };
     println!("\n| client, {CLIENTS} at a time | p50, ms | p99, ms | requests/s |");
@@ -107,7 +107,7 @@ fn print_comparison(results: &[Vec<ToolResult>; 3], parts: &[LatencyBreakdown]) 
     );
 }
 
-fn measure_k6(k6: &K6Runner, base: &str, seconds: u64) -> Result<ToolResult> {
+fn measure_k6(k6: &K6Runner, base: &str, seconds: u64) -> Result<ToolLatencyAndRate> {
     result_from_view(&summary::build_run_view(&k6.run_plan(&benchmark_plan(base, seconds))?.run))
 }
 
@@ -122,20 +122,24 @@ fn benchmark_plan(base: &str, seconds: u64) -> Value {
     })
 }
 
-fn result_from_view(view: &RunView) -> Result<ToolResult> {
+fn result_from_view(view: &RunView) -> Result<ToolLatencyAndRate> {
     ensure!(view.total.errors() == 0, "requests failed: {:?}", view.file.errors);
     let ms = |percentile: Percentile| view.total.service.at_us[percentile] as f64 / 1e3;
-    Ok(ToolResult {
+    Ok(ToolLatencyAndRate {
         p50: ms(Percentile::P50),
         p99: ms(Percentile::P99),
         rate: view.total.rate_per_s,
     })
 }
 
-fn measure_reference_loop(browser: &Browser, base: &str, seconds: u64) -> Result<ToolResult> {
+fn measure_reference_loop(
+    browser: &Browser,
+    base: &str,
+    seconds: u64,
+) -> Result<ToolLatencyAndRate> {
     let found = reference_loop::run_loop(
         browser,
-        &LoopConfig {
+        &ReferenceLoopConfig {
             base_urls: vec![base.to_string()],
             concurrency: CLIENTS,
             think_ms: [10.0, 10.0],
@@ -150,17 +154,17 @@ fn measure_reference_loop(browser: &Browser, base: &str, seconds: u64) -> Result
     times.sort_by(f64::total_cmp);
     let percentile = |p: f64| times[((p * times.len() as f64).ceil() as usize).max(1) - 1];
     let rate = times.len() as f64 / found.measured.as_secs_f64();
-    Ok(ToolResult { p50: percentile(0.5), p99: percentile(0.99), rate })
+    Ok(ToolLatencyAndRate { p50: percentile(0.5), p99: percentile(0.99), rate })
 }
 
-fn measure_page(
+fn measure_fwit_page(
     browser: &Browser,
     base: &str,
     seconds: u64,
-) -> Result<(ToolResult, LatencyBreakdown)> {
+) -> Result<(ToolLatencyAndRate, LatencyBreakdown)> {
     let run = browser.eval("return fwit.start(args[0]);", &[benchmark_plan(base, seconds)])?;
-    let (_, view) =
-        fwit_analysis::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
+    let (_, view) = fwit_analysis::run::read_run_with_view(run.to_string().as_bytes())
+        .context("the run is none")?;
     let parts = view.total.parts.context("the run has no parts")?;
     Ok((result_from_view(&view)?, parts))
 }

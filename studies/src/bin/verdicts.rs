@@ -93,7 +93,7 @@ fn evaluate_experiment(
     let redraws = RandomizationTest::new(orders, seed);
     let list = primary_metrics();
     let comparisons: Vec<PairedComparison> =
-        ratios.iter().map(|d| redraws.compare(d.clone()).unwrap()).collect();
+        ratios.iter().map(|d| redraws.compare_variants(d.clone()).unwrap()).collect();
     let family: Vec<_> = list.iter().zip(&comparisons).collect();
     let basis = InferenceDesign {
         random_order: scenario.random_order,
@@ -107,14 +107,14 @@ fn evaluate_experiment(
         .collect()
 }
 
-/// Runs `each` experiments in two threads, and adds up the counts.
+/// Runs `experiment_count` experiments in two threads, and adds up the counts.
 fn sum_counts_in_parallel<const N: usize>(
-    each: u64,
+    experiment_count: u64,
     experiment: impl Fn(u64) -> [u64; N] + Sync,
 ) -> [u64; N] {
     let part = |from: u64| {
         let mut sum = [0; N];
-        for seed in (from..each).step_by(2) {
+        for seed in (from..experiment_count).step_by(2) {
             sum.iter_mut().zip(experiment(seed)).for_each(|(s, v)| *s += v);
         }
         sum
@@ -129,8 +129,8 @@ fn sum_counts_in_parallel<const N: usize>(
 
 /// Counts: a difference in any metric, a difference in throughput, throughput's five verdicts,
 /// intervals, and intervals that contain the true value.
-fn count_scenario_outcomes(scenario: SimulationScenario, each: u64) -> [u64; 9] {
-    sum_counts_in_parallel(each, |seed| {
+fn count_scenario_outcomes(scenario: SimulationScenario, experiment_count: u64) -> [u64; 9] {
+    sum_counts_in_parallel(experiment_count, |seed| {
         let (orders, ratios) = simulate_experiment(scenario, seed);
         let all = evaluate_experiment(scenario, &orders, &ratios, seed);
         let mut out = [0; 9];
@@ -157,7 +157,8 @@ fn count_scenario_outcomes(scenario: SimulationScenario, each: u64) -> [u64; 9] 
 }
 
 fn main() {
-    let each: u64 = std::env::args().nth(1).and_then(|n| n.parse().ok()).unwrap_or(2_000);
+    let experiment_count: u64 =
+        std::env::args().nth(1).and_then(|n| n.parse().ok()).unwrap_or(2_000);
     let plain = SimulationScenario {
         pairs: 10,
         effect: 0.0,
@@ -166,7 +167,7 @@ fn main() {
         spread: 1.0,
         is_sequential: false,
     };
-    println!("{each} experiments a row; 95 % Clopper–Pearson intervals in brackets.\n");
+    println!("{experiment_count} experiments a row; 95 % Clopper–Pearson intervals in brackets.\n");
     println!(
         "| pairs | orders | drift a period | difference, margins | any of five claimed | throughput claimed | larger / open / smaller / none relevant / inconclusive, % | interval holds |"
     );
@@ -177,18 +178,18 @@ fn main() {
                 for effect in [0.0, 0.5, 1.0, 1.5, 2.0] {
                     let n = count_scenario_outcomes(
                         SimulationScenario { pairs, random_order, drift, effect, ..plain },
-                        each,
+                        experiment_count,
                     );
                     let verdicts: Vec<String> = n[2..7]
                         .iter()
-                        .map(|v| format!("{:.0}", 100.0 * *v as f64 / each as f64))
+                        .map(|v| format!("{:.0}", 100.0 * *v as f64 / experiment_count as f64))
                         .collect();
                     println!(
                         "| {pairs} | {} | {:.0} % | {effect} | {} | {} | {} | {} |",
                         if random_order { "coins" } else { "balanced" },
                         100.0 * drift,
-                        format_proportion_with_interval(n[0], each),
-                        format_proportion_with_interval(n[1], each),
+                        format_proportion_with_interval(n[0], experiment_count),
+                        format_proportion_with_interval(n[1], experiment_count),
                         verdicts.join(" / "),
                         format_proportion_with_interval(n[8], n[7]),
                     );
@@ -213,12 +214,12 @@ fn main() {
             let pairs = needed.pairs as usize;
             let n = count_scenario_outcomes(
                 SimulationScenario { pairs, random_order, spread, effect: 1.5, ..plain },
-                each,
+                experiment_count,
             );
             println!(
                 "| {sd:.2} | {pairs} | {} | {} |",
                 if random_order { "coins" } else { "balanced" },
-                format_proportion_with_interval(n[1], each)
+                format_proportion_with_interval(n[1], experiment_count)
             );
         }
     }
@@ -234,12 +235,16 @@ fn main() {
             is_sequential: true,
             ..plain
         };
-        let [ever] = sum_counts_in_parallel(each, |seed| {
+        let [ever] = sum_counts_in_parallel(experiment_count, |seed| {
             let (orders, ratios) = simulate_experiment(scenario, seed);
             let all = evaluate_experiment(scenario, &orders, &ratios, seed);
             [u64::from(all.iter().any(|(j, _)| j.log_e.unwrap() >= log_e_threshold(5, 1)))]
         });
-        println!("| {:.0} % | {} |", 100.0 * drift, format_proportion_with_interval(ever, each));
+        println!(
+            "| {:.0} % | {} |",
+            100.0 * drift,
+            format_proportion_with_interval(ever, experiment_count)
+        );
     }
 
     println!("\nOutages: B's throughput is 20 % lower in exactly 3 of its 10 periods:\n");
@@ -247,7 +252,7 @@ fn main() {
     println!("| --- | --- |");
     for random_order in [false, true] {
         let scenario = SimulationScenario { random_order, spread: 0.3, ..plain };
-        let [none] = sum_counts_in_parallel(each, |seed| {
+        let [none] = sum_counts_in_parallel(experiment_count, |seed| {
             let (orders, mut ratios) = simulate_experiment(scenario, seed);
             let mut places: Vec<usize> = (0..10).collect();
             RandomStream::new(seed, "outages", 0).shuffle(&mut places);
@@ -260,7 +265,7 @@ fn main() {
         println!(
             "| {} | {} |",
             if random_order { "coins" } else { "balanced" },
-            format_proportion_with_interval(none, each)
+            format_proportion_with_interval(none, experiment_count)
         );
     }
 }

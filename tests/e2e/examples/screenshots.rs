@@ -27,7 +27,7 @@ fn main() -> Result<()> {
         for scheme in [ColourScheme::Light, ColourScheme::Dark] {
             for (width, height) in WINDOW_SIZES {
                 browser.set_colour_scheme(scheme)?;
-                browser.resize(width, height)?;
+                browser.resize_viewport(width, height)?;
                 // Open a blank page first, since a change of only the hash would not reload the
                 // page.
                 browser.open("about:blank")?;
@@ -83,7 +83,7 @@ fn save_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) 
         ),
         ("compare", "#/compare/", compare),
     ] {
-        browser.resize(1280, 900)?;
+        browser.resize_viewport(1280, 900)?;
         browser.open(&page.url("#/"))?;
         browser.wait_for("window.fwit && document.querySelector('.examples')", WAIT_TIMEOUT)?;
         browser.eval(script, &[])?;

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use fwit_e2e::Browser;
-use fwit_e2e::states::{PageState, visit_states};
+use fwit_e2e::states::{VisitedPageState, visit_states};
 use serde_json::json;
 
 fn main() -> Result<()> {
@@ -18,14 +18,14 @@ fn main() -> Result<()> {
     let out = PathBuf::from(args.next().context("usage: states OUT_DIR [WORD]")?);
     fs::create_dir_all(&out).with_context(|| format!("cannot make {}", out.display()))?;
     let mut first = true;
-    let mut visitor = |browser: &Browser, state: &PageState<'_>| {
+    let mut visitor = |browser: &Browser, state: &VisitedPageState<'_>| {
         // The document's head is the same in all states except for its title, which is in the file
         // of the body.
         if std::mem::take(&mut first) {
-            write_dom(&out.join("head.html"), browser, state, "head")?;
+            write_dom_snapshot(&out.join("head.html"), browser, state, "head")?;
         }
         let name = format!("{}-{:02}-{}.html", state.group, state.number, state.name);
-        write_dom(&out.join(name), browser, state, "body")
+        write_dom_snapshot(&out.join(name), browser, state, "body")
     };
     let filter = args.next().unwrap_or_default();
     let count = visit_states(Browser::start()?, |group| group.contains(&filter), &mut visitor)?;
@@ -33,7 +33,12 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-fn write_dom(file: &Path, browser: &Browser, state: &PageState<'_>, part: &str) -> Result<()> {
+fn write_dom_snapshot(
+    file: &Path,
+    browser: &Browser,
+    state: &VisitedPageState<'_>,
+    part: &str,
+) -> Result<()> {
     let options = json!({ "replace": state.replacements, "masked": state.is_dynamic });
     let text = browser.eval("return states.dom(...args);", &[json!(part), options])?;
     let text = text.as_str().context("the page gave no text")?;

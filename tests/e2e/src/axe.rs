@@ -77,16 +77,16 @@ impl AxeAuditor {
         Ok(violations)
     }
 
-    /// Runs [`AxeAuditor::audit`] with a wide light and a narrow dark page, and with `all` also
-    /// with the other two combinations. Afterwards the page is wide and light.
+    /// Runs [`AxeAuditor::audit`] with a wide light and a narrow dark page, and with `all_layouts`
+    /// also with the other two combinations. Afterwards the page is wide and light.
     ///
     /// # Errors
     /// As [`AxeAuditor::audit`], or when the browser can't be resized.
-    pub fn audit_layouts(&self, browser: &Browser, all: bool) -> Result<Vec<String>> {
+    pub fn audit_layouts(&self, browser: &Browser, all_layouts: bool) -> Result<Vec<String>> {
         let mut violations = Vec::new();
-        for (scheme, width) in AUDITED_LAYOUTS.into_iter().take(if all { 4 } else { 2 }) {
+        for (scheme, width) in AUDITED_LAYOUTS.into_iter().take(if all_layouts { 4 } else { 2 }) {
             browser.set_colour_scheme(scheme)?;
-            browser.resize(width, 800)?;
+            browser.resize_viewport(width, 800)?;
             let found = self.audit(browser)?;
             let layout = format!("{}, {width} px", scheme.name());
             violations.extend(found.into_iter().map(|text| format!("{layout}: {text}")));
@@ -98,7 +98,7 @@ impl AxeAuditor {
             }
         }
         browser.set_colour_scheme(ColourScheme::Light)?;
-        browser.resize(1280, 800)?;
+        browser.resize_viewport(1280, 800)?;
         Ok(violations)
     }
 }

@@ -134,7 +134,7 @@ impl Browser {
         capabilities.insert("goog:loggingPrefs".to_owned(), json!({ "browser": "ALL" }));
         let browser =
             Self::start_session(&chrome, &test_env::path_from_env("CHROMEDRIVER")?, capabilities)?;
-        browser.resize(1280, 800)?;
+        browser.resize_viewport(1280, 800)?;
         Ok(browser)
     }
 
@@ -163,13 +163,13 @@ impl Browser {
     }
 
     /// The path of a program, which may be missing outside CI.
-    fn optional_program_path(variable: &str) -> Result<Option<PathBuf>> {
+    fn optional_program_path(env_var: &str) -> Result<Option<PathBuf>> {
         if xtask::optional_tools::is_ci()
-            || std::env::var_os(variable).is_some_and(|value| !value.is_empty())
+            || std::env::var_os(env_var).is_some_and(|value| !value.is_empty())
         {
-            return test_env::path_from_env(variable).map(Some);
+            return test_env::path_from_env(env_var).map(Some);
         }
-        eprintln!("SKIPPED: {variable} is not set, so nothing runs in Firefox here");
+        eprintln!("SKIPPED: {env_var} is not set, so nothing runs in Firefox here");
         Ok(None)
     }
 
@@ -214,11 +214,11 @@ impl Browser {
     /// # Errors
     /// When the function throws or rejects (the error includes the reason), or takes longer than
     /// [`COMMAND_TIMEOUT`].
-    pub fn eval(&self, body: &str, args: &[Value]) -> Result<Value> {
+    pub fn eval(&self, function_body: &str, args: &[Value]) -> Result<Value> {
         let script = format!(
             "const done = arguments[arguments.length - 1];
              const text = (error) => error instanceof Error ? String(error.stack) : JSON.stringify(error);
-             (async (args) => {{ {body} }})(arguments[0]).then(
+             (async (args) => {{ {function_body} }})(arguments[0]).then(
                  (value) => done({{ value: value === undefined ? null : value }}),
                  (error) => done({{ error: text(error) }}),
              );"
@@ -227,7 +227,7 @@ impl Browser {
             client.execute_async(&script, vec![json!(args)]).await
         })?;
         if let Some(error) = reply.get("error") {
-            bail!("the script failed: {}\nin: {body}", error.as_str().unwrap_or_default());
+            bail!("the script failed: {}\nin: {function_body}", error.as_str().unwrap_or_default());
         }
         Ok(reply.get_mut("value").map(Value::take).unwrap_or_default())
     }
@@ -275,7 +275,7 @@ impl Browser {
     }
 
     /// Sets the size of the viewport in CSS pixels. It may be narrower than a real window can be.
-    pub fn resize(&self, width: u32, height: u32) -> Result<()> {
+    pub fn resize_viewport(&self, width: u32, height: u32) -> Result<()> {
         let metrics =
             json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
         self.send_devtools_command("Emulation.setDeviceMetricsOverride", &metrics).map(drop)

@@ -29,9 +29,9 @@ impl TestCluster {
     ///
     /// # Errors
     /// When `FWIT_CLUSTER_BIN` is not set, no ports are free, or the cluster does not become ready.
-    pub fn start(nodes: u16, flags: &[&str]) -> Result<Self> {
+    pub fn start(node_count: u16, flags: &[&str]) -> Result<Self> {
         let program = test_env::path_from_env("FWIT_CLUSTER_BIN")?;
-        let (port, count) = (find_free_ports(nodes)?.to_string(), nodes.to_string());
+        let (port, count) = (find_free_port_range(node_count)?.to_string(), node_count.to_string());
         let mut all = vec!["--nodes", &count, "--port", &port];
         all.extend(flags);
         let running = ClusterProcess::start(&program, &all, CLUSTER_TIMEOUT)?;
@@ -75,12 +75,13 @@ impl TestCluster {
         let response =
             self.client.get(&url).send().and_then(|response| response.error_for_status()?.text());
         let text = response.with_context(|| format!("cannot get {url}"))?;
-        parse_metrics(&text).with_context(|| format!("{url} has a line that is no metric"))
+        parse_prometheus_metrics(&text)
+            .with_context(|| format!("{url} has a line that is no metric"))
     }
 
     /// Number of client requests per operation, summed over all nodes that respond. Redirects are
     /// counted separately, under [`REDIRECTS_KEY`].
-    pub fn request_counts(&self) -> BTreeMap<String, u64> {
+    pub fn request_counts_by_op(&self) -> BTreeMap<String, u64> {
         let mut sums = BTreeMap::new();
         for node in self.nodes() {
             let Ok(metrics) = self.fetch_metrics(node) else { continue };
@@ -172,7 +173,7 @@ impl Drop for RestartedNode {
 
 /// Finds this number of consecutive free ports, and returns the first one. The cluster's internal
 /// ports, 1000 higher, are free too.
-pub fn find_free_ports(nodes: u16) -> Result<u16> {
+pub fn find_free_port_range(port_count: u16) -> Result<u16> {
     /// Number of ranges handed out. Each of the tests that run in parallel gets its own.
     static ALLOCATED_RANGES: AtomicU16 = AtomicU16::new(0);
     // Stay below the ephemeral port range. Parallel test processes begin at different offsets.
@@ -182,16 +183,16 @@ pub fn find_free_ports(nodes: u16) -> Result<u16> {
             (process_offset * 14 + ALLOCATED_RANGES.fetch_add(1, Ordering::Relaxed)) % 100;
         // Each range has ten ports. The internal ports are in the next thousand.
         let first = 20_000 + range_index * 10;
-        let mut ports = (first..first + nodes).chain(first + 1000..first + 1000 + nodes);
+        let mut ports = (first..first + port_count).chain(first + 1000..first + 1000 + port_count);
         if ports.all(|port| ensure_port_free(port).is_ok()) {
             return Ok(first);
         }
     }
-    bail!("no {nodes} ports in a row are free between 20000 and 21000")
+    bail!("no {port_count} ports in a row are free between 20000 and 21000")
 }
 
 /// Parses Prometheus' text format. Each series must end in a number, without a time stamp.
-pub(crate) fn parse_metrics(text: &str) -> Result<BTreeMap<String, f64>> {
+pub(crate) fn parse_prometheus_metrics(text: &str) -> Result<BTreeMap<String, f64>> {
     let lines =
         text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines
@@ -213,19 +214,20 @@ mod tests {
     fn metrics_are_read_with_their_labels() {
         let text =
             "# HELP a b\n# TYPE a counter\na{route=\"set\",code=\"200\"} 12\n\nb 1.5e3\nc +Inf\n";
-        let read = parse_metrics(text).unwrap();
+        let read = parse_prometheus_metrics(text).unwrap();
         assert_eq!(read.len(), 3);
         assert!((read["a{route=\"set\",code=\"200\"}"] - 12.0).abs() < f64::EPSILON);
         assert!((read["b"] - 1500.0).abs() < f64::EPSILON);
         assert!(
-            format!("{:#}", parse_metrics("<html>").unwrap_err()).contains("`<html>` has no value")
+            format!("{:#}", parse_prometheus_metrics("<html>").unwrap_err())
+                .contains("`<html>` has no value")
         );
-        assert!(format!("{:#}", parse_metrics("a b").unwrap_err()).contains("`a b`"));
+        assert!(format!("{:#}", parse_prometheus_metrics("a b").unwrap_err()).contains("`a b`"));
     }
 
     #[test]
     fn finds_consecutive_free_ports() {
-        let first = find_free_ports(3).unwrap();
+        let first = find_free_port_range(3).unwrap();
         for port in [first, first + 2, first + 1000] {
             ensure_port_free(port).unwrap();
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use xtask::background_process::BackgroundProcess;
 
-use crate::cluster::find_free_ports;
+use crate::cluster::find_free_port_range;
 use crate::{PageServer, test_env};
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -20,14 +20,14 @@ pub struct TestGateway {
 }
 
 impl TestGateway {
-    /// Starts the gateway with the built page in front of these nodes (`name=URL`). `key` is the
-    /// prefix of the API key and the key itself, which is passed in an environment variable.
+    /// Starts the gateway with the built page in front of these nodes (`name=URL`). `api_key` is
+    /// the prefix of the API key and the key itself, which is passed in an environment variable.
     ///
     /// # Errors
     /// When `FWIT_GATEWAY_BIN` or `FWIT_DIST` is not set, or the gateway does not become ready.
-    pub fn start(nodes: &[String], key: Option<(&str, &str)>) -> Result<Self> {
+    pub fn start(nodes: &[String], api_key: Option<(&str, &str)>) -> Result<Self> {
         let mut command = Command::new(test_env::path_from_env("FWIT_GATEWAY_BIN")?);
-        let first = find_free_ports(u16::try_from(nodes.len())? + 1)?;
+        let first = find_free_port_range(u16::try_from(nodes.len())? + 1)?;
         command
             .arg("--page")
             .arg(PageServer::dist_folder()?)
@@ -36,8 +36,8 @@ impl TestGateway {
         for node in nodes {
             command.args(["--node", node]);
         }
-        if let Some((prefix, key)) = key {
-            command.env("FWIT_E2E_KEY", key).args(["--key-env", "FWIT_E2E_KEY"]);
+        if let Some((prefix, api_key)) = api_key {
+            command.env("FWIT_E2E_KEY", api_key).args(["--key-env", "FWIT_E2E_KEY"]);
             command.args(["--key-prefix", prefix]);
         }
         let mut page_url = None;

@@ -43,7 +43,7 @@ pub struct Keyboard<'a>(pub &'a Browser);
 
 impl Keyboard<'_> {
     /// Presses keys one after another, holding down all but the last: `[Shift, Tab]`.
-    pub fn press(self, keys: &[Key]) -> Result<()> {
+    pub fn press_combination(self, keys: &[Key]) -> Result<()> {
         self.press_chord(&keys.iter().map(|key| char::from(*key)).collect::<Vec<_>>())
     }
 
@@ -85,24 +85,25 @@ impl Keyboard<'_> {
     /// # Errors
     /// When there is none, or an element on the way is hidden. The error lists all elements on the
     /// way.
-    pub fn tab_to(self, name: &str) -> Result<()> {
+    pub fn tab_to(self, name_prefix: &str) -> Result<()> {
         let mut stops = Vec::new();
         let at_end = "return document.activeElement === document.body;";
         while stops.len() < MAX_TAB_PRESSES {
-            self.press(&[Key::Tab])?;
+            self.press_combination(&[Key::Tab])?;
             // After the last element, the browser's own controls get the focus, then the first
             // element again.
             if self.0.eval(at_end, &[])? == json!(true) {
-                self.press(&[Key::Tab])?;
+                self.press_combination(&[Key::Tab])?;
             }
-            let stop =
-                self.focused_element_name().with_context(|| format!("on the way to `{name}`"))?;
-            if stop.starts_with(name) {
+            let stop = self
+                .focused_element_name()
+                .with_context(|| format!("on the way to `{name_prefix}`"))?;
+            if stop.starts_with(name_prefix) {
                 return Ok(());
             }
             stops.push(stop);
         }
         stops.dedup();
-        bail!("Tab leads to no `{name}`, but to {stops:?}")
+        bail!("Tab leads to no `{name_prefix}`, but to {stops:?}")
     }
 }

@@ -11,7 +11,7 @@ use crate::Browser;
 
 /// Parameters of the loop.
 #[derive(Debug, Clone)]
-pub struct LoopConfig {
+pub struct ReferenceLoopConfig {
     /// Base URLs, used in turn.
     pub base_urls: Vec<String>,
     /// Number of concurrent requests.
@@ -32,7 +32,7 @@ pub struct LoopConfig {
 
 /// Results of the loop.
 #[derive(Debug, Clone)]
-pub struct LoopResults {
+pub struct ReferenceLoopResults {
     /// Duration of each request in the window, ms.
     pub times_ms: Vec<f64>,
     /// Time from issue to request start, ms, for each request with times from Resource Timing.
@@ -49,7 +49,7 @@ pub struct LoopResults {
 }
 
 /// Runs the loop in a worker of the open page.
-pub fn run_loop(browser: &Browser, config: &LoopConfig) -> Result<LoopResults> {
+pub fn run_loop(browser: &Browser, config: &ReferenceLoopConfig) -> Result<ReferenceLoopResults> {
     let results = run_in_worker(browser, LOOP_SCRIPT, config.to_json())?;
     let number =
         |name: &str| results[name].as_f64().with_context(|| format!("the loop told no {name}"));
@@ -58,7 +58,7 @@ pub fn run_loop(browser: &Browser, config: &LoopConfig) -> Result<LoopResults> {
         results[name].as_array().into_iter().flatten().filter_map(Value::as_f64).collect()
     };
     anyhow::ensure!(!list("times").is_empty(), "the loop counted nothing");
-    Ok(LoopResults {
+    Ok(ReferenceLoopResults {
         times_ms: list("times"),
         browser_queue_ms: list("browser"),
         page_processing_ms: list("page"),
@@ -69,14 +69,14 @@ pub fn run_loop(browser: &Browser, config: &LoopConfig) -> Result<LoopResults> {
 }
 
 /// Starts the loop without waiting for it. It ends when the page is closed.
-pub fn start_loop(browser: &Browser, config: &LoopConfig) -> Result<()> {
+pub fn start_loop(browser: &Browser, config: &ReferenceLoopConfig) -> Result<()> {
     let begin = format!(
         "{START_WORKER_SCRIPT} window.bare = begin(...args).answer; window.bare.catch(() => {{}});"
     );
     browser.eval(&begin, &[json!(LOOP_SCRIPT), config.to_json()]).map(drop)
 }
 
-impl LoopConfig {
+impl ReferenceLoopConfig {
     fn to_json(&self) -> Value {
         let ms = |time: Duration| time.as_secs_f64() * 1e3;
         let [think, jitter] = self.think_ms;

@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result, bail};
 use serde_json::{Value, json};
 use xtask::optional_tools;
 
-use crate::cluster::{find_free_ports, parse_metrics};
+use crate::cluster::{find_free_port_range, parse_prometheus_metrics};
 
 /// Maximum time for a system to become ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -87,7 +87,7 @@ impl EtcdCluster {
             program,
             etcdctl,
             folder,
-            port: find_free_ports(3)?,
+            port: find_free_port_range(3)?,
             members: vec![],
             client: http_client()?,
         };
@@ -151,7 +151,7 @@ impl EtcdCluster {
                     && name.contains("grpc_code=\"OK\"")
                     && name.contains(&format!("grpc_method=\"{method}\""))
             };
-            let metrics = parse_metrics(&text)?;
+            let metrics = parse_prometheus_metrics(&text)?;
             sum += metrics
                 .iter()
                 .filter(|(name, _)| matches_method(name))
@@ -162,14 +162,14 @@ impl EtcdCluster {
     }
 
     /// Sends SIGKILL to a member.
-    pub fn kill_member(&mut self, i: u16) {
-        self.members[usize::from(i)] = None;
+    pub fn kill_member(&mut self, member_index: u16) {
+        self.members[usize::from(member_index)] = None;
     }
 
     /// Starts a killed member again.
-    pub fn restart_member(&mut self, i: u16) -> Result<()> {
-        let member = self.start_member(i)?;
-        self.members[usize::from(i)] = Some(member);
+    pub fn restart_member(&mut self, member_index: u16) -> Result<()> {
+        let member = self.start_member(member_index)?;
+        self.members[usize::from(member_index)] = Some(member);
         Ok(())
     }
 
@@ -229,7 +229,7 @@ impl WebdisCluster {
             optional_tools::find_program_or_skip("redis-server", "apt-get install redis-server")?;
         let webdis = optional_tools::find_program_or_skip("webdis", "apt-get install webdis")?;
         let (Some(redis), Some(webdis)) = (redis, webdis) else { return Ok(None) };
-        let (folder, port) = (tempfile::tempdir()?, find_free_ports(3)?);
+        let (folder, port) = (tempfile::tempdir()?, find_free_port_range(3)?);
         let mut processes = Vec::new();
         for i in 0..3 {
             processes.push(start_redis_server(&redis, folder.path(), port, i)?);
@@ -264,21 +264,21 @@ impl WebdisCluster {
     }
 
     /// The port of a node's webdis.
-    pub fn port(&self, i: u16) -> u16 {
-        self.port + i
+    pub fn webdis_port(&self, node_index: u16) -> u16 {
+        self.port + node_index
     }
 
     /// Sends SIGKILL to a node's Redis.
-    pub fn kill_redis(&mut self, i: u16) {
-        let KillOnDrop(redis) = &mut self.processes[usize::from(i)];
+    pub fn kill_redis(&mut self, node_index: u16) {
+        let KillOnDrop(redis) = &mut self.processes[usize::from(node_index)];
         // It may have ended by itself.
         let _ = redis.kill();
         let _ = redis.wait();
     }
 
     /// Sends a GET request to a node's webdis, and returns the JSON response.
-    pub fn get_json(&self, i: u16, path: &str) -> Option<Value> {
-        let url = format!("http://127.0.0.1:{}{path}", self.port + i);
+    pub fn get_json(&self, node_index: u16, path: &str) -> Option<Value> {
+        let url = format!("http://127.0.0.1:{}{path}", self.port + node_index);
         serde_json::from_str(&self.client.get(url).send().ok()?.text().ok()?).ok()
     }
 
@@ -288,10 +288,11 @@ impl WebdisCluster {
     }
 
     /// Makes a node the master, and the others its replicas.
-    pub fn fail_over(&self, to: u16) -> Result<()> {
-        self.get_json(to, "/REPLICAOF/NO/ONE").context("no answer to REPLICAOF NO ONE")?;
-        let replicaof_path = format!("/REPLICAOF/127%2e0%2e0%2e1/{}", self.port + 1000 + to);
-        for i in (0..3).filter(|i| *i != to) {
+    pub fn fail_over(&self, new_master: u16) -> Result<()> {
+        self.get_json(new_master, "/REPLICAOF/NO/ONE").context("no answer to REPLICAOF NO ONE")?;
+        let replicaof_path =
+            format!("/REPLICAOF/127%2e0%2e0%2e1/{}", self.port + 1000 + new_master);
+        for i in (0..3).filter(|i| *i != new_master) {
             self.get_json(i, &replicaof_path)
                 .with_context(|| format!("no answer to {replicaof_path}"))?;
         }
@@ -299,8 +300,8 @@ impl WebdisCluster {
     }
 
     /// The role that a node reports: `master` or `slave`.
-    pub fn role(&self, i: u16) -> Option<String> {
-        Some(self.get_json(i, "/ROLE")?.pointer("/ROLE/0")?.as_str()?.to_string())
+    pub fn role(&self, node_index: u16) -> Option<String> {
+        Some(self.get_json(node_index, "/ROLE")?.pointer("/ROLE/0")?.as_str()?.to_string())
     }
 }
 

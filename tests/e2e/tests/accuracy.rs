@@ -19,7 +19,7 @@ mod measured {
 use std::time::Duration;
 
 use fwit_analysis::run::view::{Measure, RunView};
-use fwit_e2e::reference_loop::{self, LoopConfig};
+use fwit_e2e::reference_loop::{self, ReferenceLoopConfig};
 use fwit_e2e::server::{MockServer, MockServerOptions, RequestRecords};
 use fwit_e2e::{Browser, PageServer};
 use fwit_run_file::format::RunFile;
@@ -54,7 +54,7 @@ fn open_page(browser: &Browser, page: &PageServer) {
 
 /// A plan with 50 clients without think time, only GET requests, and one node at `127.0.0.1` with
 /// these extra addresses.
-fn get_only_plan(server: &MockServer, addresses: &[String], changes: Value) -> Value {
+fn read_only_plan(server: &MockServer, addresses: &[String], changes: Value) -> Value {
     let mut plan = json!({
         "name": "truth",
         "cluster": { "dialect": "insi", "nodes": [{ "name": "n1", "url": server.url("127.0.0.1"), "lanes": addresses }] },
@@ -71,28 +71,28 @@ fn extra_addresses(server: &MockServer, count: usize) -> Vec<String> {
 }
 
 /// A run, and the server's records of its measured window and of the whole run.
-struct RecordedRun {
+struct RunWithServerRecords {
     file: RunFile,
     view: RunView,
     window_records: RequestRecords,
     all_records: RequestRecords,
 }
 
-fn run_and_record(browser: &Browser, server: &MockServer, plan: &Value) -> RecordedRun {
-    server.reset();
+fn run_and_record(browser: &Browser, server: &MockServer, plan: &Value) -> RunWithServerRecords {
+    server.clear_records_and_counts();
     start_run(browser, plan);
     let recorded = await_recorded_run(browser, server);
     recorded.assert_all_requests_counted();
     recorded
 }
 
-fn await_recorded_run(browser: &Browser, server: &MockServer) -> RecordedRun {
+fn await_recorded_run(browser: &Browser, server: &MockServer) -> RunWithServerRecords {
     let (_, file, view) = wait_for_run(browser);
-    let all = server.records();
+    let all = server.request_records();
     let seconds = |s: f64| Duration::from_secs_f64(s);
     let records =
         all.completed_in_window(seconds(file.window.warmup_s), seconds(file.window.measured_s));
-    RecordedRun { file, view, window_records: records, all_records: all }
+    RunWithServerRecords { file, view, window_records: records, all_records: all }
 }
 
 /// Runs against a server with these options and this number of extra addresses (0: only the node's
@@ -101,7 +101,7 @@ fn run_against_mock_server(
     options: MockServerOptions,
     address_count: usize,
     changes: Value,
-) -> (RecordedRun, MockServer) {
+) -> (RunWithServerRecords, MockServer) {
     let page = PageServer::serve().unwrap();
     let server = MockServer::start(options).unwrap();
     let browser = Browser::from_pool().unwrap();
@@ -109,7 +109,7 @@ fn run_against_mock_server(
     let recorded = run_and_record(
         &browser,
         &server,
-        &get_only_plan(&server, &extra_addresses(&server, address_count), changes),
+        &read_only_plan(&server, &extra_addresses(&server, address_count), changes),
     );
     recorded.print_summary();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
@@ -148,7 +148,7 @@ struct EngineLoopComparison {
     engine: ServiceTimeSamples,
     reference: ServiceTimeSamples,
     /// The engine's last run.
-    last_run: RecordedRun,
+    last_run: RunWithServerRecords,
     server: MockServer,
 }
 
@@ -204,11 +204,11 @@ fn compare_with_reference_loop(
     open_page(browser, &page);
     let addresses = extra_addresses(&server, address_count);
     let (warmup, measured) = (ROUND_WARMUP, ROUND_MEASURED);
-    let mut plan = get_only_plan(&server, &addresses, changes);
+    let mut plan = read_only_plan(&server, &addresses, changes);
     plan["load"]["warmup_s"] = json!(warmup.as_secs_f64());
     plan["load"]["duration_s"] = json!(measured.as_secs_f64());
     let think = |name: &str| plan["load"][name].as_f64().unwrap();
-    let load = LoopConfig {
+    let load = ReferenceLoopConfig {
         base_urls: if addresses.is_empty() { vec![server.url("127.0.0.1")] } else { addresses },
         concurrency,
         think_ms: [think("think_ms"), think("think_jitter_ms")],
@@ -236,14 +236,14 @@ fn compare_with_reference_loop(
                 parts[0].push([latency_parts.browser_us / 1e3, latency_parts.page_us / 1e3]);
                 last = Some(recorded);
             } else {
-                server.reset();
+                server.clear_records_and_counts();
                 let results = reference_loop::run_loop(browser, &load).unwrap();
                 parts[1].push(
                     [&results.browser_queue_ms, &results.page_processing_ms].map(|list| mean(list)),
                 );
                 round[1].add_round(
                     results.times_ms,
-                    &server.records().completed_in_window(results.warmup, results.measured),
+                    &server.request_records().completed_in_window(results.warmup, results.measured),
                 );
             }
         }
@@ -253,8 +253,10 @@ fn compare_with_reference_loop(
         }
         rounds.push(round);
     }
-    let ratios: Vec<_> =
-        log_ratios(&rounds, 0.5).iter().map(|log| format!("{:.3}", log.exp())).collect();
+    let ratios: Vec<_> = engine_to_loop_log_ratios(&rounds, 0.5)
+        .iter()
+        .map(|log| format!("{:.3}", log.exp()))
+        .collect();
     let error = log_ratio_standard_error(&rounds, 0.5);
     println!("medians of the rounds, engine over loop, ±{error:.3}: {}", ratios.join(" "));
     if options.timing_headers {
@@ -271,7 +273,7 @@ fn compare_with_reference_loop(
 
 /// For each round, the logarithm of the engine's percentile divided by the loop's, each relative to
 /// the server's own.
-fn log_ratios(rounds: &[[ServiceTimeSamples; 2]], p: f64) -> Vec<f64> {
+fn engine_to_loop_log_ratios(rounds: &[[ServiceTimeSamples; 2]], p: f64) -> Vec<f64> {
     rounds
         .iter()
         .map(|[engine, bare]| {
@@ -282,7 +284,7 @@ fn log_ratios(rounds: &[[ServiceTimeSamples; 2]], p: f64) -> Vec<f64> {
 
 /// The standard error of the mean log ratio, which is larger on a busy machine.
 fn log_ratio_standard_error(rounds: &[[ServiceTimeSamples; 2]], p: f64) -> f64 {
-    standard_error(&log_ratios(rounds, p))
+    standard_error(&engine_to_loop_log_ratios(rounds, p))
 }
 
 /// Compares the time that the browser and the page add to a request, between the engine and the
@@ -325,7 +327,7 @@ fn percentile(values: &[f64], p: f64) -> f64 {
     sorted[rank.saturating_sub(1)]
 }
 
-impl RecordedRun {
+impl RunWithServerRecords {
     /// The service times in the run's histograms, ms.
     fn service_times_ms(&self) -> Vec<f64> {
         let mut times = Vec::new();

@@ -53,7 +53,7 @@ fn start_and_await_run(browser: &Browser) -> RunFile {
         const runs = (await asked(indexedDB.open('fwit'))).transaction('runs').objectStore('runs');
         return asked(runs.get(id));";
     let text = browser.eval(script, &[]).unwrap();
-    fwit_analysis::run::open_run(text.as_str().unwrap().as_bytes()).unwrap().0
+    fwit_analysis::run::read_run_with_view(text.as_str().unwrap().as_bytes()).unwrap().0
 }
 
 /// Responds so slowly that 50 clients have nearly 50 requests in flight on any machine.
@@ -97,7 +97,7 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     assert_eq!((counts.status, counts.requests, counts.with_key), (5, 5, 0), "{counts:?}");
 
     fill_short_load_fields(&browser);
-    server.reset();
+    server.clear_records_and_counts();
     let file = start_and_await_run(&browser);
     assert_eq!(file.nodes[0].addresses, expected);
     let with_addresses = (server.peak_concurrency(), file.concurrency.effective);
@@ -112,7 +112,7 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     browser
         .wait_for("/44 wait/.test(document.querySelector('.lane-notes').textContent)", RUN_TIMEOUT)
         .unwrap();
-    server.reset();
+    server.clear_records_and_counts();
     let file = start_and_await_run(&browser);
     assert_eq!(file.nodes[0].addresses, one);
     assert_eq!(server.peak_concurrency(), 6);
@@ -165,7 +165,7 @@ fn start_button_finds_addresses_but_scripted_and_loaded_plans_are_unchanged() {
         input.dispatchEvent(new Event('change', { bubbles: true }));";
     browser.eval(script, &[json!(node_url)]).unwrap();
     browser.wait_for("/is in the form/.test(document.body.innerText)", RUN_TIMEOUT).unwrap();
-    server.reset();
+    server.clear_records_and_counts();
     fill_field(&browser, "f-load-duration_s", "1");
     fill_field(&browser, "f-subscribers", "0");
     let file = start_and_await_run(&browser);

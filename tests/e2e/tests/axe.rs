@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use fwit_e2e::Browser;
 use fwit_e2e::axe::AxeAuditor;
-use fwit_e2e::states::{PageState, visit_states};
+use fwit_e2e::states::{VisitedPageState, visit_states};
 
 /// The states that are checked by default: each view when empty, when full, with everything
 /// expanded, and with errors.
@@ -45,22 +45,22 @@ const DEFAULT_STATES: [&str; 31] = [
 
 #[test]
 fn forms_are_accessible() {
-    assert_groups_accessible(&["form", "fields", "check", "frame"]);
+    assert_state_groups_accessible(&["form", "fields", "check", "frame"]);
 }
 
 #[test]
 fn live_view_and_library_are_accessible() {
-    assert_groups_accessible(&["live", "library"]);
+    assert_state_groups_accessible(&["live", "library"]);
 }
 
 #[test]
 fn results_are_accessible() {
-    assert_groups_accessible(&["result"]);
+    assert_state_groups_accessible(&["result"]);
 }
 
 #[test]
 fn comparisons_and_experiments_are_accessible() {
-    assert_groups_accessible(&["compare", "experiment"]);
+    assert_state_groups_accessible(&["compare", "experiment"]);
 }
 
 /// Run by `cargo xtask prove firefox`. Each state waits for the expected effect of the preceding
@@ -69,7 +69,7 @@ fn comparisons_and_experiments_are_accessible() {
 #[ignore = "takes minutes"]
 fn every_state_is_reached_in_firefox() {
     let Some(browser) = Browser::start_firefox().unwrap() else { return };
-    let mut visitor = |browser: &Browser, _: &PageState<'_>| {
+    let mut visitor = |browser: &Browser, _: &VisitedPageState<'_>| {
         let broken = browser
             .eval("return document.querySelector('.panic, .chart-failure')?.textContent;", &[])?;
         anyhow::ensure!(broken.is_null(), "{broken}");
@@ -79,13 +79,13 @@ fn every_state_is_reached_in_firefox() {
 }
 
 /// Audits the states of these groups, and fails on any serious violation.
-fn assert_groups_accessible(groups: &[&str]) {
+fn assert_state_groups_accessible(groups: &[&str]) {
     let Some(axe) = AxeAuditor::install().unwrap() else { return };
     let all = std::env::var("FWIT_AXE").is_ok_and(|which| which == "all");
     let in_groups = |name: &&str| name.split('/').next().is_some_and(|name| groups.contains(&name));
     let mut missing: BTreeSet<&str> = DEFAULT_STATES.into_iter().filter(in_groups).collect();
     let mut violations = Vec::new();
-    let mut visitor = |browser: &Browser, state: &PageState<'_>| {
+    let mut visitor = |browser: &Browser, state: &VisitedPageState<'_>| {
         let name = format!("{}/{}", state.group, state.name);
         if missing.remove(name.as_str()) || all {
             let found = axe.audit_layouts(browser, all)?;

@@ -64,15 +64,15 @@ fn exit_code_reflects_the_outcome() {
     let folder = folder.path();
     // The same plan with and without a browser: each run matches the nodes' counts.
     for command in [fwit_run_command(folder, &[]), native_run_command(folder)] {
-        let (mut command, before) = (command, cluster.request_counts());
+        let (mut command, before) = (command, cluster.request_counts_by_op());
         write_plan_file(folder, &cluster, 3, "errors < 50%");
         let (code, text) = exit_code_and_output(&command.output().unwrap());
         assert!(code == Some(0) && text.contains("✓ errors < 50%"), "{code:?} {text}");
         assert!(!text.contains('\u{1b}'), "no colours in a pipe: {text}");
         let saved = fs::read(folder.join("run.fwit.json")).unwrap();
-        let (file, view) = fwit_analysis::run::open_run(&saved).unwrap();
+        let (file, view) = fwit_analysis::run::read_run_with_view(&saved).unwrap();
         assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
-        assert_counts_match_cluster(&file, &before, &cluster.request_counts());
+        assert_counts_match_cluster(&file, &before, &cluster.request_counts_by_op());
     }
 
     write_plan_file(folder, &cluster, 3, "get.service.p50 < 0.001ms");
@@ -113,7 +113,7 @@ fn browser_crash_fails_the_command_and_saves_partial_run() {
     lines.for_each(drop);
     assert_eq!(child.wait().unwrap().code(), Some(4));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
-    assert!(fwit_analysis::run::open_run(&saved).unwrap().1.total.successes() > 0);
+    assert!(fwit_analysis::run::read_run_with_view(&saved).unwrap().1.total.successes() > 0);
     cluster.stop().unwrap();
 }
 
@@ -168,7 +168,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     lines.for_each(drop);
     assert_eq!(child.wait().unwrap().code(), Some(130));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
-    let (_, view) = fwit_analysis::run::open_run(&saved).unwrap();
+    let (_, view) = fwit_analysis::run::read_run_with_view(&saved).unwrap();
     assert_eq!((view.ended, view.browsers.len()), (RunEndReason::Stopped, 2));
     let over = "document.body.innerText.includes('fwit no longer sends updates')";
     browser.wait_for(over, RUN_TIMEOUT).unwrap();

@@ -14,7 +14,7 @@ use crate::plain_server::{self, OpenStreams, PlainRequest};
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
 /// When a key got its value, and the value. `None` if the key was deleted.
-type KeyVersion = (Instant, Option<String>);
+type TimestampedValue = (Instant, Option<String>);
 
 /// A store with insi's protocol, configurable faults, and counts of what it did.
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub struct FaultyStore {
     double_every: u64,
     /// Age of the data that reads return.
     staleness: Duration,
-    versions: BTreeMap<String, Vec<KeyVersion>>,
+    versions: BTreeMap<String, Vec<TimestampedValue>>,
     acknowledged: BTreeMap<String, String>,
     writes: u64,
     increments: u64,
@@ -71,11 +71,11 @@ impl FaultyStore {
 
     fn get(&mut self, key: &str) -> (&'static str, String) {
         let now = Instant::now();
-        let verification = self.value_at(key, now.checked_sub(self.staleness).unwrap_or(now));
+        let stored_value = self.value_at(key, now.checked_sub(self.staleness).unwrap_or(now));
         if key.starts_with("stress-key") {
-            self.wrong_reads += u64::from(self.acknowledged.get(key) != verification.as_ref());
+            self.wrong_reads += u64::from(self.acknowledged.get(key) != stored_value.as_ref());
         }
-        match verification {
+        match stored_value {
             Some(value) => ("200 OK", json!({ "data": value }).to_string()),
             None => ("404 Not Found", "404 page not found".into()),
         }
@@ -143,7 +143,7 @@ fn run_against_store(store: FaultyStore, clients: u32, keys: &Value) -> (FaultyS
     (store, view)
 }
 
-fn complete_verification(view: &RunView) -> &VerificationResult {
+fn expect_complete_verification(view: &RunView) -> &VerificationResult {
     let verification = view.verification.as_ref().unwrap();
     println!(
         "{} requests; {:?}",
@@ -158,7 +158,7 @@ fn complete_verification(view: &RunView) -> &VerificationResult {
 #[test]
 fn correct_server_has_no_violations() {
     let (server, view) = run_against_store(FaultyStore::default(), 30, &json!({ "space": 200 }));
-    let verification = complete_verification(&view);
+    let verification = expect_complete_verification(&view);
     assert_eq!(server.count_wrong_keys(), 0);
     assert_eq!(
         (
@@ -181,7 +181,7 @@ fn lost_acknowledged_writes_are_counted_exactly() {
     let store = FaultyStore { lose_every: 8, ..FaultyStore::default() };
     // With this many keys, writes to the same key do not overlap, so the last one is known.
     let (server, view) = run_against_store(store, 30, &json!({ "space": 1_000_000, "known": 200 }));
-    let verification = complete_verification(&view);
+    let verification = expect_complete_verification(&view);
     assert_eq!(
         verification.missing + verification.outdated,
         server.count_wrong_keys(),
@@ -194,7 +194,7 @@ fn lost_acknowledged_writes_are_counted_exactly() {
         fwit_analysis::checks::overall_status(&view.checks),
         fwit_analysis::checks::CheckStatus::Failed
     );
-    let samples = verification.findings.iter().filter(|f| f.what == ViolationKind::Missing);
+    let samples = verification.findings.iter().filter(|f| f.kind == ViolationKind::Missing);
     assert!(
         samples.clone().count() > 0 && samples.clone().all(|f| f.key.starts_with("stress-key"))
     );
@@ -205,7 +205,7 @@ fn reads_that_are_stale_for_two_hundred_milliseconds_are_counted_exactly() {
     let store = FaultyStore { staleness: Duration::from_millis(200), ..FaultyStore::default() };
     // A single client sends one request after another, so the correct value of each read is known.
     let (server, view) = run_against_store(store, 1, &json!({ "space": 5 }));
-    let verification = complete_verification(&view);
+    let verification = expect_complete_verification(&view);
     let stale: u64 = verification.reads.iter().map(|r| r.stale).sum();
     let max_staleness_us = verification.reads.iter().map(|r| r.stale_max_us).max().unwrap();
     println!(
@@ -217,7 +217,7 @@ fn reads_that_are_stale_for_two_hundred_milliseconds_are_counted_exactly() {
     assert_eq!(stale + verification.late, server.wrong_reads);
     assert_eq!(verification.lost_write_count(), 0);
     assert!(stale > 3 && max_staleness_us < 200_000 && max_staleness_us > 50_000);
-    let sample = verification.findings.iter().find(|f| f.what == ViolationKind::StaleRead).unwrap();
+    let sample = verification.findings.iter().find(|f| f.kind == ViolationKind::StaleRead).unwrap();
     assert!(sample.client == Some(0) && sample.op == "get" && sample.node == "n1");
 }
 
@@ -225,7 +225,7 @@ fn reads_that_are_stale_for_two_hundred_milliseconds_are_counted_exactly() {
 fn doubled_increments_are_counted_exactly() {
     let store = FaultyStore { double_every: 5, ..FaultyStore::default() };
     let (server, view) = run_against_store(store, 30, &json!({ "space": 200 }));
-    let verification = complete_verification(&view);
+    let verification = expect_complete_verification(&view);
     assert_eq!(verification.counters.extra, server.doubled_increments);
     assert!(
         verification.counters.extra > 0

@@ -77,7 +77,8 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     let text = browser
         .eval("return JSON.stringify(await fwit.run(location.hash.split('/').pop()));", &[])
         .unwrap();
-    let (file, view) = fwit_analysis::run::open_run(text.as_str().unwrap().as_bytes()).unwrap();
+    let (file, view) =
+        fwit_analysis::run::read_run_with_view(text.as_str().unwrap().as_bytes()).unwrap();
     let server_counts = store.lock().unwrap().counts.clone();
     println!("{server_counts:?}; {:?}", file.totals);
     for (op, method) in [("put_items", "PUT"), ("get_items", "GET"), ("delete_items", "DELETE")] {

@@ -272,7 +272,7 @@ fn load_error_names_the_missing_or_mismatched_file() {
     let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
     let browser = Browser::from_pool().unwrap();
     let build_folder = folder.path().join(&build);
-    let said = |name: &str, content: Option<&[u8]>, reason: &str| {
+    let load_error = |name: &str, content: Option<&[u8]>, reason: &str| {
         let path = build_folder.join(name);
         let original = fs::read(&path).unwrap();
         match content {
@@ -282,13 +282,13 @@ fn load_error_names_the_missing_or_mismatched_file() {
         let host = StaticHost::serve(strict_csp_site(&folder, &build), 0).unwrap();
         browser.open(&host.url("/tools/fwit/")).unwrap();
         browser.wait_for("document.querySelector('#start [role=alert]')", RUN_TIMEOUT).unwrap();
-        let said = "return document.querySelector('[role=alert]').innerText;";
-        let said = browser.eval(said, &[]).unwrap();
+        let load_error = "return document.querySelector('[role=alert]').innerText;";
+        let load_error = browser.eval(load_error, &[]).unwrap();
         let start = format!("fwit could not be loaded. {name}: {reason}. Reload the page");
-        assert!(said.as_str().unwrap().starts_with(&start), "{start}: {said}");
+        assert!(load_error.as_str().unwrap().starts_with(&start), "{start}: {load_error}");
         fs::write(&path, original).unwrap();
     };
-    said("page_bg.wasm", Some(b"\n"), "it is cut, or of another build");
-    said("page_bg.wasm", None, "the host answered 404");
-    said("page.js", None, "the host answered 404");
+    load_error("page_bg.wasm", Some(b"\n"), "it is cut, or of another build");
+    load_error("page_bg.wasm", None, "the host answered 404");
+    load_error("page.js", None, "the host answered 404");
 }

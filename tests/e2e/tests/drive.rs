@@ -89,7 +89,7 @@ fn assert_merged_run_consistent(
     before: &std::collections::BTreeMap<String, u64>,
     cluster: &TestCluster,
 ) -> RunView {
-    assert_counts_match_cluster(&outcome.file, before, &cluster.request_counts());
+    assert_counts_match_cluster(&outcome.file, before, &cluster.request_counts_by_op());
     let view = summary::build_run_view(&outcome.file);
     assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
     let browser_runs: Vec<RunFile> = outcome
@@ -106,7 +106,7 @@ fn assert_merged_run_consistent(
         // Use the percentiles of responses only: requests aborted at the end of the run have only a
         // lower bound.
         let summary = view.total.latency(measure);
-        let at_us = summary.censored.map_or(summary.at_us, |cut| cut.answers_at_us);
+        let at_us = summary.censored.map_or(summary.at_us, |cut| cut.successes_at_us);
         for (at_us, percentile) in at_us.into_iter().zip(PERCENTILES) {
             let rank = (percentile * samples.len() as f64).ceil().max(1.0) as usize;
             assert_eq!(at_us, samples[rank - 1], "{measure:?}");
@@ -150,7 +150,7 @@ fn sorted_latency_samples(runs: &[RunFile], measure: Measure) -> Vec<u64> {
 #[test]
 fn two_browsers_produce_one_merged_run() {
     let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
-    let before = cluster.request_counts();
+    let before = cluster.request_counts_by_op();
     let mut updates = Vec::new();
     let plan = cluster_plan(&cluster, 13, 6);
     let stop = BrowserStopHandle::default();
@@ -173,8 +173,8 @@ fn two_browsers_produce_one_merged_run() {
     assert!(addresses.iter().all(|addresses| addresses.len() > 1), "{addresses:?}");
     assert_eq!(executed_plan, serialization::to_plan_file(&plan));
     let summed = |p: &RemoteProgress| {
-        p.sum.answers > 0
-            && p.sum.answers == p.browsers.iter().map(|b| b.numbers.answers).sum::<u64>()
+        p.sum.successes > 0
+            && p.sum.successes == p.browsers.iter().map(|b| b.numbers.successes).sum::<u64>()
     };
     assert!(updates.iter().any(summed), "{updates:?}");
     cluster.stop().unwrap();
@@ -198,7 +198,7 @@ fn unreachable_nodes_are_rejected_with_the_page_message() {
 #[test]
 fn two_browsers_share_every_period_of_an_experiment() {
     let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
-    let before = cluster.request_counts();
+    let before = cluster.request_counts_by_op();
     let mut variants = BTreeSet::new();
     let mut on_progress = |progress: &RemoteProgress| {
         variants.extend(progress.period.iter().map(|period| (period.pair, period.variant.clone())));
@@ -206,7 +206,7 @@ fn two_browsers_share_every_period_of_an_experiment() {
     let outcome =
         run_stickiness_experiment(&cluster, &local_browser_settings(&page, 2), 2, &mut on_progress);
     let file = &outcome.file;
-    assert!(file.trouble.is_none(), "{:?}", file.trouble);
+    assert!(file.problem.is_none(), "{:?}", file.problem);
     let executed =
         file.periods.iter().map(|p| (p.pair + 1, file.variants[p.variant as usize].name.clone()));
     assert_eq!(variants, executed.collect());
@@ -219,17 +219,21 @@ fn two_browsers_share_every_period_of_an_experiment() {
         started_s = period.started_s;
     }
     // Every request that the nodes received is counted in a period.
-    let after = cluster.request_counts();
+    let after = cluster.request_counts_by_op();
     for op in ["get", "set", "bump"] {
         let runs = file.periods.iter().map(|period| &period.run);
         let counted =
             runs.flat_map(|run| [run.totals.get(op), run.warmup_totals.get(op)]).flatten();
-        let (least, most) = counted.fold((0, 0), |(least, most), counts| {
-            let successes = counts.ok + counts.not_found;
-            (least + successes, most + counts.issued)
-        });
+        let (min_requests, max_requests) =
+            counted.fold((0, 0), |(min_requests, max_requests), counts| {
+                let successes = counts.ok + counts.not_found;
+                (min_requests + successes, max_requests + counts.issued)
+            });
         let seen = after.get(op).unwrap_or(&0) - before.get(op).unwrap_or(&0);
-        assert!((least..=most).contains(&seen), "{op}: {seen} of {least} to {most}");
+        assert!(
+            (min_requests..=max_requests).contains(&seen),
+            "{op}: {seen} of {min_requests} to {max_requests}"
+        );
     }
     cluster.stop().unwrap();
 }
@@ -254,8 +258,8 @@ fn experiment_keeps_completed_pairs_after_losing_a_browser() {
         3,
         &mut on_progress,
     );
-    let trouble = outcome.file.trouble.unwrap();
-    assert!(trouble.contains("went away"), "{trouble}");
+    let problem = outcome.file.problem.unwrap();
+    assert!(problem.contains("went away"), "{problem}");
     assert_eq!(outcome.file.periods.iter().filter(|period| period.pair == 0).count(), 2);
     assert_eq!(outcome.file.ended, Some(RunEndReason::Stopped));
     cluster.stop().unwrap();
@@ -286,7 +290,7 @@ fn assert_run_survives_killed_browser(
     cluster: &TestCluster,
     clients: u32,
 ) {
-    let before = cluster.request_counts();
+    let before = cluster.request_counts_by_op();
     let stop = BrowserStopHandle::default();
     let (mut killed_at, mut gone_at) = (None, None);
     let mut on_progress = |progress: &RemoteProgress| {
@@ -307,7 +311,7 @@ fn assert_run_survives_killed_browser(
         run_in_browsers(&cluster_plan(cluster, clients, 600), settings, &stop, &mut on_progress)
             .unwrap();
     let gone_s = gone_at.expect("one was killed").as_secs();
-    let after = cluster.request_counts();
+    let after = cluster.request_counts_by_op();
     for browser in &outcome.browsers {
         println!("  {}: {:?}", browser.name, browser.completion);
     }
@@ -412,7 +416,7 @@ fn grid_of_two_and_of_four_browsers() {
             ..local_browser_settings(&page, browsers)
         };
         let plan = cluster_plan(&cluster, 12 * browsers, seconds);
-        let before = cluster.request_counts();
+        let before = cluster.request_counts_by_op();
         println!("{browsers} browsers of a grid, {seconds} s:");
         let outcome =
             run_in_browsers(&plan, &at_grid, &BrowserStopHandle::default(), &mut |_| ()).unwrap();

@@ -63,8 +63,8 @@ fn assert_same_url_requests_are_timed_individually(browser: &Browser) {
     assert_eq!(sources.wire + sources.page_clock, view.total.successes());
     assert!(sources.page_clock <= 12 && sources.wire > sources.page_clock, "{sources:?}");
     // No request has the time of another one: none is shorter than the server's response time.
-    let least = view.total.latency(Measure::Service).at_us[Percentile::P50];
-    assert!(u128::from(least) >= usual.as_micros(), "{least} µs");
+    let median_us = view.total.latency(Measure::Service).at_us[Percentile::P50];
+    assert!(u128::from(median_us) >= usual.as_micros(), "{median_us} µs");
 }
 
 fn assert_simulated_run_matches_native(browser: &Browser) {

@@ -22,7 +22,7 @@ fn click_button(browser: &Browser, label: &str) {
 }
 
 /// The field's label, value, placeholder, and error message.
-fn read_field(browser: &Browser, id: &str) -> [String; 4] {
+fn read_field_texts(browser: &Browser, id: &str) -> [String; 4] {
     let script = "const field = document.getElementById(args[0]);
         const told = (field.getAttribute('aria-describedby') ?? '').split(' ')
             .filter((id) => id.endsWith('-problem'))
@@ -42,10 +42,13 @@ fn variants_can_be_edited_as_table_or_text_without_loss() {
     click_button(&browser, "Twice the clients?");
     browser.wait_for("document.getElementById('x-arms-1-load-entities')", RUN_TIMEOUT).unwrap();
     assert_eq!(
-        read_field(&browser, "x-arms-1-load-entities"),
+        read_field_texts(&browser, "x-arms-1-load-entities"),
         ["Clients, Variant 2", "100", "plan: 50", ""]
     );
-    assert_eq!(read_field(&browser, "x-arms-1-name"), ["Name, Variant 2", "", "100 clients", ""]);
+    assert_eq!(
+        read_field_texts(&browser, "x-arms-1-name"),
+        ["Name, Variant 2", "", "100 clients", ""]
+    );
 
     // The first cell of an added field gets the focus. Its error messages are the same as in the
     // plan form.
@@ -55,7 +58,7 @@ fn variants_can_be_edited_as_table_or_text_without_loss() {
     fill_field(&browser, "x-arms-1-mix-get", "-1");
     let wrong = "document.querySelector('#x-arms-1-mix-get[aria-invalid=true]')";
     browser.wait_for(wrong, RUN_TIMEOUT).unwrap();
-    let [.., problem] = read_field(&browser, "x-arms-1-mix-get");
+    let [.., problem] = read_field_texts(&browser, "x-arms-1-mix-get");
     assert_eq!(problem, "“-1” is not a whole number from 0 up");
     click_button(&browser, "Start");
     browser.wait_for("document.activeElement.id === 'x'", RUN_TIMEOUT).unwrap();
@@ -75,7 +78,7 @@ fn variants_can_be_edited_as_table_or_text_without_loss() {
     fill_field(&browser, "x-arms-1-load-entities", "60");
     click_button(&browser, "As text");
     browser.wait_for("document.getElementById('x-arms-1-changes')?.value", RUN_TIMEOUT).unwrap();
-    let [_, changes_text, ..] = read_field(&browser, "x-arms-1-changes");
+    let [_, changes_text, ..] = read_field_texts(&browser, "x-arms-1-changes");
     assert_eq!(changes_text, text.replace("100", "60"));
 
     // Variants without a name are named after their differences.

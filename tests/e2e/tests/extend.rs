@@ -42,8 +42,8 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
     let button = "[...document.querySelectorAll('#more-pairs button')]
         .find((b) => b.textContent.includes('Go on'))";
     browser.wait_for(button, WAIT_TIMEOUT).unwrap();
-    let told = "return document.querySelector('article').innerText;";
-    let text = browser.eval(told, &[]).unwrap();
+    let article_text_script = "return document.querySelector('article').innerText;";
+    let text = browser.eval(article_text_script, &[]).unwrap();
     let text = text.as_str().unwrap();
     assert!(text.contains("closed or reloaded") && text.contains("of 4 pairs count"), "{text}");
     let id = browser.eval("return location.hash.split('/').pop();", &[]).unwrap();
@@ -57,8 +57,8 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
     browser.eval(script, std::slice::from_ref(&id)).unwrap();
     browser.wait_for("window.over", WAIT_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return over.error ?? null;", &[]).unwrap(), Value::Null);
-    let told = browser.eval("return JSON.stringify(over.e);", &[]).unwrap();
-    let done: Value = serde_json::from_str(told.as_str().unwrap()).unwrap();
+    let article_text_script = browser.eval("return JSON.stringify(over.e);", &[]).unwrap();
+    let done: Value = serde_json::from_str(article_text_script.as_str().unwrap()).unwrap();
     assert_eq!(
         (&done["id"], &done["extended"], &done["ended"]),
         (&id, &json!([4]), &json!("completed"))

@@ -144,7 +144,7 @@ fn ci_job_passes_only_on_a_correct_cluster() {
         let named = |line: &str| line.split(" name=\"").nth(1)?.split('"').next().map(String::from);
         let failed: Vec<String> = junit.lines().filter(bad).filter_map(named).collect();
         let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
-        let (_, view) = fwit_analysis::run::open_run(&saved).unwrap();
+        let (_, view) = fwit_analysis::run::read_run_with_view(&saved).unwrap();
         let first = view.headlines.join(" ");
         println!("| {name} | {} | {} | {first} |", exit_code.unwrap_or(-1), failed.join(", "));
         assert_eq!(exit_code, Some(code), "{name}: {text}");

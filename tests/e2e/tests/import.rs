@@ -18,7 +18,7 @@ fn fixture_path(path: &str) -> PathBuf {
 }
 
 /// Drops files and folders on the page with real drag events.
-fn drop_files(browser: &Browser, paths: &[&Path]) {
+fn drag_and_drop_files(browser: &Browser, paths: &[&Path]) {
     let data = json!({ "items": [], "files": paths, "dragOperationsMask": 1 });
     for kind in ["dragEnter", "dragOver", "drop"] {
         let event = json!({ "type": kind, "x": 300, "y": 300, "data": data });
@@ -60,7 +60,10 @@ fn dropped_files_and_folders_import_with_correct_totals() {
     let locust_files = ["run.json", "run_failures.csv", "run_stats_history.csv"]
         .map(|name| fixture_path("../together").canonicalize().unwrap().join(name));
     let [json, failures, history] = &locust_files;
-    drop_files(&browser, &[&fixture_path(k6), json, &fixture_path(jtl), failures, history]);
+    drag_and_drop_files(
+        &browser,
+        &[&fixture_path(k6), json, &fixture_path(jtl), failures, history],
+    );
     let names = wait_for_run_names(&browser, 3);
     assert!(names.iter().any(|n| n.starts_with("k6: ")), "{names:?}");
 
@@ -72,7 +75,7 @@ fn dropped_files_and_folders_import_with_correct_totals() {
     std::fs::copy(fixture_path(oha), inner.join("a.json")).unwrap();
     std::fs::copy(fixture_path(locust), inner.join("old/b.json")).unwrap();
     std::fs::write(inner.join("notes.txt"), "remember the milk").unwrap();
-    drop_files(&browser, &[&inner]);
+    drag_and_drop_files(&browser, &[&inner]);
     wait_for_run_names(&browser, 5);
     let shows_notice = "[...document.querySelectorAll('.notice')].some((n) =>
         n.innerText.includes('notes.txt') && n.innerText.includes('remember the milk'))";
@@ -119,7 +122,7 @@ fn imports_zip_archive_pasted_text_and_links() {
         zip.write_all(&bytes).unwrap();
     }
     zip.finish().unwrap();
-    drop_files(&browser, &[&path]);
+    drag_and_drop_files(&browser, &[&path]);
     wait_for_run_names(&browser, 2);
 
     // fwit-t's log as text: three runs, with mean latencies of latency groups.

@@ -16,9 +16,9 @@ fn k6_script_follows_the_plan_and_its_output_imports() {
             "duration_s": 5 },
         "thresholds": ["errors < 1%", "get.service.p50 < 60s"],
     });
-    let before = cluster.request_counts();
+    let before = cluster.request_counts_by_op();
     let output = k6.run_plan(&plan).unwrap();
-    output.verify_counts(&before, &cluster.request_counts()).unwrap();
+    output.verify_counts_match_cluster(&before, &cluster.request_counts_by_op()).unwrap();
     assert!(
         output.thresholds_passed && output.run.thresholds.iter().all(|t| t.pass == Some(true)),
         "{:?}",

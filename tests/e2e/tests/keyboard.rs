@@ -18,7 +18,7 @@ fn wait_for_focused_view(browser: &Browser, heading: &str) {
 #[test]
 fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
-    browser.resize(1280, 700).unwrap();
+    browser.resize_viewport(1280, 700).unwrap();
     let cluster = TestCluster::start(3, &["--page-origin", &page.origin()]).unwrap();
     browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
     browser.wait_for("window.fwit && document.querySelector('main form')", RUN_TIMEOUT).unwrap();
@@ -30,11 +30,11 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.tab_to("Name").unwrap();
     keys.replace_text("by keyboard").unwrap();
     keys.tab_to("More settings").unwrap();
-    keys.press(&[Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     keys.tab_to("Warm-up").unwrap();
     keys.replace_text("0").unwrap();
     keys.tab_to("Start").unwrap();
-    keys.press(&[Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     browser
         .wait_for(
             "location.hash === '#/run' && document.querySelector('main tbody tr')",
@@ -46,30 +46,30 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
         "Number(document.querySelector('.tile-note').innerText.replace(/\\D/g, '')) > 300";
     browser.wait_for(has_responses, RUN_TIMEOUT).unwrap();
     keys.tab_to("Stop").unwrap();
-    keys.press(&[Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
     wait_for_focused_view(&browser, "by keyboard");
 
     // Select a time range of the result, and export the result.
     keys.tab_to("Latency over time").unwrap();
-    keys.press(&[Key::Home]).unwrap();
-    keys.press(&[Key::Shift, Key::Right]).unwrap();
-    keys.press(&[Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Home]).unwrap();
+    keys.press_combination(&[Key::Shift, Key::Right]).unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     browser.wait_for("document.querySelector('.selection tbody tr')", RUN_TIMEOUT).unwrap();
     let catch = "window.saved = []; const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { saved.push(blob); return make.call(URL, blob); };";
     browser.eval(catch, &[]).unwrap();
     keys.tab_to("Export").unwrap();
-    keys.press(&[Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     keys.tab_to("Markdown").unwrap();
-    keys.press(&[Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     browser.wait_for("saved.length === 1", RUN_TIMEOUT).unwrap();
 
     // Start another run with the page's keyboard shortcuts.
     keys.type_text("n").unwrap();
     wait_for_focused_view(&browser, "New run");
     keys.tab_to("Clients").unwrap();
-    keys.press(&[Key::Control, Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Control, Key::Enter]).unwrap();
     browser
         .wait_for(
             "location.hash === '#/run' && document.querySelector('main tbody tr')",
@@ -88,7 +88,7 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.tab_to("Choose all").unwrap();
     keys.type_text(" ").unwrap();
     keys.tab_to("Compare 2").unwrap();
-    keys.press(&[Key::Enter]).unwrap();
+    keys.press_combination(&[Key::Enter]).unwrap();
     wait_for_focused_view(&browser, "Comparison");
     browser.wait_for("document.querySelector('main table tbody tr')", RUN_TIMEOUT).unwrap();
     assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());

@@ -22,9 +22,9 @@ fn quick_plan(browser: &Browser, cluster: &TestCluster, changes: Value) -> Value
 }
 
 /// Waits until the cluster has received this number of requests for an operation.
-fn wait_for_cluster_requests(cluster: &TestCluster, op: &str, times: u64) {
+fn wait_for_cluster_requests(cluster: &TestCluster, op: &str, min_requests: u64) {
     let deadline = Instant::now() + RUN_TIMEOUT;
-    while cluster.request_counts().get(op).is_none_or(|n| *n < times) {
+    while cluster.request_counts_by_op().get(op).is_none_or(|n| *n < min_requests) {
         assert!(Instant::now() < deadline, "the load does not start");
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
@@ -69,7 +69,7 @@ fn counts_match_the_cluster_with_and_without_stickiness() {
 
     let mut texts = Vec::new();
     for sticky in [true, false] {
-        let before = cluster.request_counts();
+        let before = cluster.request_counts_by_op();
         let name = if sticky { "sticky" } else { "not sticky" };
         let changes = json!({ "name": name, "disable_leader_stickiness": !sticky,
             "load": { "warmup_s": 0, "duration_s": 5 } });
@@ -78,7 +78,7 @@ fn counts_match_the_cluster_with_and_without_stickiness() {
             .wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT)
             .unwrap();
         let (text, file, view) = wait_for_run(&browser);
-        let after = cluster.request_counts();
+        let after = cluster.request_counts_by_op();
         assert_counts_match_cluster(&file, &before, &after);
         assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
         assert!((view.window.measured_s - 5.0).abs() < 0.5 && view.clients.len() == 50);
@@ -139,14 +139,14 @@ fn counts_match_the_cluster_with_and_without_stickiness() {
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let id = browser.eval("return fwit.open(args[0]);", &[json!(text)]).unwrap();
     assert_eq!(id, json!(view.id));
-    let shown = browser
+    let page_text = browser
         .wait_for(
             "document.querySelector('main')?.innerText.includes('sticky') && \
                               document.querySelector('main').innerText",
             RUN_TIMEOUT,
         )
         .unwrap();
-    assert!(shown.as_str().unwrap().contains("set"), "{shown}");
+    assert!(page_text.as_str().unwrap().contains("set"), "{page_text}");
     for broken in [&text[..text.len() / 2], "{}", "no json"] {
         let error = browser.eval(
             "return fwit.open(args[0]).then(() => null, (e) => e.message);",
@@ -174,7 +174,7 @@ print(json.dumps(out))
 ";
     let read: Vec<Vec<u64>> =
         serde_json::from_str(&python.run_script(script, run).unwrap()).unwrap();
-    let (file, _) = fwit_analysis::run::open_run(run.as_bytes()).unwrap();
+    let (file, _) = fwit_analysis::run::read_run_with_view(run.as_bytes()).unwrap();
     assert_eq!(read.len(), file.latency.len());
     for (python, entry) in read.iter().zip(&file.latency) {
         let ours = entry.hist.to_histogram();
@@ -261,7 +261,7 @@ fn run_continues_after_the_leader_is_killed() {
     let dead = cluster.initial_leader().unwrap().name.clone();
     cluster.kill_node(&dead).unwrap();
     // The two remaining nodes elect a new leader, and the load continues there.
-    let served = cluster.request_counts().get("blob_set").copied().unwrap_or_default();
+    let served = cluster.request_counts_by_op().get("blob_set").copied().unwrap_or_default();
     wait_for_cluster_requests(&cluster, "blob_set", served + 200);
     let at = "return performance.now();";
     let before = browser.eval(at, &[]).unwrap().as_f64().unwrap();
@@ -275,7 +275,7 @@ fn run_continues_after_the_leader_is_killed() {
     let end = view.seconds.iter().map(|s| s.t_s).max().unwrap();
     let last: Vec<_> = view.seconds.iter().filter(|s| (end - 2..end).contains(&s.t_s)).collect();
     assert!(
-        last.len() == 2 && last.iter().all(|s| s.answers > 0 && s.errors == 0),
+        last.len() == 2 && last.iter().all(|s| s.successes > 0 && s.errors == 0),
         "{:?}",
         view.seconds
     );

@@ -33,7 +33,7 @@ fn run_count_from_env() -> u64 {
     seconds.parse::<u64>().expect("FWIT_ORDER_S is a number").div_ceil(RUN_DURATION_S)
 }
 
-fn verified_plan(protocol: &str, nodes: &Value, seconds: u64, mix: &Value) -> Value {
+fn plan_with_verification(protocol: &str, nodes: &Value, seconds: u64, mix: &Value) -> Value {
     json!({
         "format": "fwit-plan", "name": "order",
         "cluster": { "dialect": protocol, "nodes": nodes },
@@ -60,7 +60,8 @@ fn local_cluster_is_linearizable_under_repeated_leader_kills() {
     let browser = open_library(&page);
     for _ in 0..run_count_from_env() {
         let mix = json!({ "set": 1, "get": 2 });
-        let mut plan = verified_plan("insi", &cluster.plan_nodes_json(), RUN_DURATION_S, &mix);
+        let mut plan =
+            plan_with_verification("insi", &cluster.plan_nodes_json(), RUN_DURATION_S, &mix);
         plan["chaos"] = json!(["every 20s: crash leader"]);
         start_run(&browser, &plan);
         let (order, errors) = await_linearizability_result(&browser);
@@ -79,7 +80,7 @@ fn etcd_is_linearizable_under_repeated_leader_kills() {
     for _ in 0..run_count_from_env() {
         start_run(
             &browser,
-            &verified_plan(
+            &plan_with_verification(
                 "etcd",
                 &etcd.plan_nodes_json(),
                 RUN_DURATION_S,
@@ -221,11 +222,11 @@ fn lossy_redis_failover_is_always_detected() {
     let mut broken = Vec::new();
     for _ in 0..FAILOVER_ATTEMPTS {
         let Some(mut redis) = WebdisCluster::start().unwrap() else { return };
-        let proxy = SwitchableProxy::new(redis.port(0)).unwrap();
+        let proxy = SwitchableProxy::new(redis.webdis_port(0)).unwrap();
         let nodes = json!([{ "name": "redis", "url": format!("http://127.0.0.1:{}", proxy.port) }]);
         start_run(
             &browser,
-            &verified_plan("redis-webdis", &nodes, 8, &json!({ "set": 1, "get": 2 })),
+            &plan_with_verification("redis-webdis", &nodes, 8, &json!({ "set": 1, "get": 2 })),
         );
         browser
             .wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT)
@@ -234,7 +235,7 @@ fn lossy_redis_failover_is_always_detected() {
         redis.get_json(1, "/REPLICAOF/NO/ONE").unwrap();
         thread::sleep(Duration::from_secs(1));
         redis.kill_redis(0);
-        proxy.switch_to_port(redis.port(1));
+        proxy.switch_to_port(redis.webdis_port(1));
         broken.push(await_linearizability_result(&browser).0.broken);
     }
     assert!(broken.iter().all(|keys| *keys > 0), "{broken:?}");

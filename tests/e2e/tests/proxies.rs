@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use fwit_e2e::EtcdCluster;
-use fwit_e2e::cluster::find_free_ports;
+use fwit_e2e::cluster::find_free_port_range;
 use xtask::optional_tools;
 
 const PROXIES_DOC: &str = include_str!("../../../docs/proxies.md");
@@ -29,7 +29,7 @@ impl Drop for ProxyProcess {
 }
 
 /// A configuration from docs/proxies.md, changed to use ports that are free here.
-fn documented_config(kind: &str, etcd: &EtcdCluster, first: u16) -> String {
+fn proxy_config_from_docs(kind: &str, etcd: &EtcdCluster, first_port: u16) -> String {
     let text = PROXIES_DOC.split(&format!("```{kind}\n")).nth(1).expect("it is on the page");
     let mut text = text.split("```").next().unwrap().to_string();
     let nodes = etcd.plan_nodes_json();
@@ -38,7 +38,7 @@ fn documented_config(kind: &str, etcd: &EtcdCluster, first: u16) -> String {
     {
         let url = nodes[i]["url"].as_str().unwrap();
         let port = url.rsplit(':').next().unwrap();
-        let free = first + i as u16;
+        let free = first_port + i as u16;
         for separator in [":", " "] {
             text = text.replace(&format!("{separator}{proxy_port}"), &format!("{separator}{free}"));
         }
@@ -55,10 +55,10 @@ fn start_proxy(command: &mut Command) -> ProxyProcess {
 
 /// Waits until each port accepts connections, then checks the responses to requests like those of a
 /// browser.
-fn assert_cors_and_timing_headers(first: u16) {
+fn assert_cors_and_timing_headers(first_port: u16) {
     let client =
         reqwest::blocking::Client::builder().no_proxy().timeout(PROXY_TIMEOUT).build().unwrap();
-    for port in first..first + 3 {
+    for port in first_port..first_port + 3 {
         let url = format!("http://127.0.0.1:{port}/v3/kv/range");
         let deadline = Instant::now() + PROXY_TIMEOUT;
         while std::net::TcpStream::connect(("127.0.0.1", port)).is_err() {
@@ -97,8 +97,9 @@ fn nginx_config_adds_cors_and_timing_headers() {
     };
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
     let folder = tempfile::tempdir().unwrap();
-    let first = find_free_ports(3).unwrap();
-    let file = write_file(folder.path(), "nginx.conf", &documented_config("nginx", &etcd, first));
+    let first = find_free_port_range(3).unwrap();
+    let file =
+        write_file(folder.path(), "nginx.conf", &proxy_config_from_docs("nginx", &etcd, first));
     let _running =
         start_proxy(Command::new(nginx).arg("-p").arg(folder.path()).arg("-c").arg(file).args([
             "-e",
@@ -118,8 +119,9 @@ fn caddy_config_adds_cors_and_timing_headers() {
     };
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
     let folder = tempfile::tempdir().unwrap();
-    let first = find_free_ports(3).unwrap();
-    let file = write_file(folder.path(), "Caddyfile", &documented_config("caddy", &etcd, first));
+    let first = find_free_port_range(3).unwrap();
+    let file =
+        write_file(folder.path(), "Caddyfile", &proxy_config_from_docs("caddy", &etcd, first));
     let _running = start_proxy(
         Command::new(caddy).args(["run", "--adapter", "caddyfile", "--config"]).arg(file),
     );

@@ -31,7 +31,7 @@ fn run_experiment(browser: &Browser, experiment: &Value) -> ExperimentView {
     browser.wait_for("window.over", Duration::from_secs(900)).unwrap();
     let json = browser.eval("return over.error ?? over.e;", &[]).unwrap();
     let json = json.as_str().unwrap();
-    let (_, view) = experiment::open_experiment(json.as_bytes())
+    let (_, view) = experiment::read_and_analyze_experiment(json.as_bytes())
         .unwrap_or_else(|error| panic!("{error}: {json}"));
     view
 }
@@ -106,7 +106,8 @@ fn busy_leader_experiment_is_conclusive_and_matches_node_counts() {
     let handled = handled() - before;
     let file = "return JSON.stringify(await fwit.run(location.hash.split('/').pop()));";
     let file = browser.eval(file, &[]).unwrap();
-    let (file, view) = experiment::open_experiment(file.as_str().unwrap().as_bytes()).unwrap();
+    let (file, view) =
+        experiment::read_and_analyze_experiment(file.as_str().unwrap().as_bytes()).unwrap();
     let headline = &view.comparisons[0].headline;
     println!("after {took:.0} s: {headline}");
     let decided = view.comparisons[0].primaries.iter().any(|m| m.verdict.is_difference());
@@ -123,6 +124,6 @@ fn busy_leader_experiment_is_conclusive_and_matches_node_counts() {
     println!(
         "{issued} issued, {redirected} of the measured ones redirected; the nodes handled {handled}"
     );
-    let least = (issued + redirected) as f64;
-    assert!(handled >= least && handled < 1.15 * least, "{handled}, not {least}");
+    let min_handled = (issued + redirected) as f64;
+    assert!(handled >= min_handled && handled < 1.15 * min_handled, "{handled}, not {min_handled}");
 }

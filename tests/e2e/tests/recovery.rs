@@ -71,8 +71,8 @@ fn start_and_get_run_id(browser: &Browser, plan: &Value) -> String {
     browser.eval(&script, &[]).unwrap().as_str().expect("the run holds its lock").to_string()
 }
 
-/// Waits until some data of the run is stored, and then for `ms` milliseconds.
-fn wait_until_checkpoint_saved(browser: &Browser, ms: f64) {
+/// Waits until some data of the run is stored, and then for `extra_wait_ms` milliseconds.
+fn wait_until_checkpoint_saved(browser: &Browser, extra_wait_ms: f64) {
     let script = "const db = await new Promise((ok, no) => {
             const r = indexedDB.open('fwit'); r.onsuccess = () => ok(r.result); r.onerror = no; });
         const heads = () => new Promise((ok) => {
@@ -86,7 +86,11 @@ fn wait_until_checkpoint_saved(browser: &Browser, ms: f64) {
         await new Promise((r) => setTimeout(r, args[0]));
         db.close();
         return true;";
-    assert_eq!(browser.eval(script, &[json!(ms)]).unwrap(), json!(true), "nothing was kept");
+    assert_eq!(
+        browser.eval(script, &[json!(extra_wait_ms)]).unwrap(),
+        json!(true),
+        "nothing was kept"
+    );
 }
 
 /// Interrupts the run. Returns the time, in ms since 1970.
@@ -120,8 +124,8 @@ fn wait_for_recovered_run(browser: &Browser, id: &str) -> RunFile {
         }";
     let text = browser.eval(script, &[json!(id), json!(30_000)]).unwrap();
     let text = text.as_str().unwrap();
-    let (file, view) =
-        fwit_analysis::run::open_run(text.as_bytes()).unwrap_or_else(|e| panic!("{e} {text}"));
+    let (file, view) = fwit_analysis::run::read_run_with_view(text.as_bytes())
+        .unwrap_or_else(|e| panic!("{e} {text}"));
     assert_eq!((file.ended, &view.warnings), (RunEndReason::Recovered, &Vec::new()));
     for counts in file.totals.values().chain(file.warmup_totals.values()) {
         assert!(counts.outcomes_sum_to_issued(), "{counts:?}");

@@ -105,23 +105,26 @@ fn first_screen_matches_in_page_html_markdown_and_terminal() {
         let data = format!("data:;base64,{}", BASE64.encode(fs::read(&path).unwrap()));
         browser.eval(open, &[json!(data), json!(path.file_name().unwrap().to_str())]).unwrap();
         browser.wait_for("document.querySelector('.answer')", RUN_TIMEOUT).unwrap();
-        let shown = browser.eval(FIRST_SCREEN_SCRIPT, &[]).unwrap();
+        let first_screen = browser.eval(FIRST_SCREEN_SCRIPT, &[]).unwrap();
         let save = "for (const button of document.querySelectorAll('.acts button'))
             if (/HTML|Markdown/.test(button.textContent)) button.click();";
         browser.eval(save, &[]).unwrap();
         browser.wait_for("saved.length === 2", RUN_TIMEOUT).unwrap();
         let parse =
             "const document = new DOMParser().parseFromString(await saved[0].text(), 'text/html');";
-        assert_eq!(browser.eval(&format!("{parse} {FIRST_SCREEN_SCRIPT}"), &[]).unwrap(), shown);
+        assert_eq!(
+            browser.eval(&format!("{parse} {FIRST_SCREEN_SCRIPT}"), &[]).unwrap(),
+            first_screen
+        );
         let markdown = browser.eval("return saved[1].text();", &[]).unwrap();
         let mut show = std::process::Command::new(std::env::var_os("FWIT_BIN").unwrap());
         let terminal =
             String::from_utf8(show.arg("show").arg(&path).output().unwrap().stdout).unwrap();
-        let shown: Vec<String> = serde_json::from_value(shown).unwrap();
-        assert!(shown.len() >= 5, "{shown:?}");
+        let first_screen: Vec<String> = serde_json::from_value(first_screen).unwrap();
+        assert!(first_screen.len() >= 5, "{first_screen:?}");
         for written in [markdown.as_str().unwrap(), &terminal] {
             let mut rest = alphanumeric_only(written);
-            for part in &shown {
+            for part in &first_screen {
                 let at = rest
                     .find(&alphanumeric_only(part))
                     .unwrap_or_else(|| panic!("{part}\n{written}"));

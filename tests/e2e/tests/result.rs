@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use fwit_analysis::run::select::{RunSelection, view_selection};
+use fwit_analysis::run::select::{RunSelection, build_selection_view};
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_e2e::{Browser, PageServer, PythonEnv, npm};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
@@ -70,7 +70,7 @@ fn selection_and_all_exports_match_native_output() {
     let seconds = Some((numbers[0], numbers[1]));
     let selection = RunSelection { seconds, ..RunSelection::default() };
     let expected =
-        selection_table_rows(&view_selection(&file, &selection), &view, Measure::Cluster);
+        selection_table_rows(&build_selection_view(&file, &selection), &view, Measure::Cluster);
     let expected: Vec<Vec<String>> = expected
         .into_iter()
         .map(|line| std::iter::once(line.name).chain(line.cells).collect())

@@ -56,7 +56,7 @@ pub fn wait_for_successes(browser: &Browser, successes: u32) {
 }
 
 /// Waits until a hundred requests in a row have succeeded, over at least six seconds.
-pub fn wait_for_recovery(browser: &Browser) {
+pub fn wait_until_errors_stop(browser: &Browser) {
     let recovered = "(() => {
             const { answers, errors, elapsed_s } = fwit.live();
             if (window.calm?.errors !== errors) window.calm = { answers, errors, elapsed_s };
@@ -88,7 +88,7 @@ pub fn wait_for_run(browser: &Browser) -> (String, RunFile, RunView) {
         json!("done"),
         "{text}"
     );
-    let (file, view) = fwit_analysis::run::open_run(text.as_bytes()).unwrap();
+    let (file, view) = fwit_analysis::run::read_run_with_view(text.as_bytes()).unwrap();
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
         assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
     }

@@ -20,8 +20,8 @@ fn a_page_that_cannot_be_loaded_says_which_file_and_why() {
         // Use a new address for each case, so that nothing comes from the browser's cache.
         let copy = TempPageCopy::new(&built);
         match content {
-            Some(content) => fs::write(copy.build_file_path(name), content).unwrap(),
-            None => fs::remove_file(copy.build_file_path(name)).unwrap(),
+            Some(content) => fs::write(copy.path_in_build_folder(name), content).unwrap(),
+            None => fs::remove_file(copy.path_in_build_folder(name)).unwrap(),
         }
         let page = PageServer::serve_folder(&copy.0).unwrap();
         browser.open(&page.url("")).unwrap();
@@ -57,7 +57,7 @@ impl TempPageCopy {
     }
 
     /// The path of a file in the build's folder.
-    fn build_file_path(&self, name: &str) -> PathBuf {
+    fn path_in_build_folder(&self, name: &str) -> PathBuf {
         self.0.join(fwit_builder::read_build_name(&self.0).unwrap()).join(name)
     }
 }
@@ -80,10 +80,10 @@ fn page_frame_renders_before_wasm_without_layout_shift() {
         return [element.localName === 'a' && element.innerText, x, y, width, isMain || height];
     });";
     for (route, width) in [("#/?preset=quick", 1280), ("#/runs", 1280), ("#/experiment", 400)] {
-        browser.resize(width, 800).unwrap();
+        browser.resize_viewport(width, 800).unwrap();
         // Without the WebAssembly module, the page shows only the frame.
         let copy = TempPageCopy::new(&built);
-        fs::remove_file(copy.build_file_path("page_bg.wasm")).unwrap();
+        fs::remove_file(copy.path_in_build_folder("page_bg.wasm")).unwrap();
         let page = PageServer::serve_folder(&copy.0).unwrap();
         browser.open(&page.url(route)).unwrap();
         browser.wait_for("document.querySelector('[role=alert]')", WAIT_TIMEOUT).unwrap();
@@ -168,7 +168,7 @@ fn the_harness_sees_errors_and_sets_size_and_scheme() {
     let error = browser.wait_for("document.title === 'other'", Duration::ZERO).unwrap_err();
     assert!(error.to_string().contains("was false"), "{error}");
 
-    browser.resize(400, 700).unwrap();
+    browser.resize_viewport(400, 700).unwrap();
     browser.set_colour_scheme(ColourScheme::Dark).unwrap();
     let seen =
         "return [innerWidth, innerHeight, matchMedia('(prefers-color-scheme: dark)').matches];";

@@ -6,7 +6,7 @@ use fwit_run_file::format::{OutcomeCounts, RunFile};
 use serde_json::{Value, json};
 
 use crate::runs::{
-    open_library, start_run, stop_run, wait_for_recovery, wait_for_run, wait_for_successes,
+    open_library, start_run, stop_run, wait_for_run, wait_for_successes, wait_until_errors_stop,
 };
 
 /// Maximum length of the measured window, seconds. Tests with a failover stop their run earlier.
@@ -36,7 +36,7 @@ fn operation_counts<'a>(
 fn is_healthy_at_end(file: &RunFile, op: &str) -> bool {
     let last = file.series.seconds.iter().rev().skip(1).take(4);
     let of_op: Vec<_> = last.filter_map(|second| second.ops.get(op)).collect();
-    of_op.iter().any(|op| op.answers > 0) && of_op.iter().all(|op| op.errors == 0)
+    of_op.iter().any(|op| op.successes > 0) && of_op.iter().all(|op| op.errors == 0)
 }
 
 #[test]
@@ -99,9 +99,9 @@ fn etcd_without_its_leader_loses_no_acknowledged_write() {
     let leader = etcd.leader_index().unwrap();
     etcd.kill_member(leader);
     // Clients that used the killed member get errors, and continue with the new leader.
-    wait_for_recovery(&browser);
+    wait_until_errors_stop(&browser);
     etcd.restart_member(leader).unwrap();
-    wait_for_recovery(&browser);
+    wait_until_errors_stop(&browser);
     stop_run(&browser);
     let (_, file, view) = wait_for_run(&browser);
     let verification = file.verification.clone().unwrap();
@@ -141,7 +141,7 @@ fn redis_readonly_replies_and_failover_are_followed() {
     );
     wait_for_successes(&browser, 300);
     redis.fail_over(1).unwrap();
-    wait_for_recovery(&browser);
+    wait_until_errors_stop(&browser);
     stop_run(&browser);
     let (_, file, view) = wait_for_run(&browser);
     let writes = ["set", "set_new", "delete", "increment"];

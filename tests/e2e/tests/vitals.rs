@@ -58,13 +58,13 @@ fn server_metrics_match_procfs() {
     assert_eq!(vitals.nodes.len(), 3);
     for (node, seen) in vitals.nodes.iter().zip(&seen) {
         let memory: Vec<f64> = node.memory_bytes.iter().flatten().copied().collect();
-        let least = seen.iter().map(|s| s.0).fold(f64::MAX, f64::min);
-        let most = seen.iter().map(|s| s.0).fold(0.0, f64::max);
-        println!("{}: {memory:?}, /proc {least} to {most}; CPU {:?}", node.node, node.cpu);
+        let min_rss = seen.iter().map(|s| s.0).fold(f64::MAX, f64::min);
+        let max_rss = seen.iter().map(|s| s.0).fold(0.0, f64::max);
+        println!("{}: {memory:?}, /proc {min_rss} to {max_rss}; CPU {:?}", node.node, node.cpu);
         assert!(memory.len() >= 3, "{node:?}");
         // Memory may have changed briefly between two reads of /proc.
-        let inside = |m: &f64| *m >= 0.98 * least && *m <= 1.02 * most;
-        assert!(memory.iter().all(inside), "{memory:?} {least} {most}");
+        let inside = |m: &f64| *m >= 0.98 * min_rss && *m <= 1.02 * max_rss;
+        assert!(memory.iter().all(inside), "{memory:?} {min_rss} {max_rss}");
         let read: f64 = vitals
             .t_s
             .windows(2)

@@ -67,7 +67,7 @@ pub struct FaultyServerState {
 }
 
 impl FaultyServerState {
-    pub fn load_counter(count: &AtomicU32) -> u32 {
+    pub fn read_counter(count: &AtomicU32) -> u32 {
         count.load(Ordering::SeqCst)
     }
 }
@@ -82,7 +82,7 @@ pub async fn start_faulty_server(fault: ServerFault) -> (String, Arc<FaultyServe
         loop {
             let accepted = match fault {
                 ServerFault::ShutDownAfter(after)
-                    if FaultyServerState::load_counter(&server_state.requests) >= after =>
+                    if FaultyServerState::read_counter(&server_state.requests) >= after =>
                 {
                     return;
                 }

@@ -7,7 +7,7 @@ use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 /// The expected hash of the run's file.
 pub const EXPECTED_RUN_HASH: u64 = 4_605_869_616_719_991_769;
@@ -45,7 +45,7 @@ pub fn simulate_run_file(id: &str) -> RunFile {
         StopHandle::default(),
     );
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    RunReport::new(&run).to_run_file(ended, &RunMetadata::default())
+    RunReporter::new(&run).to_run_file(ended, &RunMetadata::default())
 }
 
 /// The hash (64-bit FNV-1a) of the file's JSON.

@@ -5,9 +5,9 @@ use todc_utils::linearizability::history::Action::{Call, Response};
 use todc_utils::linearizability::history::History;
 use todc_utils::specifications::Specification;
 
-struct RegisterSpec;
+struct RegisterModel;
 
-impl Specification for RegisterSpec {
+impl Specification for RegisterModel {
     type State = u64;
     /// Whether the operation is a write, and its value.
     type Operation = (bool, u64);
@@ -32,5 +32,5 @@ pub fn is_linearizable(ops: impl Iterator<Item = (usize, bool, u64, u64, u64)>) 
         .collect();
     steps.sort_by_key(|(at, ends, _)| (*at, *ends));
     let steps: Vec<_> = steps.into_iter().map(|(.., step)| step).collect();
-    steps.is_empty() || WGLChecker::<RegisterSpec>::is_linearizable(History::from_actions(steps))
+    steps.is_empty() || WGLChecker::<RegisterModel>::is_linearizable(History::from_actions(steps))
 }

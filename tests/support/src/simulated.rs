@@ -6,7 +6,7 @@ use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 /// The API key of the runs: no export may contain it.
 pub const API_KEY: &str = "sk-live-4Kq9ZpR2vXw7";
@@ -57,5 +57,5 @@ pub fn simulate_plan(plan: Plan, id: &str, key: Option<&str>, about: &RunMetadat
     let (clock, key) = (transport.clock().clone(), key.map(Into::into));
     let run = LiveRun::new(plan, transport.clone(), clock, id.into(), key, StopHandle::default());
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    RunReport::new(&run).to_run_file(ended, about)
+    RunReporter::new(&run).to_run_file(ended, about)
 }

@@ -80,9 +80,9 @@ mod tests {
     const FAKE_GLUE_SOURCE: &str = "import { B } from './b.js';\nimport * as import1 from \"./f.js\"\n\
                         export { __wbg_init as default };\n";
 
-    fn bundle_with_fake_modules(glue: &str, b: &str) -> Result<String> {
+    fn bundle_with_fake_modules(glue: &str, module_b_source: &str) -> Result<String> {
         bundle_worker_script(WORKER_LOADER_SOURCE, glue, |specifier| match specifier {
-            "./b.js" => Some(b),
+            "./b.js" => Some(module_b_source),
             "./f.js" => Some("export async function f(x) {}\nexport function g() {}\n"),
             _ => None,
         })

@@ -238,8 +238,8 @@ mod tests {
         folder.write_hosted();
         assert_eq!(BUILD_NAMES.map(has), [false, true, true]);
         let files = folder.hosted_file_paths();
-        for kept in ["runs/a.json", "CNAME"] {
-            assert!(files.iter().any(|path| path == kept), "{kept}");
+        for preserved_path in ["runs/a.json", "CNAME"] {
+            assert!(files.iter().any(|path| path == preserved_path), "{preserved_path}");
         }
         assert_eq!(fs::read_to_string(folder.0.join("out/runs/index.json")).unwrap(), "a list");
     }

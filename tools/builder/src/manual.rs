@@ -127,9 +127,9 @@ impl MarkdownPage<'_> {
     }
 
     /// Resolves a path relative to this page into one relative to the repository's root.
-    fn resolve_relative_path(&self, to: &str) -> PathBuf {
+    fn resolve_relative_path(&self, relative_path: &str) -> PathBuf {
         let mut path = self.path.parent().unwrap_or(Path::new("")).to_owned();
-        for part in Path::new(to).components() {
+        for part in Path::new(relative_path).components() {
             match part {
                 Component::ParentDir => drop(path.pop()),
                 Component::Normal(name) => path.push(name),

@@ -148,12 +148,13 @@ enum BackgroundPageBuild {
 }
 
 impl BackgroundPageBuild {
-    /// Starts the build. With `lints`, it also runs Clippy, so that the lint step only prints
-    /// cached results.
-    fn spawn(lints: bool) -> Self {
+    /// Starts the build. With `also_run_clippy`, it also runs Clippy, so that the lint step only
+    /// prints cached results.
+    fn spawn(also_run_clippy: bool) -> Self {
         Self::Running(thread::spawn(move || {
             let step_started = Instant::now();
-            let [mut page, bindgen] = build::page_build_commands(PageBuildProfile::Page)?;
+            let [mut page, bindgen] =
+                build::page_and_bindgen_build_commands(PageBuildProfile::Page)?;
             let ended = thread::scope(|scope| {
                 // `assemble_page` reports a failure of this build.
                 scope.spawn(|| process::run_command(&mut with_low_priority(bindgen), |_| ()));
@@ -165,7 +166,7 @@ impl BackgroundPageBuild {
             }
             build::assemble_page(PageBuildProfile::Page)?;
             let took = step_started.elapsed();
-            if lints {
+            if also_run_clippy {
                 process::run_command(&mut build::page_lint_command()?, |_| ())?;
             }
             Ok(took)
@@ -200,18 +201,18 @@ fn lint_native() -> Result<()> {
     native.arg("--no-run");
     [native, e2e::compile_tests_command()]
         .into_iter()
-        .try_for_each(|build| build_without_warnings(&mut with_low_priority(build)))
+        .try_for_each(|build| build_and_fail_on_warnings(&mut with_low_priority(build)))
 }
 
 /// Uses the folders and settings of the page's build, which has already compiled the macros.
 fn lint_wasm() -> Result<()> {
-    let [_, mut bindgen] = build::page_build_commands(PageBuildProfile::Page)?;
-    build_without_warnings(bindgen.args(CLIPPY_WRAPPER_ARGS))?;
-    build_without_warnings(&mut build::page_lint_command()?)
+    let [_, mut bindgen] = build::page_and_bindgen_build_commands(PageBuildProfile::Page)?;
+    build_and_fail_on_warnings(bindgen.args(CLIPPY_WRAPPER_ARGS))?;
+    build_and_fail_on_warnings(&mut build::page_lint_command()?)
 }
 
 /// Runs a build, and fails if it warns. `-D warnings` would stop the build that the tests need.
-fn build_without_warnings(command: &mut Command) -> Result<()> {
+fn build_and_fail_on_warnings(command: &mut Command) -> Result<()> {
     eprintln!("$ {}", process::format_command(command));
     let mut warnings = 0;
     let ended = process::run_command(command.arg("--color=never"), |line| {
@@ -234,7 +235,7 @@ fn install_e2e_dependencies() -> Result<ChromeInstallation> {
         FirefoxInstallation::find_or_skip()?;
     }
     browser::ensure_python_venv()?;
-    browser::install_test_systems_in_ci()?;
+    browser::install_test_programs_in_ci()?;
     Ok(browser)
 }
 
@@ -249,7 +250,10 @@ fn run_e2e_step(
     let browser = installed.context("the installation of the programs panicked")??;
     process::echo_and_run(&mut e2e::compile_tests_command())?;
     let group = |args: &[&str]| {
-        process::echo_and_run(e2e::set_e2e_env(e2e::test_command().arg("--").args(args), &browser)?)
+        process::echo_and_run(e2e::set_e2e_env(
+            e2e::e2e_test_command().arg("--").args(args),
+            &browser,
+        )?)
     };
     if tools::find_on_path("trunk").is_some() {
         prove::test_trunk_build()?;

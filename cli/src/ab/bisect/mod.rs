@@ -25,12 +25,12 @@ use serde::{Deserialize, Serialize};
 use self::result::{BisectResult, CommitEffect, GitCommit, Slowdown};
 use super::ab_run::BuildStartError;
 use super::ab_run::{self, AbRun, PeriodDesign};
-use super::process_faults::ProcessFaults;
+use super::process_faults::SignalFaultInjector;
 use super::variant_build::VariantBuild;
 use super::worktree;
 use crate::exit::ExitOutcome;
 use crate::files;
-use crate::flags::{BisectFlags, BrowserFlags, NativeFlags};
+use crate::flags::{BisectFlags, BrowserFlags, NativeLoadFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
@@ -38,11 +38,12 @@ use crate::progress::ProgressReporter;
 /// The results so far, saved in `known.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-struct BisectState {
+struct SavedBisectProgress {
     /// The slowdown of the newest commit relative to the good one.
     slowdown: Option<Slowdown>,
     /// Verdicts by commit hash.
-    judged: BTreeMap<String, CommitVerdict>,
+    #[serde(rename = "judged")]
+    verdicts: BTreeMap<String, CommitVerdict>,
     /// The commits whose verdict is statistically significant, not just the more likely one.
     proven: BTreeSet<String>,
     /// The commit that was found, compared with its parent.
@@ -90,9 +91,10 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
     let interrupt = InterruptFlag::install_handler(progress.line_printer(), || {}, || {})?;
     let good = worktree::resolve_commit(&flags.good)?;
     let folder = create_cache_folder(plan.as_ref(), flags, &good)?;
-    let skipped_checks = plan.as_mut().map(remove_plan_checks).unwrap_or_default();
-    let client_config = NativeClientConfig::new(&NativeFlags::default(), &BrowserFlags::default())?
-        .with_faults(ProcessFaults);
+    let skipped_checks = plan.as_mut().map(remove_verify_and_thresholds).unwrap_or_default();
+    let client_config =
+        NativeClientConfig::new(&NativeLoadFlags::default(), &BrowserFlags::default())?
+            .with_faults(SignalFaultInjector);
     let bisection = Bisection { flags, plan, good, folder, client_config, interrupt, progress };
     let print = bisection.progress.line_printer();
     if !skipped_checks.is_empty() {
@@ -111,7 +113,7 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
 
 /// Removes `verify` and the thresholds from the plan. Returns the names of their checks. Faults are
 /// still injected and checked.
-fn remove_plan_checks(plan: &mut Plan) -> Vec<String> {
+fn remove_verify_and_thresholds(plan: &mut Plan) -> Vec<String> {
     let checks = planned_checks(plan).into_iter();
     let skipped = checks.filter(|c| !matches!(c.kind, CheckKind::Fault | CheckKind::LoadCompleted));
     (plan.verify, plan.thresholds) = (false, Vec::new());
@@ -218,11 +220,11 @@ impl Bisection<'_> {
     fn test_commit(
         &self,
         commit: &GitCommit,
-        state: &mut BisectState,
+        state: &mut SavedBisectProgress,
         classify: impl Fn(&ExperimentView, bool) -> Option<VersionTestResult>,
     ) -> Result<Option<VersionTestResult>> {
         let GitCommit { hash, subject } = commit;
-        let result = match state.judged.get(hash) {
+        let result = match state.verdicts.get(hash) {
             None => self.compare_commits(&self.good, hash, classify)?,
             Some(CommitVerdict::Skipped) => None,
             Some(verdict) => {
@@ -238,7 +240,7 @@ impl Bisection<'_> {
             None => (CommitVerdict::Skipped, "is skipped: it does not build, start or answer"),
         };
         self.progress.line_printer()(&format!("{} {text}: {subject}", short_hash(hash)));
-        state.judged.insert(hash.clone(), verdict);
+        state.verdicts.insert(hash.clone(), verdict);
         state.proven.extend(result.filter(|result| result.is_proven).map(|_| hash.clone()));
         self.save_state(state)?;
         Ok(result)
@@ -248,13 +250,13 @@ impl Bisection<'_> {
         self.folder.join("known.json")
     }
 
-    fn load_state(&self) -> BisectState {
+    fn load_state(&self) -> SavedBisectProgress {
         // If the file can't be read, the search starts again.
         let text = fs::read(self.state_path()).unwrap_or_default();
         json::parse_json(&text).unwrap_or_default()
     }
 
-    fn save_state(&self, state: &BisectState) -> Result<()> {
+    fn save_state(&self, state: &SavedBisectProgress) -> Result<()> {
         files::write_output(&self.state_path(), &json::to_compact_string(state))
     }
 
@@ -300,7 +302,7 @@ impl Bisection<'_> {
             interrupt,
             progress,
         )?;
-        match ab_run.ensure_running(1) {
+        match ab_run.ensure_builds_running(1) {
             Err(error)
                 if error
                     .downcast_ref::<BuildStartError>()
@@ -314,7 +316,7 @@ impl Bisection<'_> {
         for (i, pairs_so_far) in PAIRS_AT_ANALYSES.iter().enumerate() {
             let (measured, view) = ab_run.run_remaining_periods(&file)?;
             ensure!(!interrupt.is_interrupted(), "stopped; the same command goes on from here");
-            if let Some(failure) = &view.trouble {
+            if let Some(failure) = &view.problem {
                 // The benchmark fails only with this commit.
                 if view.comparisons.iter().any(|c| matches!(c.excluded, [[0, _], [(1..), _]])) {
                     return Ok(None);

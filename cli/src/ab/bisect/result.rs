@@ -3,7 +3,7 @@
 use std::fmt;
 
 use anyhow::Result;
-use fwit_analysis::checks::{CheckKind, CheckStatus, default_check};
+use fwit_analysis::checks::{CheckKind, CheckStatus, check_with_default_name};
 use fwit_analysis::experiment::view::{ExperimentView, MetricUnit};
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
 use fwit_stats::version_search::VersionEffectEstimate;
@@ -49,11 +49,13 @@ impl Slowdown {
         Some(Slowdown { id, name, unit: m.unit, ratio: m.ratio, ci95: m.ci95 })
     }
 
-    /// Whether the whole confidence interval of a step is clearly smaller than this slowdown.
-    fn exceeds_step(&self, step: CommitEffect) -> bool {
+    /// Whether the whole confidence interval of a commit's effect is clearly smaller than this
+    /// slowdown.
+    fn exceeds_commit_effect(&self, effect: CommitEffect) -> bool {
         let size = |ratio: f64| ratio.ln() * self.ratio.ln().signum();
-        let least = self.ci95.map_or(size(self.ratio), |[low, high]| size(low).min(size(high)));
-        step.ci95.iter().all(|end| size(*end) < least)
+        let min_slowdown =
+            self.ci95.map_or(size(self.ratio), |[low, high]| size(low).min(size(high)));
+        effect.ci95.iter().all(|end| size(*end) < min_slowdown)
     }
 }
 
@@ -127,7 +129,7 @@ impl BisectResult {
             let text = format!("{slowdown} since {since}. {name} is not confirmed{measured}.");
             return (CheckStatus::Inconclusive, text);
         };
-        let text = if slowdown.exceeds_step(step) {
+        let text = if slowdown.exceeds_commit_effect(step) {
             format!(
                 "{slowdown} in total. Of that, {since} causes {step}; other commits cause the rest."
             )
@@ -144,7 +146,7 @@ impl BisectResult {
         skipped_checks: &[String],
     ) -> Result<ExitOutcome> {
         let (status, summary) = self.status_and_summary();
-        let checks = [default_check(CheckKind::Bisection).with_result(status, &summary)];
+        let checks = [check_with_default_name(CheckKind::Bisection).with_result(status, &summary)];
         let exit = ExitPolicyFlags { strict: flags.strict, ..ExitPolicyFlags::default() }
             .exit_outcome(&checks);
         print_summary_line(&summary, flags.json)?;
@@ -166,7 +168,7 @@ impl BisectResult {
                 "step": step,
                 "skipped_checks": skipped_checks,
             });
-            gate::print_json(fields, &checks, exit)?;
+            gate::print_json_result(fields, &checks, exit)?;
         }
         Ok(exit)
     }
@@ -176,27 +178,31 @@ impl BisectResult {
 mod tests {
     use super::*;
 
-    fn summary_for_step(step: CommitEffect, count: usize) -> (CheckStatus, String) {
+    fn summary_for_commit_effect(step: CommitEffect, commit_count: usize) -> (CheckStatus, String) {
         let commit = |i| GitCommit { hash: format!("c{i}"), subject: "x".into() };
         let (id, name, unit) = ("t".into(), "t".into(), MetricUnit::Micros);
         let slowdown = Slowdown { id, name, unit, ratio: 1.3, ci95: Some([1.25, 1.35]) };
-        let commits = (1..=count).map(commit).collect();
+        let commits = (1..=commit_count).map(commit).collect();
         BisectResult::Found { slowdown, commits, candidate: commit(1), step: Some(step) }
             .status_and_summary()
     }
 
     #[test]
     fn the_step_is_reported_next_to_the_total() {
-        let (status, text) =
-            summary_for_step(CommitEffect { ratio: 1.29, ci95: [1.2, 1.4], is_confirmed: true }, 1);
+        let (status, text) = summary_for_commit_effect(
+            CommitEffect { ratio: 1.29, ci95: [1.2, 1.4], is_confirmed: true },
+            1,
+        );
         assert!(status == CheckStatus::Passed && text.contains("since c1 “x”. Against"), "{text}");
-        let (_, text) = summary_for_step(
+        let (_, text) = summary_for_commit_effect(
             CommitEffect { ratio: 1.08, ci95: [1.05, 1.11], is_confirmed: true },
             1,
         );
         assert!(text.contains("causes +8.0 %") && text.ends_with("cause the rest."), "{text}");
-        let (status, text) =
-            summary_for_step(CommitEffect { ratio: 1.1, ci95: [0.9, 1.3], is_confirmed: false }, 3);
+        let (status, text) = summary_for_commit_effect(
+            CommitEffect { ratio: 1.1, ci95: [0.9, 1.3], is_confirmed: false },
+            3,
+        );
         assert_eq!(status, CheckStatus::Inconclusive);
         assert!(text.contains("3 commits from c1 “x” to c3 “x”. c1 is not confirmed"), "{text}");
     }

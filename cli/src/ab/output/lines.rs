@@ -8,10 +8,10 @@ use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
 use super::units::{
-    parse_clock_duration_us, parse_duration_us, parse_number, per_second_factor, prefix_factor,
-    split_first_word, time_unit_us,
+    parse_clock_duration_us, parse_duration_us, parse_number, per_second_factor, split_first_word,
+    time_unit_us, unit_prefix_factor,
 };
-use super::{MetricValue, PeriodOutput};
+use super::{MetricValue, ParsedBenchmarkOutput};
 
 /// Longer lines are not headings.
 const MAX_HEADING_CHARS: usize = 60;
@@ -59,7 +59,7 @@ impl MetricLineParser {
     }
 
     /// Sets the direction that `--better` gives for this number, if any.
-    pub(super) fn apply_direction(&self, value: &mut MetricValue) {
+    pub(super) fn apply_better_direction(&self, value: &mut MetricValue) {
         let number = &mut value.number;
         number.higher_is_better =
             self.configured_higher_is_better(&number.name).unwrap_or(number.higher_is_better);
@@ -68,8 +68,8 @@ impl MetricLineParser {
         }
     }
 
-    pub(super) fn parse_lines(&self, text: &str) -> PeriodOutput {
-        let mut output = PeriodOutput::default();
+    pub(super) fn parse_lines(&self, text: &str) -> ParsedBenchmarkOutput {
+        let mut output = ParsedBenchmarkOutput::default();
         let (mut section, mut found) = (SectionHeadings::default(), Vec::new());
         for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
             let parts = self.line_pattern.captures(line);
@@ -113,7 +113,7 @@ impl MetricLineParser {
     fn add_distinct_metrics(
         &self,
         found: Vec<(SectionHeadings<'_>, MetricValue)>,
-        output: &mut PeriodOutput,
+        output: &mut ParsedBenchmarkOutput,
     ) {
         let mut by_name: BTreeMap<String, Vec<(usize, SectionHeadings, MetricValue)>> =
             BTreeMap::new();
@@ -149,7 +149,7 @@ impl MetricLineParser {
                     MetricUnit::Plain => " (count)",
                 };
                 value.number.name = format!("{prefix}{}{suffix}", value.number.name);
-                self.apply_direction(&mut value);
+                self.apply_better_direction(&mut value);
                 values.push((position, value));
             }
         }
@@ -183,7 +183,7 @@ impl MetricLineParser {
                     .filter(|_| self.elapsed_pattern.is_match(name))
             })
             .or_else(|| Some(value * unit_in_name()?));
-        let scaled = value * prefix_factor(split_first_word(unit).0);
+        let scaled = value * unit_prefix_factor(split_first_word(unit).0);
         let mut found = match (time, per_second) {
             (Some(us), _) => MetricValue::new(name, MetricUnit::Micros, us),
             (None, Some(factor)) => MetricValue::rate(name, scaled * factor),
@@ -200,7 +200,7 @@ impl MetricLineParser {
                 "{name} is neither a time nor a rate: add --better '{name}=lower' or '{name}=higher'"
             );
         }
-        self.apply_direction(&mut found);
+        self.apply_better_direction(&mut found);
         Ok(MetricValue { comma, ..found })
     }
 }

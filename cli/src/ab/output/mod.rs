@@ -83,7 +83,7 @@ impl MetricValue {
 
 /// The parsed output of one period.
 #[derive(Debug, Default)]
-pub struct PeriodOutput {
+pub struct ParsedBenchmarkOutput {
     pub values: Vec<MetricValue>,
     /// The tool that wrote the output, if it was recognized.
     tool: Option<String>,
@@ -94,7 +94,7 @@ pub struct PeriodOutput {
     warnings: Vec<String>,
 }
 
-impl PeriodOutput {
+impl ParsedBenchmarkOutput {
     /// Lists the metrics that are compared, which direction is better, and the ignored lines.
     pub fn describe_compared_metrics(&self, numbers: &[BenchmarkMetric]) -> String {
         let mut lines = vec![match &self.tool {
@@ -107,9 +107,9 @@ impl PeriodOutput {
         }));
         if !self.ignored_lines.is_empty() {
             lines.push("Ignoring these lines (--number and --better select a number):".into());
-            let shown = self.ignored_lines.iter().take(MAX_IGNORED_LINES);
+            let listed_lines = self.ignored_lines.iter().take(MAX_IGNORED_LINES);
             lines
-                .extend(shown.map(|line| {
+                .extend(listed_lines.map(|line| {
                     format!("  {}", terminal::truncate_to_width(line, MAX_LINE_CHARS))
                 }));
             if let Some(more @ 1..) = self.ignored_lines.len().checked_sub(MAX_IGNORED_LINES) {
@@ -120,7 +120,7 @@ impl PeriodOutput {
         lines.iter().map(|line| terminal::strip_control_chars(line)).collect::<Vec<_>>().join("\n")
     }
 
-    fn with_failure_share(mut self, share: Option<f64>) -> PeriodOutput {
+    fn with_failure_metric(mut self, share: Option<f64>) -> ParsedBenchmarkOutput {
         self.values.extend(share.map(|share| MetricValue::failure_percentage("failed", share)));
         self
     }
@@ -166,7 +166,7 @@ impl BenchmarkOutputParser {
 
     /// Parses the metrics of one period. `outputs` are the command's streams, the preferred one
     /// first.
-    pub fn parse_streams(&self, outputs: &[&[u8]]) -> Result<PeriodOutput> {
+    pub fn parse_streams(&self, outputs: &[&[u8]]) -> Result<ParsedBenchmarkOutput> {
         let texts: Vec<String> =
             outputs.iter().map(|output| self.strip_terminal_codes(output)).collect();
         let mut known =
@@ -177,22 +177,27 @@ impl BenchmarkOutputParser {
             // The user may expect failures, so they are compared, and do not fail the period.
             let values =
                 self.selected.iter().map(|number| self.find_selected_metric(number, &texts));
-            let output =
-                PeriodOutput { values: values.collect::<Result<_>>()?, ..Default::default() };
-            return Ok(output.with_failure_share(failed_share));
+            let output = ParsedBenchmarkOutput {
+                values: values.collect::<Result<_>>()?,
+                ..Default::default()
+            };
+            return Ok(output.with_failure_metric(failed_share));
         }
         if let Some(mut output) = known {
             let share = failed_share.unwrap_or_default();
             ensure!(share <= MAX_FAILED_SHARE, "{} of its requests failed", format_percent(share));
             let tool = output.tool.as_deref().unwrap_or_default();
             ensure!(!output.values.is_empty(), "the output of {tool} has no results");
-            output.values.iter_mut().for_each(|value| self.line_parser.apply_direction(value));
-            return Ok(output.with_failure_share(failed_share));
+            output
+                .values
+                .iter_mut()
+                .for_each(|value| self.line_parser.apply_better_direction(value));
+            return Ok(output.with_failure_metric(failed_share));
         }
-        let outputs: Vec<PeriodOutput> =
+        let outputs: Vec<ParsedBenchmarkOutput> =
             texts.iter().map(|text| self.line_parser.parse_lines(text)).collect();
         // Standard error may have the results while standard output has only a count of errors.
-        let rank = |output: &PeriodOutput| {
+        let rank = |output: &ParsedBenchmarkOutput| {
             output.values.iter().map(|v| v.number.kind != BenchmarkMetricKind::Failures).max()
         };
         outputs
@@ -233,7 +238,7 @@ impl BenchmarkOutputParser {
 }
 
 /// Parses the output of a known tool. Returns `None` for any other output.
-fn parse_known_format(bytes: &[u8], text: &str) -> Result<Option<PeriodOutput>> {
+fn parse_known_format(bytes: &[u8], text: &str) -> Result<Option<ParsedBenchmarkOutput>> {
     if let Ok(mut items) = files::import_items("output", Cursor::new(bytes), &Default::default())
         && let Some(OpenedItem::Run(run)) = items.pop()
     {
@@ -243,7 +248,7 @@ fn parse_known_format(bytes: &[u8], text: &str) -> Result<Option<PeriodOutput>> 
 }
 
 /// Throughput, the median or else the mean, and the highest of p99 and p95 that a tool reports.
-fn metrics_from_run(run: &RunView) -> PeriodOutput {
+fn metrics_from_run(run: &RunView) -> ParsedBenchmarkOutput {
     let value = |column: StatColumn| {
         column.comparison_value(&run.total, Measure::Cluster).filter(|v| *v > 0.0)
     };
@@ -258,10 +263,10 @@ fn metrics_from_run(run: &RunView) -> PeriodOutput {
         latency(StatColumn::Percentile(Percentile::P99), 0.99)
             .or_else(|| latency(StatColumn::Percentile(Percentile::P95), 0.95)),
     ];
-    PeriodOutput {
+    ParsedBenchmarkOutput {
         values: values.into_iter().flatten().collect(),
         tool: Some(run.file.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone())),
         failed_share: (run.total.issued > 0).then(|| run.total.error_share()),
-        ..PeriodOutput::default()
+        ..ParsedBenchmarkOutput::default()
     }
 }

@@ -2,7 +2,11 @@
 
 use super::*;
 
-fn parse_output_with_flags(number: &[&str], better: &[&str], output: &str) -> Result<PeriodOutput> {
+fn parse_output_with_flags(
+    number: &[&str],
+    better: &[&str],
+    output: &str,
+) -> Result<ParsedBenchmarkOutput> {
     let owned = |flags: &[&str]| flags.iter().map(ToString::to_string).collect::<Vec<_>>();
     BenchmarkOutputParser::new(&owned(number), &owned(better))?.parse_streams(&[output.as_bytes()])
 }

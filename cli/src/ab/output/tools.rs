@@ -10,7 +10,7 @@ use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
 use super::units::{parse_duration_us, parse_number, per_second_factor, time_unit_us};
-use super::{MEDIAN_QUANTILE, MetricValue, PeriodOutput};
+use super::{MEDIAN_QUANTILE, MetricValue, ParsedBenchmarkOutput};
 
 const US_PER_MS: f64 = 1e3;
 const US_PER_SECOND: f64 = 1e6;
@@ -21,7 +21,7 @@ struct BenchmarkTool {
     signature: &'static str,
     /// Whether the signature appears exactly once per run of the tool.
     has_one_signature_per_run: bool,
-    parse: fn(&str) -> Result<PeriodOutput>,
+    parse: fn(&str) -> Result<ParsedBenchmarkOutput>,
 }
 
 const TOOLS: [BenchmarkTool; 8] = [
@@ -79,7 +79,7 @@ const TOOLS: [BenchmarkTool; 8] = [
 ///
 /// # Errors
 /// When the tool reports that it failed.
-pub(super) fn parse_tool_output(text: &str) -> Result<Option<PeriodOutput>> {
+pub(super) fn parse_tool_output(text: &str) -> Result<Option<ParsedBenchmarkOutput>> {
     let mut known = TOOLS.iter().map(|tool| (tool, capture_groups(text, tool.signature).len()));
     let Some((tool, count)) = known.find(|(_, count)| *count > 0) else { return Ok(None) };
     let mut output = (tool.parse)(text)?;
@@ -127,15 +127,15 @@ fn failed_fraction(failed: f64, total: f64) -> Option<f64> {
     (total > 0.0).then(|| (failed / total).clamp(0.0, 1.0))
 }
 
-fn build_period_output(
+fn build_parsed_output(
     values: impl IntoIterator<Item = Option<MetricValue>>,
     failed_share: Option<f64>,
-) -> PeriodOutput {
+) -> ParsedBenchmarkOutput {
     let values = values.into_iter().flatten().collect();
-    PeriodOutput { values, failed_share, ..PeriodOutput::default() }
+    ParsedBenchmarkOutput { values, failed_share, ..ParsedBenchmarkOutput::default() }
 }
 
-fn parse_pgbench(text: &str) -> Result<PeriodOutput> {
+fn parse_pgbench(text: &str) -> Result<ParsedBenchmarkOutput> {
     let processed = last_matched_number(text, r"^number of transactions actually processed: (\d+)");
     let failed =
         last_matched_number(text, r"^number of failed transactions: (\d+)").unwrap_or_default();
@@ -144,10 +144,10 @@ fn parse_pgbench(text: &str) -> Result<PeriodOutput> {
         last_matched_number(text, r"^latency average ?[=:] (\S+) ms")
             .map(|ms| MetricValue::latency("latency average", ms * US_PER_MS, MEDIAN_QUANTILE)),
     ];
-    Ok(build_period_output(values, failed_fraction(failed, failed + processed.unwrap_or_default())))
+    Ok(build_parsed_output(values, failed_fraction(failed, failed + processed.unwrap_or_default())))
 }
 
-fn parse_sysbench(text: &str) -> Result<PeriodOutput> {
+fn parse_sysbench(text: &str) -> Result<ParsedBenchmarkOutput> {
     let rate = |name: &str, pattern: &str| {
         Some(MetricValue::rate(name, last_matched_number(text, pattern)?))
     };
@@ -181,10 +181,10 @@ fn parse_sysbench(text: &str) -> Result<PeriodOutput> {
         tail,
         errors.map(MetricValue::into_failures),
     ];
-    Ok(build_period_output(values, None))
+    Ok(build_parsed_output(values, None))
 }
 
-fn parse_redis_benchmark(text: &str) -> Result<PeriodOutput> {
+fn parse_redis_benchmark(text: &str) -> Result<ParsedBenchmarkOutput> {
     if let Some(error) = capture_groups(text, "^(Error from server)").first() {
         bail!("redis-benchmark reports “{}”", error[0]);
     }
@@ -205,10 +205,10 @@ fn parse_redis_benchmark(text: &str) -> Result<PeriodOutput> {
             parse_decimal(test[2]).map(median),
         ]
     });
-    Ok(build_period_output(values, None))
+    Ok(build_parsed_output(values, None))
 }
 
-fn parse_hey(text: &str) -> Result<PeriodOutput> {
+fn parse_hey(text: &str) -> Result<ParsedBenchmarkOutput> {
     let text = text.rsplit_once("Summary:").map_or(text, |(_, last_run)| last_run);
     let (mut failed, mut total) = (0.0, 0.0);
     for status in capture_groups(text, r"^ +\[(\d{3})\]\s+(\d+) responses") {
@@ -228,10 +228,10 @@ fn parse_hey(text: &str) -> Result<PeriodOutput> {
         latency("Average", r"^ +Average:\s+(\S+) secs", MEDIAN_QUANTILE),
         latency("95%", r"^ +95%+ in (\S+) secs", 0.95),
     ];
-    Ok(build_period_output(values, failed_fraction(failed + errors, total + errors)))
+    Ok(build_parsed_output(values, failed_fraction(failed + errors, total + errors)))
 }
 
-fn parse_apache_bench(text: &str) -> Result<PeriodOutput> {
+fn parse_apache_bench(text: &str) -> Result<ParsedBenchmarkOutput> {
     let text = text.rfind("Complete requests:").map_or(text, |last_run| &text[last_run..]);
     let count = |pattern| last_matched_number(text, pattern).unwrap_or_default();
     // ApacheBench counts a body as failed if its length differs from that of the first one.
@@ -247,10 +247,10 @@ fn parse_apache_bench(text: &str) -> Result<PeriodOutput> {
         latency("Time per request", r"^Time per request: +(\S+) \[ms\] \(mean\)", MEDIAN_QUANTILE),
         latency("95%", r"^ +95% +(\d+)", 0.95),
     ];
-    Ok(build_period_output(values, failed_fraction(failed, count(r"^Complete requests: +(\d+)"))))
+    Ok(build_parsed_output(values, failed_fraction(failed, count(r"^Complete requests: +(\d+)"))))
 }
 
-fn parse_k6(text: &str) -> Result<PeriodOutput> {
+fn parse_k6(text: &str) -> Result<ParsedBenchmarkOutput> {
     let mut values = Vec::new();
     for name in ["http_reqs", "iterations"] {
         let rate = last_matched_number(text, &format!(r"^\W*{name}\.*: +\d+ +([\d.]+)/s"));
@@ -280,10 +280,10 @@ fn parse_k6(text: &str) -> Result<PeriodOutput> {
     values.push(
         failed_checks.map(|share| MetricValue::failure_percentage("failed checks", share.max(0.0))),
     );
-    Ok(build_period_output(values, percent("http_req_failed")))
+    Ok(build_parsed_output(values, percent("http_req_failed")))
 }
 
-fn parse_locust(text: &str) -> Result<PeriodOutput> {
+fn parse_locust(text: &str) -> Result<ParsedBenchmarkOutput> {
     // Requests, failures, average, and requests per second.
     let totals = r"^ +Aggregated +(\d+) +(\d+)\([\d.]+%\) +\| +(\d+) +\d+ +\d+ +\d+ +\| +([\d.]+)";
     let totals = capture_groups(text, totals).pop().unwrap_or_default();
@@ -294,13 +294,13 @@ fn parse_locust(text: &str) -> Result<PeriodOutput> {
         column(2).map(|ms| MetricValue::latency("Avg", ms * US_PER_MS, MEDIAN_QUANTILE)),
         p95.map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
     ];
-    Ok(build_period_output(
+    Ok(build_parsed_output(
         values,
         column(1).zip(column(0)).and_then(|(failed, total)| failed_fraction(failed, total)),
     ))
 }
 
-fn parse_go_test(text: &str) -> Result<PeriodOutput> {
+fn parse_go_test(text: &str) -> Result<ParsedBenchmarkOutput> {
     if let Some(failure) = capture_groups(text, r"^(--- FAIL: \S+|FAIL\b)").first() {
         bail!("go test reports “{}”", failure[0]);
     }
@@ -326,7 +326,7 @@ fn parse_go_test(text: &str) -> Result<PeriodOutput> {
     }
     let means =
         sums.into_iter().map(|(sum, count)| Some(MetricValue { value: sum.value / count, ..sum }));
-    Ok(build_period_output(means, None))
+    Ok(build_parsed_output(means, None))
 }
 
 /// One column of a Go benchmark. `MB/s` follows from the time, so it is left out.

@@ -92,7 +92,7 @@ pub fn parse_clock_duration_us(value: f64, rest: &str) -> Option<f64> {
 }
 
 /// The factor of `k`, `MB`, `GiB` or `Mops`, in lower case; 1 for other words.
-pub fn prefix_factor(word: &str) -> f64 {
+pub fn unit_prefix_factor(word: &str) -> f64 {
     let factor =
         RATE_PREFIXES.iter().find_map(|(prefix, factor)| match word.strip_prefix(prefix)? {
             "" | "b" | "ops" | "req" | "bytes" => Some(*factor),
@@ -109,6 +109,6 @@ pub fn per_second_factor(text: &str) -> Option<f64> {
     if let Some(us) = divisors.find_map(|rest| time_unit_us(split_first_word(rest).0)) {
         return Some(1e6 / us);
     }
-    let mut words = text.split(|c: char| !c.is_alphanumeric());
-    words.any(|word| ["rps", "qps", "tps", "iops", "throughput"].contains(&word)).then_some(1.0)
+    let mut tokens = text.split(|c: char| !c.is_alphanumeric());
+    tokens.any(|word| ["rps", "qps", "tps", "iops", "throughput"].contains(&word)).then_some(1.0)
 }

@@ -2,15 +2,15 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
-use fwit_run_file::count_format::{format_count, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::verification::{
     ReadVerification, UncheckedCount, VerificationResult, ViolationKind,
 };
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use super::requests::total_counts_for_kind;
-use super::{CheckEvaluation, CheckKind};
+use super::requests::counts_for_operation_kind;
+use super::{CheckKind, StatusAndDetail};
 
 /// The checks that fail on a single violation.
 const CORRECTNESS_CHECK_KINDS: [CheckKind; 7] = [
@@ -35,23 +35,24 @@ pub(super) fn violated_check_kinds(file: &RunFile) -> impl Iterator<Item = Check
 pub(super) fn evaluate_correctness_check(
     kind: CheckKind,
     file: &RunFile,
-) -> Option<CheckEvaluation> {
+) -> Option<StatusAndDetail> {
     let v = file.verification.as_ref()?;
     if let Some(found) = describe_violations(kind, v) {
         return Some((Failed, found + &describe_first_violation(kind, v).unwrap_or_default()));
     }
     // Without a successful read, there was nothing to compare.
-    let without_comparison = match total_counts_for_kind(file, OperationKind::Read) {
+    let without_comparison = match counts_for_operation_kind(file, OperationKind::Read) {
         reads if reads.ok == 0 && reads.issued > 0 => NotChecked,
         _ => Inconclusive,
     };
     Some(match kind {
-        CheckKind::WritesKept => {
-            evaluate_writes_kept(v, total_counts_for_kind(file, OperationKind::Write).issued)
-        }
+        CheckKind::WritesKept => evaluate_write_durability(
+            v,
+            counts_for_operation_kind(file, OperationKind::Write).issued,
+        ),
         CheckKind::NodesAgree => match v.compared_across_nodes {
             0 => (Inconclusive, "no key was read at more than one node".into()),
-            keys => (Passed, format!("{} compared", format_count(keys, "key"))),
+            keys => (Passed, format!("{} compared", format_count_with_noun(keys, "key"))),
         },
         CheckKind::ValuesMatch => evaluate_values_match(v),
         CheckKind::ReadsAreFresh => {
@@ -65,13 +66,13 @@ pub(super) fn evaluate_correctness_check(
             }
         }
         CheckKind::Counters => {
-            evaluate_coverage(v.counters.right, "counter", &v.counters.unchecked)
+            evaluate_read_back_coverage(v.counters.right, "counter", &v.counters.unchecked)
         }
         CheckKind::Linearizable => match &v.linearizable {
             None => (without_comparison, "no write was acknowledged".into()),
             Some(order) => match &order.not_checked {
                 Some(reason) => (without_comparison, reason.clone()),
-                None => (Passed, format!("{} checked", format_count(order.keys, "key"))),
+                None => (Passed, format!("{} checked", format_count_with_noun(order.keys, "key"))),
             },
         },
         _ => return None,
@@ -139,33 +140,33 @@ fn describe_first_violation(kind: CheckKind, v: &VerificationResult) -> Option<S
         ViolationKind::StaleRead => CheckKind::ReadsAreFresh,
         ViolationKind::CounterLow | ViolationKind::CounterHigh => CheckKind::Counters,
     };
-    let finding = v.findings.iter().find(|f| kind_of(f.what) == kind && !f.is_allowed)?;
+    let finding = v.findings.iter().find(|f| kind_of(f.kind) == kind && !f.is_allowed)?;
     let (key, node, at) = (&finding.key, &finding.node, Micros(finding.at_us));
     Some(format!(". For example {key}, read from {node} at {at}: {}", finding.description()))
 }
 
-fn evaluate_writes_kept(v: &VerificationResult, writes: u64) -> CheckEvaluation {
+fn evaluate_write_durability(v: &VerificationResult, writes: u64) -> StatusAndDetail {
     if writes == 0 {
         return (Inconclusive, "the load had no writes".into());
     }
-    match evaluate_coverage(v.read_back_key_count(), "key", &v.reasons) {
+    match evaluate_read_back_coverage(v.read_back_key_count(), "key", &v.reasons) {
         (Passed, detail) if v.not_compared > 0 => {
-            (Passed, format!("{detail}; {}", v.existence_only_message()))
+            (Passed, format!("{detail}; {}", v.existence_only_check_message()))
         }
         evaluation => evaluation,
     }
 }
 
-fn evaluate_values_match(v: &VerificationResult) -> CheckEvaluation {
+fn evaluate_values_match(v: &VerificationResult) -> StatusAndDetail {
     let foreign = sum_read_counts(v, |reads| reads.stale_foreign);
     match v.values_compared.unwrap_or_default() {
         _ if foreign > 0 => {
-            let reads = format_count(foreign, "read");
+            let reads = format_count_with_noun(foreign, "read");
             let advice = "It may be from before the run. Use new keys, or `linearizable` reads";
             (Inconclusive, format!("{reads} found a value that this run did not write. {advice}"))
         }
         0 if v.not_compared > 0 && !v.has_value_location => {
-            (Inconclusive, v.existence_only_message())
+            (Inconclusive, v.existence_only_check_message())
         }
         0 => (NotChecked, "no response had a value to compare".into()),
         values => (Passed, format!("{} checked", format_with_commas(values))),
@@ -175,10 +176,15 @@ fn evaluate_values_match(v: &VerificationResult) -> CheckEvaluation {
 /// The result when all keys or counters that were read back are correct. Keys skipped because of
 /// fwit's own limits only reduce the count. If any were skipped for another reason, data loss
 /// cannot be ruled out.
-fn evaluate_coverage(passed: u64, noun: &str, unchecked: &[UncheckedCount]) -> CheckEvaluation {
-    let reasons = unchecked.iter().map(|u| format!("{}: {}", u.why, format_with_commas(u.count)));
+fn evaluate_read_back_coverage(
+    passed: u64,
+    noun: &str,
+    unchecked: &[UncheckedCount],
+) -> StatusAndDetail {
+    let reasons =
+        unchecked.iter().map(|u| format!("{}: {}", u.description, format_with_commas(u.count)));
     let reasons = reasons.collect::<Vec<_>>().join("; ");
-    let checked = format_count(passed, noun);
+    let checked = format_count_with_noun(passed, noun);
     match unchecked {
         [] if passed == 0 => (NotChecked, format!("no write to a {noun} was acknowledged")),
         [] => (Passed, format!("{checked} checked")),

@@ -1,17 +1,17 @@
 //! The check that subscribers received the published events.
 
-use fwit_run_file::count_format::{format_count, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
 use fwit_run_file::subscribers::SubscriberResults;
 
-use super::CheckEvaluation;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use super::StatusAndDetail;
 
-pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> CheckEvaluation {
+pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDetail {
     let (delivered, lost) = (events.total_delivered(), events.total_lost());
     let counts =
         format!("{} delivered, {} lost", format_with_commas(delivered), format_with_commas(lost));
     let unconnected: Vec<_> = events.list.iter().filter(|s| !s.has_connected()).collect();
-    let error = unconnected.iter().find_map(|subscriber| subscriber.trouble.as_ref());
+    let error = unconnected.iter().find_map(|subscriber| subscriber.last_error.as_ref());
     let error = error.map(|error| format!(" ({error})")).unwrap_or_default();
     if unconnected.len() == events.list.len() {
         return (NotChecked, format!("no subscriber connected{error}"));
@@ -21,7 +21,7 @@ pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> CheckEvalua
     }
     let worst = events.list.iter().max_by_key(|subscriber| subscriber.overdue);
     if let Some(worst) = worst.filter(|subscriber| subscriber.overdue > Some(0)) {
-        let overdue = format_count(worst.overdue.unwrap_or_default(), "event");
+        let overdue = format_count_with_noun(worst.overdue.unwrap_or_default(), "event");
         let node = &worst.node;
         return (Failed, format!("{counts}; a connected subscriber at {node} never got {overdue}"));
     }

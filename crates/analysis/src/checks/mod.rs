@@ -12,16 +12,16 @@ mod requests;
 
 use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
-use fwit_run_file::count_format::format_count;
+use fwit_run_file::count_format::format_count_with_noun;
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::ThresholdResult;
 use fwit_run_file::timeline::RunEndReason;
 
-pub use self::planned::{default_check, planned_checks};
+pub use self::planned::{check_with_default_name, planned_checks};
 
 /// A status, and the evidence for it.
-type CheckEvaluation = (CheckStatus, String);
+type StatusAndDetail = (CheckStatus, String);
 
 /// The checks that were planned for this run, with their results. Failed faults come first.
 pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
@@ -33,7 +33,8 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     // The user may inject faults that are not in the plan, and a violation counts even if the plan
     // has no check for it.
     let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
-    for check in faults.chain(correctness::violated_check_kinds(file).map(default_check)) {
+    for check in faults.chain(correctness::violated_check_kinds(file).map(check_with_default_name))
+    {
         if !checks.iter().any(|known| (known.kind, &known.name) == (check.kind, &check.name)) {
             checks.push(check);
         }
@@ -46,7 +47,9 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
 
 fn evaluate_check(check: Check, file: &RunFile) -> Check {
     let evaluation = match check.kind {
-        CheckKind::Fault => file.faults.iter().find(|f| f.text == check.name).map(evaluate_fault),
+        CheckKind::Fault => {
+            file.faults.iter().find(|f| f.text == check.name).map(evaluate_fault_injection)
+        }
         CheckKind::LoadCompleted => Some(evaluate_load_completed(file)),
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
         CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
@@ -72,14 +75,14 @@ pub fn threshold_check(result: &ThresholdResult) -> Check {
     Check::new(CheckKind::Threshold, &result.text).with_result(status, detail)
 }
 
-fn evaluate_threshold(result: &ThresholdResult) -> CheckEvaluation {
+fn evaluate_threshold(result: &ThresholdResult) -> StatusAndDetail {
     let status = result.pass.map_or(NotChecked, |passed| if passed { Passed } else { Failed });
     let suffix = if result.stopped { "; it ended the run" } else { "" };
     (status, format!("{}{suffix}", result.value_text))
 }
 
 /// A fault that did not happen says nothing about the cluster, so it never counts as failed.
-fn evaluate_fault(fault: &FaultResult) -> CheckEvaluation {
+fn evaluate_fault_injection(fault: &FaultResult) -> StatusAndDetail {
     let error = fault.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
     match fault {
         FaultResult { failed: 1.., injected: 0, .. } => {
@@ -93,7 +96,7 @@ fn evaluate_fault(fault: &FaultResult) -> CheckEvaluation {
             (NotChecked, format!("the fault could not be undone, and may still be active{error}"))
         }
         FaultResult { injected: 1.., .. } => {
-            (Passed, format!("injected {}", format_count(fault.injected.into(), "time")))
+            (Passed, format!("injected {}", format_count_with_noun(fault.injected.into(), "time")))
         }
         FaultResult { is_random: true, .. } => {
             (Inconclusive, "by chance, the fault was never injected".into())
@@ -102,7 +105,7 @@ fn evaluate_fault(fault: &FaultResult) -> CheckEvaluation {
     }
 }
 
-fn evaluate_load_completed(file: &RunFile) -> CheckEvaluation {
+fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
     let lost = file.browsers.iter().filter(|browser| !browser.is_complete()).count();
     let is_aborted = file.thresholds.iter().any(|threshold| threshold.stopped);
     match file.ended {

@@ -12,9 +12,9 @@ pub fn planned_checks(plan: &Plan) -> Vec<Check> {
     let faults = plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. }));
     let mut checks: Vec<Check> =
         faults.map(|line| Check::new(CheckKind::Fault, &line.text)).collect();
-    checks.extend(DEFAULT_CHECK_KINDS.map(default_check));
+    checks.extend(DEFAULT_CHECK_KINDS.map(check_with_default_name));
     if plan.verify {
-        checks.extend(applicable_correctness_kinds(plan).map(default_check));
+        checks.extend(applicable_correctness_kinds(plan).map(check_with_default_name));
     }
     checks.extend(plan.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text)));
     checks
@@ -24,7 +24,7 @@ const DEFAULT_CHECK_KINDS: [CheckKind; 3] =
     [CheckKind::LoadCompleted, CheckKind::Requests, CheckKind::Operations];
 
 /// A check with the default name of its kind. These names are JUnit test names and must not change.
-pub fn default_check(kind: CheckKind) -> Check {
+pub fn check_with_default_name(kind: CheckKind) -> Check {
     let name = match kind {
         CheckKind::LoadCompleted => "the load is complete",
         CheckKind::Requests => "requests are answered",
@@ -132,7 +132,10 @@ pub(super) fn infer_checks_from_evidence(file: &RunFile) -> Vec<Check> {
             verifies && !file.subscribers.list.is_empty() && has_kind(OperationKind::Publish),
         ),
     ];
-    let fixed = kinds.into_iter().filter(|(_, is_on)| *is_on).map(|(kind, _)| default_check(kind));
+    let fixed = kinds
+        .into_iter()
+        .filter(|(_, is_on)| *is_on)
+        .map(|(kind, _)| check_with_default_name(kind));
     let limit =
         file.capacity.iter().map(|found| Check::new(CheckKind::CapacityLimit, &found.limit));
     let thresholds = file.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text));

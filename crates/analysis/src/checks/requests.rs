@@ -2,13 +2,13 @@
 
 use fwit_plan::plan::threshold::{self, ThresholdMetric};
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::capacity::{CapacityFinding, CapacityResult};
-use fwit_run_file::count_format::{format_count, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 
-use super::CheckEvaluation;
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use super::StatusAndDetail;
 use crate::run::headline_warnings::MOSTLY_FAILED_SHARE;
 
 /// With fewer requests, an operation's failures may be due to chance.
@@ -19,7 +19,7 @@ const MAX_LISTED_OPERATIONS: usize = 5;
 const NOTHING_MEASURED_MESSAGE: &str = "no request was measured";
 
 /// The operation of each error threshold; `None` for one that covers all operations.
-fn error_threshold_operations(file: &RunFile) -> Vec<Option<String>> {
+fn operations_with_error_threshold(file: &RunFile) -> Vec<Option<String>> {
     let ops: Vec<&str> = file.operations.iter().map(|op| op.name.as_str()).collect();
     // A capacity search skips the plan's thresholds, but they still say which errors are expected.
     let skipped = file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
@@ -38,17 +38,23 @@ fn sum_counts<'a>(counts: impl Iterator<Item = &'a OutcomeCounts>) -> OutcomeCou
 /// `, most often “HTTP 500” at n1`, for the errors of these operations.
 fn describe_most_frequent_error(file: &RunFile, is_included: impl Fn(&str) -> bool) -> String {
     let groups = file.errors.iter().filter(|group| is_included(&group.op));
-    let most = groups.max_by_key(|group| group.count);
-    most.map(|group| format!(", most often “{}” at {}", group.text, group.node)).unwrap_or_default()
+    let most_frequent = groups.max_by_key(|group| group.count);
+    most_frequent
+        .map(|group| format!(", most often “{}” at {}", group.text, group.node))
+        .unwrap_or_default()
 }
 
 fn describe_failure_count(counts: &OutcomeCounts) -> String {
     let ended = counts.successes().saturating_add(counts.errors());
-    format!("{} of {} failed", format_with_commas(counts.errors()), format_count(ended, "request"))
+    format!(
+        "{} of {} failed",
+        format_with_commas(counts.errors()),
+        format_count_with_noun(ended, "request")
+    )
 }
 
 /// Fails if no request succeeded, or more than half of those without an error threshold failed.
-pub(super) fn evaluate_error_share(file: &RunFile) -> CheckEvaluation {
+pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     let total = sum_counts(file.totals.values());
     // Requests of the warm-up may have ended in the measured time.
     if total.issued == 0 && file.counts.iter().all(|counts| counts.completed_count() == 0) {
@@ -60,7 +66,7 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> CheckEvaluation {
             format!("no request succeeded{}", describe_most_frequent_error(file, |_| true)),
         );
     }
-    let thresholds = error_threshold_operations(file);
+    let thresholds = operations_with_error_threshold(file);
     let has_no_threshold =
         |op: &str| !thresholds.iter().any(|of| of.as_ref().is_none_or(|name| name == op));
     let rest =
@@ -81,11 +87,11 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> CheckEvaluation {
 }
 
 /// Fails if all requests of an operation failed, unless the plan has `OPERATION.errors` for it.
-pub(super) fn evaluate_failing_operations(file: &RunFile) -> CheckEvaluation {
+pub(super) fn evaluate_failing_operations(file: &RunFile) -> StatusAndDetail {
     if file.totals.values().all(|counts| counts.successes() == 0 && counts.errors() == 0) {
         return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
     }
-    let thresholds = error_threshold_operations(file);
+    let thresholds = operations_with_error_threshold(file);
     let failing = file.totals.iter().filter(|(op, counts)| {
         let has_threshold = thresholds.iter().flatten().any(|name| name == *op);
         counts.successes() == 0 && counts.errors() > 0 && !has_threshold
@@ -97,7 +103,7 @@ pub(super) fn evaluate_failing_operations(file: &RunFile) -> CheckEvaluation {
             let error = describe_most_frequent_error(file, |name| name == *op);
             format!(
                 "“{op}” failed in all of its {}{error}",
-                format_count(counts.errors(), "request")
+                format_count_with_noun(counts.errors(), "request")
             )
         });
         let more = list.len().checked_sub(MAX_LISTED_OPERATIONS).filter(|more| *more > 0);
@@ -116,24 +122,33 @@ pub(super) fn evaluate_failing_operations(file: &RunFile) -> CheckEvaluation {
     } else if let Some((op, counts)) = file.totals.iter().find(has_only_conflicts) {
         (
             Inconclusive,
-            format!("“{op}” never succeeded: {}", format_count(counts.conflict, "conflict")),
+            format!(
+                "“{op}” never succeeded: {}",
+                format_count_with_noun(counts.conflict, "conflict")
+            ),
         )
     } else {
         let succeeded = file.totals.values().filter(|counts| counts.successes() > 0).count();
-        (Passed, format!("{} had successful requests", format_count(succeeded as u64, "operation")))
+        (
+            Passed,
+            format!(
+                "{} had successful requests",
+                format_count_with_noun(succeeded as u64, "operation")
+            ),
+        )
     }
 }
 
 /// The counts of all operations of a kind. Includes the warm-up, because `verify` covers it too.
-pub(super) fn total_counts_for_kind(file: &RunFile, kind: OperationKind) -> OutcomeCounts {
+pub(super) fn counts_for_operation_kind(file: &RunFile, kind: OperationKind) -> OutcomeCounts {
     let is_of_kind = |name: &str| file.operations.iter().any(|o| o.name == name && o.kind == kind);
     let all = file.totals.iter().chain(&file.warmup_totals);
     sum_counts(all.filter(|(op, _)| is_of_kind(op)).map(|(_, counts)| counts))
 }
 
-pub(super) fn evaluate_reads_return_values(file: &RunFile) -> CheckEvaluation {
-    let reads = total_counts_for_kind(file, OperationKind::Read);
-    let all = format_count(reads.issued, "read");
+pub(super) fn evaluate_reads_return_values(file: &RunFile) -> StatusAndDetail {
+    let reads = counts_for_operation_kind(file, OperationKind::Read);
+    let all = format_count_with_noun(reads.issued, "read");
     match (reads.ok, reads.issued) {
         (0, 0) => (Inconclusive, "no read was sent".into()),
         (0, _) => {
@@ -148,8 +163,8 @@ pub(super) fn evaluate_reads_return_values(file: &RunFile) -> CheckEvaluation {
     }
 }
 
-pub(super) fn evaluate_capacity_limit(capacity: &CapacityResult) -> Option<CheckEvaluation> {
-    let rate = format_three_digits(capacity.per_s);
+pub(super) fn evaluate_capacity_limit(capacity: &CapacityResult) -> Option<StatusAndDetail> {
+    let rate = format_three_significant_digits(capacity.per_s);
     match capacity.found {
         CapacityFinding::Between | CapacityFinding::AtLeast => {
             Some((Passed, format!("met at {rate} requests/s")))

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::compare::{VariantComparisons, compare_variants};
-use super::format::{ExperimentFile, PeriodFile, VariantFile};
+use super::compare::{VariantComparisons, compare_variants_with_first};
+use super::format::{ExperimentFile, PeriodRecord, VariantSpec};
 use super::half_load::with_half_load;
 use super::merge::merge_periods;
 use super::metrics::{
@@ -13,7 +13,7 @@ use super::model::{MIN_PAIRS, min_pairs_for_significance};
 use super::outlier_detection;
 use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
 use crate::run::summary;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::RunFileError;
 use fwit_run_file::count_format::format_with_commas;
 use fwit_run_file::format::OutcomeCounts;
@@ -32,11 +32,11 @@ const CURVE_QUANTILES: [f64; 23] = [
 /// # Errors
 /// If a period's run is inconsistent or can't be read.
 pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFileError> {
-    let compared = compare_variants(file)?;
+    let compared = compare_variants_with_first(file)?;
     let mut variants = Vec::with_capacity(file.variants.len());
     let mut curves = Vec::new();
     for (i, variant) in file.variants.iter().enumerate() {
-        let periods: Vec<&PeriodFile> =
+        let periods: Vec<&PeriodRecord> =
             compared.pairs.iter().filter_map(|p| file.periods.get(*p.get(i)?)).collect();
         let run = merge_periods(&periods, &variant.name);
         curves.extend(variant_percentile_curves(i, &compared));
@@ -74,7 +74,7 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
         started_at: file.started_at.clone(),
         finished_at: file.finished_at.clone(),
         ended: file.ended,
-        trouble: file.trouble.clone(),
+        problem: file.problem.clone(),
         half_load_setup: compared
             .is_generator_overloaded
             .then(|| with_half_load(file))
@@ -86,7 +86,10 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
         extendable: file.design.extendable,
         period_s: file.design.period_s,
         settle_s: file.design.settle_s,
-        metrics: metrics.iter().map(|w| (w.to_metric(&file.margins).name, w.unit())).collect(),
+        metrics: metrics
+            .iter()
+            .map(|w| (w.to_compared_metric(&file.margins).name, w.unit()))
+            .collect(),
         periods: periods.collect(),
         drift: detect_drift(file, &compared),
         notes: build_experiment_notes(file, &compared),
@@ -109,9 +112,9 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
 fn exclusion_reason(
     file: &ExperimentFile,
     compared: &VariantComparisons,
-    period: &PeriodFile,
+    period: &PeriodRecord,
 ) -> Option<String> {
-    let of_pair = |p: &&PeriodFile| (p.pair, p.attempt) == (period.pair, period.attempt);
+    let of_pair = |p: &&PeriodRecord| (p.pair, p.attempt) == (period.pair, period.attempt);
     let used =
         compared.pairs.iter().flatten().filter_map(|i| file.periods.get(*i)).any(|p| of_pair(&p));
     if used {
@@ -133,13 +136,13 @@ fn detect_drift(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<Dri
     let span = start_times_s.last().copied().unwrap_or_default()
         - start_times_s.first().copied().unwrap_or_default();
     let minutes = span / start_times_s.len().saturating_sub(1).max(1) as f64 / 60.0;
-    let drift_view = |metric: super::metrics::MetricSelector| {
+    let drift_view = |metric: super::metrics::PeriodMetricSelector| {
         let values: Option<Vec<f64>> = period_indexes
             .iter()
             .map(|i| metric.value_in_period(compared.period_metrics.get(*i)?))
             .collect();
         let d = mann_kendall_test(&values?).ok()?;
-        let name = metric.to_metric(&file.margins).name;
+        let name = metric.to_compared_metric(&file.margins).name;
         Some(DriftView {
             name,
             p: d.p,
@@ -160,7 +163,7 @@ fn variant_percentile_curves(
             Some(compared.period_metrics.get(*pair.get(variant)?)?.group_latencies(group))
         };
         let periods: Vec<&LatencyDistribution> = compared.pairs.iter().filter_map(period).collect();
-        let count: u64 = periods.iter().map(|l| l.successes.total()).sum();
+        let count: u64 = periods.iter().map(|l| l.successes.sample_count()).sum();
         let points = percentile_curve_points(&periods);
         let view = PercentileCurveView {
             variant: variant as u32,
@@ -233,13 +236,13 @@ fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) 
     }
     notes.extend(outlier_detection::outlier_period_notes(file, compared));
     notes.extend(outlier_detection::carryover_effect_note(file, compared));
-    notes.extend(failures_note(file));
+    notes.extend(failures_and_leader_changes_note(file));
     notes.extend(event_delivery_note(file));
     let counted: Vec<_> =
         compared.pairs.iter().flatten().filter_map(|i| compared.period_metrics.get(*i)).collect();
     let bounds =
         primary_metrics().into_iter().filter(|w| counted.iter().any(|m| w.is_lower_bound(m)));
-    let bounds: Vec<String> = bounds.map(|w| w.to_metric(&file.margins).name).collect();
+    let bounds: Vec<String> = bounds.map(|w| w.to_compared_metric(&file.margins).name).collect();
     if !bounds.is_empty() {
         notes.push(format!(
             "In some periods {} fell among requests that were given up: the longest wait is used \
@@ -255,7 +258,7 @@ fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) 
         ));
     }
     notes.extend(excluded_periods_note(file, compared));
-    notes.extend(file.trouble.clone().map(|t| format!("It ended before its time: {t}.")));
+    notes.extend(file.problem.clone().map(|t| format!("It ended before its time: {t}.")));
     let plans: Vec<_> = file.variants.iter().map(|a| &a.changes).collect();
     if plans.windows(2).all(|w| w[0] == w[1]) {
         notes.push(
@@ -267,7 +270,7 @@ fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) 
 }
 
 /// A note on failures and leader changes per variant. They are included in the numbers.
-fn failures_note(file: &ExperimentFile) -> Option<String> {
+fn failures_and_leader_changes_note(file: &ExperimentFile) -> Option<String> {
     let periods_of =
         |variant: usize| file.periods.iter().filter(move |p| p.variant as usize == variant);
     let mut parts = Vec::new();
@@ -278,7 +281,7 @@ fn failures_note(file: &ExperimentFile) -> Option<String> {
             all = all.saturating_add(answers).saturating_add(errors);
         }
         let moved =
-            |p: &&PeriodFile| matches!(&p.leader, [Some(before), Some(after)] if before != after);
+            |p: &&PeriodRecord| matches!(&p.leader, [Some(before), Some(after)] if before != after);
         let elections = periods_of(i).filter(moved).count();
         if failed > 0 {
             let share = 100.0 * failed as f64 / all.max(1) as f64;
@@ -287,7 +290,7 @@ fn failures_note(file: &ExperimentFile) -> Option<String> {
             parts.push(format!(
                 "{}: {} % of the requests failed (not found {}, conflict {})",
                 variant.name,
-                format_three_digits(share),
+                format_three_significant_digits(share),
                 format_with_commas(counts.not_found),
                 format_with_commas(counts.conflict)
             ));
@@ -303,7 +306,7 @@ fn failures_note(file: &ExperimentFile) -> Option<String> {
 
 /// A note on the delivered and lost events of each variant, if there were subscribers.
 fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
-    let of_variant = |(index, variant): (usize, &VariantFile)| {
+    let of_variant = |(index, variant): (usize, &VariantSpec)| {
         let periods = file.periods.iter().filter(|p| p.variant as usize == index);
         let events = periods.map(|p| &p.run.subscribers);
         let counts = events.filter(|e| e.published > 0 && !e.list.is_empty());
@@ -358,7 +361,7 @@ mod tests {
     use super::super::merge::tests::sample_period;
     use super::*;
     use fwit_quantities::sample::{Measure, TimeSourceCounts};
-    use fwit_stats::histogram::new_histogram;
+    use fwit_stats::histogram::new_latency_histogram;
 
     #[test]
     fn variants_with_different_clocks_are_compared_by_response_time() {
@@ -443,9 +446,9 @@ mod tests {
         // In one of ten periods, a fifth of the requests take 100 ms. The p99 of all requests
         // together is 100 ms then, but the centre of the periods' p99 is not.
         let period = |slow: u64| {
-            let mut h = new_histogram();
+            let mut h = new_latency_histogram();
             (0..1_000).for_each(|i| h.record(if i < slow { 100_000 } else { 9_000 + i }).unwrap());
-            LatencyDistribution::from_histograms(&h, &new_histogram())
+            LatencyDistribution::from_histograms(&h, &new_latency_histogram())
         };
         let list: Vec<LatencyDistribution> =
             (0..10).map(|i| period(if i == 3 { 200 } else { 0 })).collect();

@@ -7,7 +7,7 @@ use fwit_run_file::checks::Check;
 use fwit_run_file::format::RunFile;
 use fwit_stats::sparse::SparseHistogram;
 
-use super::format::{ExperimentFile, PeriodFile};
+use super::format::{ExperimentFile, PeriodRecord};
 use super::view::ExperimentView;
 use super::{Experiment, analyze_experiment};
 use fwit_run_file::timeline::RunEndReason;
@@ -30,11 +30,11 @@ pub fn period_from_run(
     started_s: f64,
     leader: [Option<String>; 2],
     mut run: RunFile,
-) -> PeriodFile {
+) -> PeriodRecord {
     strip_unused_run_data(&mut run);
     let number = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
     let (pair, variant) = (number(id.pair), number(id.variant));
-    PeriodFile { pair, attempt: id.attempt, variant, started_s, leader, invalid: None, run }
+    PeriodRecord { pair, attempt: id.attempt, variant, started_s, leader, invalid: None, run }
 }
 
 /// Removes data that the analysis does not use, because an experiment's file has twenty or more
@@ -67,7 +67,7 @@ pub struct ExperimentMetadata {
 ///
 /// # Errors
 /// If a period can't be analyzed. This does not happen for periods that fwit itself ran.
-pub fn finish_experiment(
+pub fn assemble_experiment_result(
     experiment: &Experiment,
     outcome: ExperimentOutcome,
     metadata: ExperimentMetadata,
@@ -77,7 +77,7 @@ pub fn finish_experiment(
         (metadata.id, metadata.started_at, metadata.finished_at);
     file.environment = BTreeMap::from_iter(metadata.environment);
     file.calibration = BTreeMap::from_iter(metadata.calibration);
-    (file.ended, file.trouble, file.periods) =
+    (file.ended, file.problem, file.periods) =
         (Some(outcome.ended), outcome.error, outcome.periods);
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
@@ -88,7 +88,7 @@ pub fn finish_experiment(
 #[derive(Clone, Debug, PartialEq)]
 pub struct ExperimentOutcome {
     /// Every period that ran to its end.
-    pub periods: Vec<PeriodFile>,
+    pub periods: Vec<PeriodRecord>,
     /// Completed, or stopped early.
     pub ended: RunEndReason,
     /// The error that ended it early, if it was not stopped on request.

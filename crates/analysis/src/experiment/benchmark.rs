@@ -1,17 +1,17 @@
 //! Experiments whose load comes from the user's own command (`fwit ab --load`). Each period has a
 //! few metrics instead of a run. They are evaluated with the same statistical tests.
 
-use super::checks::comparison_check;
-use super::compare::{build_metric_comparison, stats_error_to_run_error, verdict_basis};
+use super::checks::unevaluated_comparison_check;
+use super::compare::{build_metric_comparison, inference_design_for, stats_error_to_file_error};
 use super::format::ExperimentFile;
 use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
-use super::headline::{self, PairCounts};
-use super::outlier_detection::find_outliers;
+use super::headline::{self, PairAndPeriodCounts};
+use super::outlier_detection::median_and_outliers;
 use super::view::{
     AbsoluteDifference, ExperimentView, MetricComparison, MetricUnit, PeriodView, VariantComparison,
 };
 use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use crate::checks::{Check, CheckKind, default_check};
+use crate::checks::{Check, CheckKind, check_with_default_name};
 use fwit_run_file::RunFileError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
@@ -31,10 +31,12 @@ pub(super) fn fill_benchmark_view(
     benchmark: &BenchmarkResults,
     view: &mut ExperimentView,
 ) -> Result<Vec<Check>, RunFileError> {
-    let invalid =
-        |what: &str| RunFileError::Corrupt { location: "benchmark".into(), message: what.into() };
+    let invalid = |message: &str| RunFileError::Corrupt {
+        location: "benchmark".into(),
+        message: message.into(),
+    };
     let [a, b] = file.variants.as_slice() else { return Err(invalid("it needs two variants")) };
-    if benchmark.numbers.len() > MAX_BENCHMARK_METRICS
+    if benchmark.metrics.len() > MAX_BENCHMARK_METRICS
         || benchmark.periods.len() > 2 * file.design.pairs as usize
     {
         return Err(invalid("it has too many numbers or periods"));
@@ -49,11 +51,11 @@ pub(super) fn fill_benchmark_view(
     let pairs = benchmark.complete_pairs(file.design.pairs);
     let comparison =
         compare_benchmark_variants(file, benchmark, VariantNames { a: &a.name, b: &b.name });
-    let (comparison, checks) = comparison.map_err(|error| stats_error_to_run_error(&error))?;
+    let (comparison, checks) = comparison.map_err(|error| stats_error_to_file_error(&error))?;
     view.comparisons = vec![comparison];
-    view.notes = file.trouble.iter().map(|reason| format!("It ended early: {reason}")).collect();
+    view.notes = file.problem.iter().map(|reason| format!("It ended early: {reason}")).collect();
     view.pairs_used = pairs.len() as u32;
-    view.metrics = benchmark.numbers.iter().map(|n| (n.name.clone(), n.unit)).collect();
+    view.metrics = benchmark.metrics.iter().map(|n| (n.name.clone(), n.unit)).collect();
     let period = |p: &BenchmarkPeriod| {
         let is_alone = pairs.iter().all(|[a, _]| a.pair != p.pair);
         PeriodView {
@@ -74,7 +76,7 @@ pub(super) fn fill_benchmark_view(
 }
 
 /// A metric that both variants have in every pair.
-struct PairedMetric {
+struct PairedBenchmarkMetric {
     metric: ComparedMetric,
     unit: MetricUnit,
     /// Of A and of B, one per pair.
@@ -90,7 +92,7 @@ fn mean(values: &[f64]) -> f64 {
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
-impl PairedMetric {
+impl PairedBenchmarkMetric {
     fn new(
         number: &BenchmarkMetric,
         values: [Vec<f64>; 2],
@@ -106,8 +108,8 @@ impl PairedMetric {
         let better =
             if number.higher_is_better { BetterDirection::Higher } else { BetterDirection::Lower };
         let metric = ComparedMetric { name: number.name.clone(), better, margin: number.margin };
-        let comparison = permutations.compare(changes)?;
-        Ok(PairedMetric { metric, unit: number.unit, values, comparison, scale })
+        let comparison = permutations.compare_variants(changes)?;
+        Ok(PairedBenchmarkMetric { metric, unit: number.unit, values, comparison, scale })
     }
 
     fn is_constant(&self) -> bool {
@@ -120,7 +122,7 @@ impl PairedMetric {
         let variants = self.values.iter().zip(names).filter(|_| self.scale.is_none());
         variants.filter_map(move |(values, name)| {
             let badness: Vec<_> = values.iter().map(|v| sign * libm::log(*v)).enumerate().collect();
-            let (count, all) = (find_outliers(&badness).1.len(), values.len());
+            let (count, all) = (median_and_outliers(&badness).1.len(), values.len());
             let number = &self.metric.name;
             (count > 0).then(|| {
                 format!("In {count} of {all} periods of {name}, {number} was much worse than in its others.")
@@ -162,9 +164,9 @@ impl PairedMetric {
 }
 
 /// Whether most periods of A have this time or throughput, and it is absent or zero in all of B's.
-fn is_missing_only_in_b(number: &BenchmarkMetric, [a, b]: &[Vec<Option<f64>>; 2]) -> bool {
-    let is_present = |value: &&Option<f64>| match number.kind {
-        BenchmarkMetricKind::Standard if number.unit != MetricUnit::Plain => {
+fn is_missing_only_in_b(metric: &BenchmarkMetric, [a, b]: &[Vec<Option<f64>>; 2]) -> bool {
+    let is_present = |value: &&Option<f64>| match metric.kind {
+        BenchmarkMetricKind::Standard if metric.unit != MetricUnit::Plain => {
             value.is_some_and(|v| v > 0.0)
         }
         _ => value.is_some(),
@@ -180,19 +182,20 @@ fn failed_periods_check(names: [&str; 2], [[a, _], [b, all]]: [[u32; 2]; 2]) -> 
         _ => Inconclusive,
     };
     let detail = format!("{b} of {all} periods of {} failed, and {a} of {}", names[1], names[0]);
-    comparison_check("failed periods", names[0], names[1]).with_result(status, detail)
+    unevaluated_comparison_check("failed periods", names[0], names[1]).with_result(status, detail)
 }
 
 /// Checks that the metrics could have revealed a difference between the builds.
-fn metrics_vary_check(family: &[PairedMetric]) -> Check {
+fn metrics_vary_check(family: &[PairedBenchmarkMetric]) -> Check {
     let names: Vec<&str> = family.iter().map(|number| number.metric.name.as_str()).collect();
-    let (check, names) = (default_check(CheckKind::BenchmarkNumbers), names.join(", "));
+    let (check, names) = (check_with_default_name(CheckKind::BenchmarkNumbers), names.join(", "));
     let advice = "Choose the number that matters with --number";
     let mut rates = family.iter().filter(|n| n.metric.better == BetterDirection::Higher).peekable();
-    let is_zero = |rate: &PairedMetric| rate.values.iter().flatten().all(|value| *value == 0.0);
+    let is_zero =
+        |rate: &PairedBenchmarkMetric| rate.values.iter().flatten().all(|value| *value == 0.0);
     if family.is_empty() {
         check.with_result(NotChecked, format!("no number is in all periods. {advice}"))
-    } else if family.iter().all(PairedMetric::is_constant) {
+    } else if family.iter().all(PairedBenchmarkMetric::is_constant) {
         check.with_result(NotChecked, format!("identical in all periods: {names}. {advice}"))
     } else if rates.peek().is_some() && rates.all(is_zero) {
         check
@@ -223,10 +226,10 @@ fn compare_benchmark_variants(
         .collect();
     let mut checks = vec![failed_periods_check(names, excluded)];
     let mut family = Vec::new();
-    for (i, number) in benchmark.numbers.iter().enumerate().filter(|_| !pairs.is_empty()) {
+    for (i, number) in benchmark.metrics.iter().enumerate().filter(|_| !pairs.is_empty()) {
         let values =
-            [0, 1].map(|v| pairs.iter().map(|pair| pair[v].metric_value(i, number)).collect());
-        let check = comparison_check(&number.name, variants.a, variants.b);
+            [0, 1].map(|v| pairs.iter().map(|pair| pair[v].value_of_metric(i, number)).collect());
+        let check = unevaluated_comparison_check(&number.name, variants.a, variants.b);
         if is_missing_only_in_b(number, &values) {
             let detail =
                 format!("“{}” is absent or zero in every period of {}", number.name, variants.b);
@@ -240,16 +243,23 @@ fn compare_benchmark_variants(
             checks.extend(is_usual.then(|| check.with_result(NotChecked, "some periods lack it")));
             continue;
         };
-        let paired = PairedMetric::new(number, [a, b], &permutations)?;
+        let paired = PairedBenchmarkMetric::new(number, [a, b], &permutations)?;
         warnings.extend(paired.outlier_warnings(names));
         family.push(paired);
     }
     let each: Vec<_> = family.iter().map(|number| (&number.metric, &number.comparison)).collect();
-    let results = evaluate_metric_family(&permutations, &each, verdict_basis(file), variants)?;
+    let results =
+        evaluate_metric_family(&permutations, &each, inference_design_for(file), variants)?;
     let primaries = family.iter().zip(&results).map(|(number, result)| {
-        let PairedMetric { metric, unit, values: [a, b], comparison, scale } = number;
-        let result =
-            build_metric_comparison(metric, *unit, [a, b], comparison, result, verdict_basis(file));
+        let PairedBenchmarkMetric { metric, unit, values: [a, b], comparison, scale } = number;
+        let result = build_metric_comparison(
+            metric,
+            *unit,
+            [a, b],
+            comparison,
+            result,
+            inference_design_for(file),
+        );
         match scale {
             Some(scale) => number.to_absolute_difference(result, *scale, names),
             None => result,
@@ -258,7 +268,7 @@ fn compare_benchmark_variants(
     let primaries: Vec<_> = primaries.collect();
     let failure = checks.iter().find(|check| check.status == Failed).map(|c| c.detail.clone());
     let numbers = (!pairs.is_empty() && failure.is_none()).then(|| metrics_vary_check(&family));
-    let counts = PairCounts {
+    let counts = PairAndPeriodCounts {
         pairs: pairs.len(),
         excluded,
         min_pairs_for_claim: super::min_pairs_for_significance(2),

@@ -4,11 +4,11 @@ use fwit_plan::plan::threshold::parse_threshold;
 use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::timeline::RunEndReason;
 
-use super::format::{ExperimentFile, PeriodFile, VariantFile};
+use super::format::{ExperimentFile, PeriodRecord, VariantSpec};
 use super::merge::merge_periods;
 use super::view::{ExperimentView, MetricComparison, ReportedVerdict, VariantComparison};
 use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use crate::checks::{Check, CheckKind, CheckWaiver, default_check, evaluate_checks};
+use crate::checks::{Check, CheckKind, CheckWaiver, check_with_default_name, evaluate_checks};
 use crate::run::{summary, threshold};
 
 /// Evaluates all checks. Returns none if the experiment was not run. Failed faults come first.
@@ -39,7 +39,7 @@ pub(super) fn evaluate_experiment_checks(
         }));
     }
     if view.comparisons.iter().all(|comparison| comparison.primaries.is_empty()) {
-        let reason = view.trouble.as_deref().unwrap_or("no pair of periods counts");
+        let reason = view.problem.as_deref().unwrap_or("no pair of periods counts");
         checks.push(
             Check::new(CheckKind::Comparison, "periods count").with_result(NotChecked, reason),
         );
@@ -53,7 +53,7 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
     let failed = benchmark_periods.filter(|period| period.failure.is_some()).count();
     let mut browsers = file.periods.iter().flat_map(|period| &period.run.browsers);
     let pairs = format!("{} of {} pairs", view.pairs_used, view.pairs);
-    let (status, detail) = match (&file.trouble, file.ended) {
+    let (status, detail) = match (&file.problem, file.ended) {
         (Some(trouble), _) => {
             (NotChecked, format!("{pairs}: {}", trouble.lines().next().unwrap_or_default()))
         }
@@ -67,17 +67,18 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
             (NotChecked, format!("interrupted after {pairs}"))
         }
     };
-    default_check(CheckKind::LoadCompleted).with_result(status, detail)
+    check_with_default_name(CheckKind::LoadCompleted).with_result(status, detail)
 }
 
 /// Evaluates the plan's checks over all periods of a variant, including those of incomplete pairs.
 fn evaluate_variant_checks(
     file: &ExperimentFile,
-    index: usize,
-    variant: &VariantFile,
+    variant_index: usize,
+    variant: &VariantSpec,
 ) -> Vec<Check> {
-    let is_included = |p: &&PeriodFile| p.variant as usize == index && p.invalid.is_none();
-    let periods: Vec<&PeriodFile> = file.periods.iter().filter(is_included).collect();
+    let is_included =
+        |p: &&PeriodRecord| p.variant as usize == variant_index && p.invalid.is_none();
+    let periods: Vec<&PeriodRecord> = file.periods.iter().filter(is_included).collect();
     let (Some(mut run), Some(plan)) =
         (merge_periods(&periods, &variant.name), file.variant_plan(variant))
     else {
@@ -101,14 +102,14 @@ fn evaluate_variant_checks(
     let of_variant = |check: Check| {
         // A fault that is missing in either variant invalidates the comparison.
         let waiver =
-            (index == 0 && check.kind != CheckKind::Fault).then_some(CheckWaiver::Baseline);
+            (variant_index == 0 && check.kind != CheckKind::Fault).then_some(CheckWaiver::Baseline);
         Check { variant: Some(variant.name.clone()), waiver, ..check }
     };
     checks.map(of_variant).collect()
 }
 
 /// The check that B is not worse than A in a metric.
-pub(super) fn comparison_check(metric: &str, a: &str, b: &str) -> Check {
+pub(super) fn unevaluated_comparison_check(metric: &str, a: &str, b: &str) -> Check {
     Check::new(CheckKind::Comparison, format!("{metric} of {b} against {a}"))
 }
 
@@ -138,5 +139,6 @@ fn metric_regression_check(
         }
         _ => metric.text.clone(),
     };
-    comparison_check(&metric.name, &comparison.a, &comparison.b).with_result(status, detail)
+    unevaluated_comparison_check(&metric.name, &comparison.a, &comparison.b)
+        .with_result(status, detail)
 }

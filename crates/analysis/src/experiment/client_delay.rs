@@ -6,7 +6,7 @@
 //! what both tests show is reported.
 
 use super::metrics::median;
-use super::metrics::{MetricSelector, PeriodMetrics};
+use super::metrics::{PeriodMetricSelector, PeriodMetrics};
 use super::view::{MetricComparison, ReportedVerdict};
 use fwit_quantities::units::Micros;
 
@@ -19,11 +19,11 @@ const MASKING_DELAY_SHARE: f64 = 0.5;
 /// Delays below these (mean, p99) are not reported, µs.
 const MIN_REPORTED_DELAY_US: [f64; 2] = [5_000.0, 10_000.0];
 
-impl MetricSelector {
+impl PeriodMetricSelector {
     /// The client-side delay that the metric's value in a period may include, µs.
     fn client_delay_us(&self, period: &PeriodMetrics) -> f64 {
         match self {
-            MetricSelector::Group(_, p) | MetricSelector::Op(_, p) if *p > 0.5 => {
+            PeriodMetricSelector::Group(_, p) | PeriodMetricSelector::Op(_, p) if *p > 0.5 => {
                 period.client_delay_us[1]
             }
             _ => period.client_delay_us[0],
@@ -33,7 +33,7 @@ impl MetricSelector {
     /// The fraction of the value that is client-side delay.
     fn client_delay_share(&self, period: &PeriodMetrics) -> f64 {
         let value = match self {
-            MetricSelector::Throughput => period.cycle_us,
+            PeriodMetricSelector::Throughput => period.cycle_us,
             _ => self.value_in_period(period),
         };
         value.map_or(0.0, |value| self.client_delay_us(period) / value)
@@ -43,7 +43,7 @@ impl MetricSelector {
     pub(super) fn value_without_client_delay(&self, period: &PeriodMetrics) -> Option<f64> {
         let remaining = (1.0 - self.client_delay_share(period)).max(MIN_REMAINING_SHARE);
         let value = self.value_in_period(period)?;
-        Some(if *self == MetricSelector::Throughput {
+        Some(if *self == PeriodMetricSelector::Throughput {
             value / remaining
         } else {
             value * remaining
@@ -66,15 +66,15 @@ impl MetricSelector {
 /// the fraction of the value that is delay.
 pub(super) fn withdraw_unconfirmed_verdict(
     metric: &mut MetricComparison,
-    without: &MetricComparison,
+    without_delay: &MetricComparison,
     (delays, share): ([f64; 2], f64),
 ) {
     use ReportedVerdict::{Inconclusive, NoRelevantDifference, SmallerThanMargin};
     let small = |verdict| matches!(verdict, NoRelevantDifference | SmallerThanMargin);
     let same = match metric.verdict {
         Inconclusive => return,
-        verdict if small(verdict) => small(without.verdict) && share <= MASKING_DELAY_SHARE,
-        _ => without.verdict.is_difference() && without.improves == metric.improves,
+        verdict if small(verdict) => small(without_delay.verdict) && share <= MASKING_DELAY_SHARE,
+        _ => without_delay.verdict.is_difference() && without_delay.improves == metric.improves,
     };
     if same {
         return;
@@ -117,12 +117,12 @@ pub(super) fn generator_overload_warning(
 /// The median delay of each variant that a metric may include, µs, and the larger median of its
 /// share of the values.
 pub(super) fn median_client_delays(
-    selector: &MetricSelector,
+    selector: &PeriodMetricSelector,
     periods: [&[&PeriodMetrics]; 2],
 ) -> ([f64; 2], f64) {
-    let medians_of = |get: fn(&MetricSelector, &PeriodMetrics) -> f64| {
+    let medians_of = |get: fn(&PeriodMetricSelector, &PeriodMetrics) -> f64| {
         periods.map(|periods| median(periods.iter().map(|period| get(selector, period)).collect()))
     };
-    let [a, b] = medians_of(MetricSelector::client_delay_share);
-    (medians_of(MetricSelector::client_delay_us), a.max(b))
+    let [a, b] = medians_of(PeriodMetricSelector::client_delay_share);
+    (medians_of(PeriodMetricSelector::client_delay_us), a.max(b))
 }

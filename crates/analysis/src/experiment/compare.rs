@@ -3,14 +3,14 @@
 
 use super::client_delay;
 use super::format::ExperimentFile;
-use super::headline::{self, PairCounts};
+use super::headline::{self, PairAndPeriodCounts};
 use super::metrics::{
-    MetricSelector, OperationGroup, PeriodMetrics, exploratory_metrics, extract_period_metrics,
-    primary_metrics,
+    OperationGroup, PeriodMetricSelector, PeriodMetrics, exploratory_metrics,
+    extract_period_metrics, primary_metrics,
 };
-use super::model::{min_pairs_for_order, min_pairs_for_significance};
+use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
 use super::view::{
-    MetricComparison, MetricUnit, PercentileShift, ReportedVerdict, VariantComparison,
+    MetricComparison, MetricUnit, ReportedVerdict, VariantComparison, VariantPercentileRatio,
 };
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_run_file::RunFileError;
@@ -58,8 +58,10 @@ fn differing_page_clock_shares(file: &ExperimentFile) -> Option<Vec<f64>> {
 }
 
 /// Compares each variant with the first.
-pub fn compare_variants(file: &ExperimentFile) -> Result<VariantComparisons, RunFileError> {
-    compare_with_basis(file, verdict_basis(file), false)
+pub fn compare_variants_with_first(
+    file: &ExperimentFile,
+) -> Result<VariantComparisons, RunFileError> {
+    compare_with_inference_design(file, inference_design_for(file), false)
 }
 
 /// The primary metrics of each comparison for an experiment in progress. Verdicts are based only on
@@ -67,25 +69,25 @@ pub fn compare_variants(file: &ExperimentFile) -> Result<VariantComparisons, Run
 pub fn compare_with_e_values(
     file: &ExperimentFile,
 ) -> Result<Vec<VariantComparison>, RunFileError> {
-    Ok(compare_with_basis(
+    Ok(compare_with_inference_design(
         file,
-        InferenceDesign { is_sequential: true, ..verdict_basis(file) },
+        InferenceDesign { is_sequential: true, ..inference_design_for(file) },
         true,
     )?
     .comparisons)
 }
 
 /// If `primaries_only` is set, skips the control, the shift function and the exploratory metrics.
-fn compare_with_basis(
+fn compare_with_inference_design(
     file: &ExperimentFile,
-    basis: InferenceDesign,
+    inference_design: InferenceDesign,
     primaries_only: bool,
 ) -> Result<VariantComparisons, RunFileError> {
     let clocks = differing_page_clock_shares(file);
     let measure = if clocks.is_some() { Measure::Response } else { Measure::Cluster };
     let measured: Vec<PeriodMetrics> =
         file.periods.iter().map(|p| extract_period_metrics(&p.run, measure)).collect();
-    let pairs = included_pairs(file);
+    let pairs = period_indexes_of_included_pairs(file);
     let mut out = VariantComparisons {
         comparisons: Vec::new(),
         period_metrics: measured,
@@ -106,24 +108,25 @@ fn compare_with_basis(
                 Some(paired) => family.push(paired),
                 None if out.pairs.is_empty() => {}
                 None => {
-                    let name = selector.to_metric(&file.margins).name;
+                    let name = selector.to_compared_metric(&file.margins).name;
                     if !out.missing_metrics.contains(&name) {
                         out.missing_metrics.push(name);
                     }
                 }
             }
         }
-        let mut primaries = build_family_comparisons(&permutations, &family, basis, variants)
-            .map_err(|e| stats_error_to_run_error(&e))?;
+        let mut primaries =
+            compare_metric_family(&permutations, &family, inference_design, variants)
+                .map_err(|e| stats_error_to_file_error(&e))?;
         let both = [out.included_period_metrics(0), out.included_period_metrics(variant)];
         let both = both.each_ref().map(Vec::as_slice);
         recheck_without_client_delay(
             &mut primaries,
             &family,
             &permutations,
-            (basis, variants, both),
+            (inference_design, variants, both),
         )
-        .map_err(|e| stats_error_to_run_error(&e))?;
+        .map_err(|e| stats_error_to_file_error(&e))?;
         let busy = client_delay::generator_overload_warning([variants.a, variants.b], both);
         let mut more = Vec::new();
         let further =
@@ -133,16 +136,17 @@ fn compare_with_basis(
             let paired: Vec<PairedRunMetric> =
                 out.paired_metric(file, &selector, variant, &permutations).into_iter().collect();
             more.extend(
-                build_family_comparisons(&permutations, &paired, basis, variants)
-                    .map_err(|e| stats_error_to_run_error(&e))?,
+                compare_metric_family(&permutations, &paired, inference_design, variants)
+                    .map_err(|e| stats_error_to_file_error(&e))?,
             );
         }
         let counts = count_pairs_and_exclusions(file, &out.pairs, variant);
         let (mut control, mut shift) = (Vec::new(), Vec::new());
         if !primaries_only {
             control =
-                out.aa_control_metrics(file, variant).map_err(|e| stats_error_to_run_error(&e))?;
-            shift = out.shift_functions(file, variant).map_err(|e| stats_error_to_run_error(&e))?;
+                out.aa_control_metrics(file, variant).map_err(|e| stats_error_to_file_error(&e))?;
+            shift =
+                out.shift_functions(file, variant).map_err(|e| stats_error_to_file_error(&e))?;
         }
         out.is_generator_overloaded |= busy.is_some();
         let warnings: Vec<String> = busy
@@ -174,7 +178,11 @@ fn recheck_without_client_delay(
     primaries: &mut [MetricComparison],
     family: &[PairedRunMetric],
     permutations: &RandomizationTest,
-    (basis, variants, [a, b]): (InferenceDesign, VariantNames<'_>, [&[&PeriodMetrics]; 2]),
+    (inference_design, variants, [a, b]): (
+        InferenceDesign,
+        VariantNames<'_>,
+        [&[&PeriodMetrics]; 2],
+    ),
 ) -> Result<(), StatsError> {
     let undelayed = |p: &PairedRunMetric| {
         [a, b]
@@ -193,11 +201,11 @@ fn recheck_without_client_delay(
                 .collect()
         };
         let (a, b) = (values(a), values(b));
-        let comparison = permutations.compare(paired_log_ratios(&a, &b)?)?;
+        let comparison = permutations.compare_variants(paired_log_ratios(&a, &b)?)?;
         let (selector, metric) = (paired.selector.clone(), paired.metric.clone());
         without.push(PairedRunMetric { selector, metric, a, b, comparison });
     }
-    let without = build_family_comparisons(permutations, &without, basis, variants)?;
+    let without = compare_metric_family(permutations, &without, inference_design, variants)?;
     for ((metric, without), paired) in primaries.iter_mut().zip(&without).zip(family) {
         client_delay::withdraw_unconfirmed_verdict(
             metric,
@@ -209,24 +217,27 @@ fn recheck_without_client_delay(
 }
 
 /// The basis of this experiment's verdicts.
-pub(super) fn verdict_basis(file: &ExperimentFile) -> InferenceDesign {
+pub(super) fn inference_design_for(file: &ExperimentFile) -> InferenceDesign {
     InferenceDesign {
         comparisons: file.variants.len().saturating_sub(1),
         random_order: file.design.extendable,
         is_sequential: !file.extended.is_empty() || file.design.stop_when_decided.is_some(),
-        min_pairs: u64::from(min_pairs_for_order(file.variants.len(), file.design.extendable)),
+        min_pairs: u64::from(min_pairs_for_period_order(
+            file.variants.len(),
+            file.design.extendable,
+        )),
     }
 }
 
 /// Evaluates the metrics of one comparison together, as one family.
-fn build_family_comparisons(
+fn compare_metric_family(
     permutations: &RandomizationTest,
     family: &[PairedRunMetric],
-    basis: InferenceDesign,
+    inference_design: InferenceDesign,
     variants: VariantNames<'_>,
 ) -> Result<Vec<MetricComparison>, StatsError> {
     let each: Vec<_> = family.iter().map(|p| (&p.metric, &p.comparison)).collect();
-    let evaluated = evaluate_metric_family(permutations, &each, basis, variants)?;
+    let evaluated = evaluate_metric_family(permutations, &each, inference_design, variants)?;
     Ok(family
         .iter()
         .zip(&evaluated)
@@ -238,7 +249,7 @@ fn build_family_comparisons(
                 [&p.a, &p.b],
                 &p.comparison,
                 j,
-                basis,
+                inference_design,
             )
         })
         .collect())
@@ -249,24 +260,24 @@ fn count_pairs_and_exclusions(
     file: &ExperimentFile,
     pairs: &[Vec<usize>],
     variant: usize,
-) -> PairCounts {
+) -> PairAndPeriodCounts {
     let counts_of = |variant: usize| {
         let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
         [periods().filter(|p| p.invalid.is_some()).count() as u32, periods().count() as u32]
     };
-    PairCounts {
+    PairAndPeriodCounts {
         pairs: pairs.len(),
         excluded: [counts_of(0), counts_of(variant)],
         min_pairs_for_claim: min_pairs_for_significance(file.variants.len()),
     }
 }
 
-pub(super) fn stats_error_to_run_error(error: &StatsError) -> RunFileError {
+pub(super) fn stats_error_to_file_error(error: &StatsError) -> RunFileError {
     RunFileError::Corrupt { location: "the comparison".into(), message: error.to_string() }
 }
 
 /// The pairs without an excluded period, in time order.
-fn included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
+fn period_indexes_of_included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
     let mut attempts: Vec<(u32, u32)> = Vec::new();
     for period in &file.periods {
         if !attempts.contains(&(period.pair, period.attempt)) {
@@ -288,7 +299,7 @@ fn included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
 
 /// One metric of two variants.
 struct PairedRunMetric {
-    selector: MetricSelector,
+    selector: PeriodMetricSelector,
     metric: ComparedMetric,
     a: Vec<f64>,
     b: Vec<f64>,
@@ -299,16 +310,16 @@ impl PairedRunMetric {
     /// `None` if a pair lacks the metric.
     fn new(
         file: &ExperimentFile,
-        selector: &MetricSelector,
+        selector: &PeriodMetricSelector,
         values: impl Iterator<Item = (Option<f64>, Option<f64>)>,
         permutations: &RandomizationTest,
     ) -> Option<PairedRunMetric> {
         let (a, b): (Vec<f64>, Vec<f64>) =
             values.map(|(a, b)| Some((a?, b?))).collect::<Option<_>>()?;
-        let comparison = permutations.compare(paired_log_ratios(&a, &b).ok()?).ok()?;
+        let comparison = permutations.compare_variants(paired_log_ratios(&a, &b).ok()?).ok()?;
         Some(PairedRunMetric {
             selector: selector.clone(),
-            metric: selector.to_metric(&file.margins),
+            metric: selector.to_compared_metric(&file.margins),
             a,
             b,
             comparison,
@@ -322,7 +333,7 @@ pub(super) fn build_metric_comparison(
     [a, b]: [&[f64]; 2],
     c: &PairedComparison,
     evaluated: &MetricVerdict,
-    basis: InferenceDesign,
+    inference_design: InferenceDesign,
 ) -> MetricComparison {
     MetricComparison {
         id: metric.name.clone(),
@@ -334,10 +345,10 @@ pub(super) fn build_metric_comparison(
         difference: None,
         masked_by_delay: false,
         ci95: evaluated.interval.map(log_interval_to_ratios),
-        ci90: c.ci90.filter(|_| !basis.is_sequential).map(log_interval_to_ratios),
+        ci90: c.ci90.filter(|_| !inference_design.is_sequential).map(log_interval_to_ratios),
         p: c.p,
         p_corrected: evaluated.p,
-        p_valid: !basis.is_sequential,
+        p_valid: !inference_design.is_sequential,
         p_equivalence: Some(evaluated.p_equivalence),
         e: evaluated.log_e.map(libm::exp),
         margin: metric.margin,
@@ -376,7 +387,7 @@ fn log_interval_to_ratios(i: LogRatioInterval) -> [f64; 2] {
 impl VariantComparisons {
     fn period_metric_value(
         &self,
-        selector: &MetricSelector,
+        selector: &PeriodMetricSelector,
         period: Option<&usize>,
     ) -> Option<f64> {
         selector.value_in_period(self.period_metrics.get(*period?)?)
@@ -399,7 +410,7 @@ impl VariantComparisons {
     fn paired_metric(
         &self,
         file: &ExperimentFile,
-        selector: &MetricSelector,
+        selector: &PeriodMetricSelector,
         variant: usize,
         permutations: &RandomizationTest,
     ) -> Option<PairedRunMetric> {
@@ -450,7 +461,7 @@ impl VariantComparisons {
                 &permutations,
             ));
         }
-        build_family_comparisons(
+        compare_metric_family(
             &permutations,
             &list,
             InferenceDesign::FIXED_SAMPLE,
@@ -462,7 +473,7 @@ impl VariantComparisons {
         &self,
         file: &ExperimentFile,
         variant: usize,
-    ) -> Result<Vec<(String, Vec<PercentileShift>)>, StatsError> {
+    ) -> Result<Vec<(String, Vec<VariantPercentileRatio>)>, StatsError> {
         let mut out = Vec::new();
         for group in OperationGroup::IN_ORDER {
             let latencies_of = |period_index: Option<&usize>| {
@@ -480,9 +491,9 @@ impl VariantComparisons {
                 .filter_map(|p| Some((latencies_of(p.first())?, latencies_of(p.get(variant))?)))
                 .collect();
             let points = shift_function(&pairs, file.seed)?;
-            let views: Vec<PercentileShift> = points
+            let views: Vec<VariantPercentileRatio> = points
                 .into_iter()
-                .map(|p| PercentileShift {
+                .map(|p| VariantPercentileRatio {
                     p: p.p,
                     pairs: p.pairs as u32,
                     ratio: p.estimate.map(libm::exp),
@@ -521,7 +532,7 @@ pub(super) mod tests {
 
     #[test]
     fn detects_latency_difference_and_equivalent_throughput() {
-        let compared = compare_variants(&experiment_with_slowdown(1.5)).unwrap();
+        let compared = compare_variants_with_first(&experiment_with_slowdown(1.5)).unwrap();
         let c = &compared.comparisons[0];
         let names: Vec<&str> = c.primaries.iter().map(|m| m.name.as_str()).collect();
         assert_eq!(names, crate::experiment::PRIMARY_METRIC_NAMES);
@@ -556,7 +567,7 @@ pub(super) mod tests {
 
     #[test]
     fn reports_no_difference_for_equal_variants() {
-        let compared = compare_variants(&experiment_with_slowdown(1.0)).unwrap();
+        let compared = compare_variants_with_first(&experiment_with_slowdown(1.0)).unwrap();
         let c = &compared.comparisons[0];
         assert!(
             c.primaries.iter().all(|m| m.verdict != ReportedVerdict::Different),
@@ -569,31 +580,33 @@ pub(super) mod tests {
     fn compares_only_complete_valid_pairs() {
         let mut file = experiment_with_slowdown(1.5);
         file.periods[4].invalid = Some("the leader changed".into());
-        let compared = compare_variants(&file).unwrap();
+        let compared = compare_variants_with_first(&file).unwrap();
         assert_eq!((compared.pairs.len(), compared.comparisons[0].primaries[0].pairs), (9, 9));
         for period in &mut file.periods[4..] {
             period.invalid = Some("no".into());
         }
-        let few = compare_variants(&file).unwrap();
+        let few = compare_variants_with_first(&file).unwrap();
         let headline = &few.comparisons[0].headline;
         let begin = "Not enough pairs for an answer: 2 count, and 6 are needed. Seen, not proven: \
                      the";
         assert!(headline.starts_with(begin) && headline.contains(". Excluded"), "{headline}");
         file.periods.clear();
         assert!(
-            compare_variants(&file).unwrap().comparisons[0].headline.contains("No pair of periods")
+            compare_variants_with_first(&file).unwrap().comparisons[0]
+                .headline
+                .contains("No pair of periods")
         );
     }
 
     #[test]
     fn swapping_variants_inverts_every_ratio() {
         let mut file = experiment_with_slowdown(1.3);
-        let straight = compare_variants(&file).unwrap().comparisons.remove(0);
+        let straight = compare_variants_with_first(&file).unwrap().comparisons.remove(0);
         file.variants.reverse();
         for period in &mut file.periods {
             period.variant = 1 - period.variant;
         }
-        let swapped = compare_variants(&file).unwrap().comparisons.remove(0);
+        let swapped = compare_variants_with_first(&file).unwrap().comparisons.remove(0);
         for (s, t) in straight.primaries.iter().zip(&swapped.primaries) {
             assert!((s.ratio * t.ratio - 1.0).abs() < 1e-9);
             assert_eq!((s.p, s.verdict), (t.p, t.verdict));

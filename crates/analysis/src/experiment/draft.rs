@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 use super::changes;
-use super::format::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
+use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
 use super::model::{Experiment, default_experiment_file, template_design};
 use super::variant_fields::generate_variant_names;
 use fwit_plan::plan::serialization::to_plan_file;
@@ -84,7 +84,7 @@ impl ExperimentTemplate {
     }
 
     /// Whether the form contains this template, applied to the plan.
-    pub fn matches_draft(self, draft: &ExperimentDraft, plan: &Plan) -> bool {
+    pub fn is_used_by_draft(self, draft: &ExperimentDraft, plan: &Plan) -> bool {
         // The user types the clusters' addresses.
         let clusters = draft.picked.iter().any(|path| *path == NODES_FIELD.path);
         if clusters || self == ExperimentTemplate::Clusters {
@@ -106,8 +106,8 @@ impl ExperimentTemplate {
         }
     }
 
-    fn build_variants(self, plan: &Plan) -> Vec<VariantFile> {
-        let variant = |name: String, path: &str, value: Value| VariantFile {
+    fn build_variants(self, plan: &Plan) -> Vec<VariantSpec> {
+        let variant = |name: String, path: &str, value: Value| VariantSpec {
             name,
             changes: BTreeMap::from_iter([(path.to_string(), value)]),
         };
@@ -128,7 +128,7 @@ impl ExperimentTemplate {
                 vec![variant(format!("{think} ms think time"), "load.think_ms", think.into()), none]
             }
             ExperimentTemplate::Same | ExperimentTemplate::Clusters => ["first", "second"]
-                .map(|name| VariantFile { name: name.into(), changes: BTreeMap::new() })
+                .map(|name| VariantSpec { name: name.into(), changes: BTreeMap::new() })
                 .into(),
         }
     }
@@ -154,7 +154,7 @@ impl ExperimentDraft {
     /// The form for an experiment from a file.
     pub fn from_file(file: &ExperimentFile) -> ExperimentDraft {
         let m = &file.margins;
-        let lines = |variant: &VariantFile| {
+        let lines = |variant: &VariantSpec| {
             let lines =
                 variant.changes.iter().map(|(path, value)| changes::format_change(path, value));
             lines.collect::<Vec<_>>().join("\n")
@@ -232,7 +232,7 @@ impl ExperimentDraft {
             ) / 100.0
         };
         let margins =
-            MarginsFile { throughput: margin(0), p50: margin(1), p90: margin(2), p99: margin(3) };
+            MetricMargins { throughput: margin(0), p50: margin(1), p90: margin(2), p99: margin(3) };
         let mut variants = Vec::with_capacity(self.variants.len());
         let names = self.default_variant_names(&PlanDraft::from_plan(plan));
         for (i, (variant, name)) in self.variants.iter().zip(names).enumerate() {
@@ -242,7 +242,7 @@ impl ExperimentDraft {
             };
             problems.extend(invalid_lines.into_iter().map(with_variant_path));
             let name = if variant.name.trim().is_empty() { name } else { variant.name.clone() };
-            variants.push(VariantFile { name, changes });
+            variants.push(VariantSpec { name, changes });
         }
         let mut file = default_experiment_file(plan, &self.name, variants);
         file.base = to_plan_file(plan);
@@ -335,8 +335,8 @@ mod tests {
         let mut draft = ExperimentDraft::from_template(ExperimentTemplate::Clusters, &plan);
         draft.set_cell(1, "cluster.nodes", "10.0.0.1:80, 10.0.0.2:80");
         assert!(
-            ExperimentTemplate::Clusters.matches_draft(&draft, &plan)
-                && !ExperimentTemplate::Same.matches_draft(&draft, &plan)
+            ExperimentTemplate::Clusters.is_used_by_draft(&draft, &plan)
+                && !ExperimentTemplate::Same.is_used_by_draft(&draft, &plan)
         );
         let experiment = draft.to_experiment(&plan).unwrap();
         let [first, other] = experiment.variants.as_slice() else { panic!() };

@@ -33,7 +33,7 @@ pub fn extend_experiment(
     file.design.order = Vec::new();
     file.design.pairs = existing_pairs + extra_pairs;
     file.extended.push(existing_pairs);
-    (file.ended, file.trouble) = (None, None);
+    (file.ended, file.problem) = (None, None);
     Ok(file)
 }
 
@@ -96,7 +96,7 @@ pub fn combine_experiments(files: &[ExperimentFile]) -> Result<ExperimentFile, V
         all.design.pairs = existing_pairs + b.pairs;
         all.design.order.extend(b.order.iter().cloned());
         all.finished_at.clone_from(&other.finished_at);
-        all.trouble = all.trouble.or_else(|| other.trouble.clone());
+        all.problem = all.problem.or_else(|| other.problem.clone());
     }
     all.name = format!("{} ({} combined)", first.name, files.len());
     all.id = format!("{}-all{}", first.id, files.len());
@@ -108,7 +108,7 @@ pub fn combine_experiments(files: &[ExperimentFile]) -> Result<ExperimentFile, V
 #[cfg(test)]
 mod tests {
     use super::super::compare::tests::experiment_with_slowdown;
-    use super::super::{Experiment, compare_variants};
+    use super::super::{Experiment, compare_variants_with_first};
     use super::*;
 
     fn random_order_experiment(factor: f64) -> ExperimentFile {
@@ -130,13 +130,13 @@ mod tests {
         assert_eq!(order.len(), 14);
         assert_eq!(extended.periods, file.periods);
         // Now p-values are not valid any more, and e-values are used.
-        let m = &compare_variants(&extended).unwrap().comparisons[0].primaries[1];
+        let m = &compare_variants_with_first(&extended).unwrap().comparisons[0].primaries[1];
         assert!(!m.p_valid && m.e.unwrap() > 100.0, "{m:?}");
         assert!(extend_experiment(&file, 0).is_err() && extend_experiment(&file, 191).is_err());
         let mut balanced = file;
         balanced.design.extendable = false;
         assert!(extend_experiment(&balanced, 4).unwrap_err().message.contains("balanced"));
-        let m = &compare_variants(&balanced).unwrap().comparisons[0].primaries[1];
+        let m = &compare_variants_with_first(&balanced).unwrap().comparisons[0].primaries[1];
         assert!(m.p_valid && m.e.is_none());
     }
 
@@ -147,7 +147,7 @@ mod tests {
         let all = combine_experiments(&[second.clone(), first.clone()]).unwrap();
         assert_eq!((all.design.pairs, all.periods.len()), (20, 40));
         assert!(all.periods.windows(2).all(|w| w[0].started_s < w[1].started_s));
-        let compared = compare_variants(&all).unwrap();
+        let compared = compare_variants_with_first(&all).unwrap();
         assert_eq!(compared.comparisons[0].primaries[0].pairs, 20);
         assert!(Experiment::from_file(&all).is_ok());
         second.margins.p50 = 0.5;

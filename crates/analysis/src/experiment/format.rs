@@ -11,7 +11,7 @@ use serde_json::Value;
 use fwit_plan::json;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::ratio::ChangeWording;
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timeline::RunEndReason;
@@ -47,11 +47,11 @@ pub struct ExperimentFile {
     /// The plan that the variants share. The experiment sets its seed and its lengths.
     pub base: PlanFile,
     #[serde(rename = "arms")]
-    pub variants: Vec<VariantFile>,
+    pub variants: Vec<VariantSpec>,
     #[serde(default)]
     pub design: ExperimentDesign,
     #[serde(default)]
-    pub margins: MarginsFile,
+    pub margins: MetricMargins,
     /// RFC 3339, UTC; empty until it is run.
     #[serde(default)]
     pub started_at: String,
@@ -61,7 +61,8 @@ pub struct ExperimentFile {
     pub ended: Option<RunEndReason>,
     /// The error that ended it early, if it was not stopped on request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub trouble: Option<String>,
+    #[serde(rename = "trouble")]
+    pub problem: Option<String>,
     /// Browser and machine: label to text.
     #[serde(default)]
     pub environment: BTreeMap<String, String>,
@@ -78,7 +79,7 @@ pub struct ExperimentFile {
     pub comparisons: Vec<VariantComparison>,
     /// Every period that ran to its end, in time order, also excluded ones.
     #[serde(default)]
-    pub periods: Vec<PeriodFile>,
+    pub periods: Vec<PeriodRecord>,
     /// In place of `periods`, if a command sent the load. `base` has no meaning then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub benchmark: Option<crate::experiment::format::BenchmarkResults>,
@@ -88,13 +89,13 @@ impl ExperimentFile {
     /// Sets the lowest version that supports everything in this file. Version 4 adds plans of
     /// version 2, and benchmarks with zeros, absent values, or more than 32 metrics.
     pub fn set_required_version(&mut self) {
-        self.base.version = self.base.required_version();
+        self.base.version = self.base.min_format_version();
         let mut plans = self.variants.iter().filter_map(|variant| self.variant_plan(variant));
-        let has_new_plan = self.base.version > 1 || plans.any(|plan| plan.required_version() > 1);
+        let has_new_plan = self.base.version > 1 || plans.any(|plan| plan.min_format_version() > 1);
         let has_new_benchmark = self.benchmark.as_ref().is_some_and(|benchmark| {
             let measured = benchmark.periods.iter().filter(|period| period.failure.is_none());
             let mut values = measured.flat_map(|period| &period.values);
-            benchmark.numbers.len() > MAX_METRICS_IN_BASE_VERSION
+            benchmark.metrics.len() > MAX_METRICS_IN_BASE_VERSION
                 || values.any(|value| value.is_none_or(|value| value == 0.0))
         });
         self.version = if has_new_plan || has_new_benchmark {
@@ -105,7 +106,7 @@ impl ExperimentFile {
     }
 
     /// The base plan with a variant's changes; `None` if the result is not a plan file.
-    pub fn variant_plan(&self, variant: &VariantFile) -> Option<PlanFile> {
+    pub fn variant_plan(&self, variant: &VariantSpec) -> Option<PlanFile> {
         let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
         super::apply_changes::apply_plan_changes(&mut plan, &variant.changes);
         json::from_value(&plan).ok()
@@ -115,7 +116,7 @@ impl ExperimentFile {
 /// One of `arms`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct VariantFile {
+pub struct VariantSpec {
     pub name: String,
     /// Path in the plan file, to this variant's value.
     #[serde(default)]
@@ -158,23 +159,23 @@ impl Default for ExperimentDesign {
 /// `margins`: for each metric, the smallest ratio that matters, minus 1.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct MarginsFile {
+pub struct MetricMargins {
     pub throughput: f64,
     pub p50: f64,
     pub p90: f64,
     pub p99: f64,
 }
 
-impl Default for MarginsFile {
+impl Default for MetricMargins {
     fn default() -> Self {
-        MarginsFile { throughput: 0.05, p50: 0.05, p90: 0.1, p99: 0.2 }
+        MetricMargins { throughput: 0.05, p50: 0.05, p90: 0.1, p99: 0.2 }
     }
 }
 
 /// One of `periods`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct PeriodFile {
+pub struct PeriodRecord {
     /// Index of the pair, from 0.
     pub pair: u32,
     /// Attempt at this pair, from 1.
@@ -207,12 +208,12 @@ impl MetricUnit {
     /// A value with this unit.
     pub fn format(self, value: f64) -> String {
         match self {
-            Self::PerSecond => format!("{}/s", format_three_digits(value)),
+            Self::PerSecond => format!("{}/s", format_three_significant_digits(value)),
             Self::Micros if value > 0.0 && value < 1.0 => {
-                format!("{} ns", format_three_digits(value * 1e3))
+                format!("{} ns", format_three_significant_digits(value * 1e3))
             }
             Self::Micros => Micros(value.round() as u64).to_string(),
-            Self::Plain => format_three_digits(value),
+            Self::Plain => format_three_significant_digits(value),
         }
     }
 
@@ -367,7 +368,7 @@ fn default_true() -> bool {
 
 /// B against A at one percentile.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct PercentileShift {
+pub struct VariantPercentileRatio {
     /// The percentile as a share.
     pub p: f64,
     /// Number of pairs with enough successful requests.
@@ -412,7 +413,7 @@ pub struct VariantComparison {
     /// analysis.
     pub control: Vec<MetricComparison>,
     /// The shift function of reads, writes and all operations.
-    pub shift: Vec<(String, Vec<PercentileShift>)>,
+    pub shift: Vec<(String, Vec<VariantPercentileRatio>)>,
 }
 
 impl VariantComparison {
@@ -433,7 +434,8 @@ fn default_seed() -> u64 {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BenchmarkResults {
-    pub numbers: Vec<BenchmarkMetric>,
+    #[serde(rename = "numbers")]
+    pub metrics: Vec<BenchmarkMetric>,
     /// In time order.
     pub periods: Vec<BenchmarkPeriod>,
 }
@@ -479,19 +481,23 @@ pub struct BenchmarkPeriod {
 
 impl BenchmarkResults {
     /// The periods of A and B for each pair in which neither failed.
-    pub(super) fn complete_pairs(&self, planned: u32) -> Vec<[&BenchmarkPeriod; 2]> {
+    pub(super) fn complete_pairs(&self, planned_pairs: u32) -> Vec<[&BenchmarkPeriod; 2]> {
         let find = |pair_and_variant| {
             self.periods
                 .iter()
                 .find(|p| (p.pair, p.variant) == pair_and_variant && p.failure.is_none())
         };
-        (0..planned).filter_map(|pair| Some([find((pair, 0))?, find((pair, 1))?])).collect()
+        (0..planned_pairs).filter_map(|pair| Some([find((pair, 0))?, find((pair, 1))?])).collect()
     }
 }
 
 impl BenchmarkPeriod {
-    pub(super) fn metric_value(&self, index: usize, number: &BenchmarkMetric) -> Option<f64> {
-        let value = self.values.get(index).copied().flatten();
-        value.or((number.kind == BenchmarkMetricKind::Failures).then_some(0.0))
+    pub(super) fn value_of_metric(
+        &self,
+        metric_index: usize,
+        metric: &BenchmarkMetric,
+    ) -> Option<f64> {
+        let value = self.values.get(metric_index).copied().flatten();
+        value.or((metric.kind == BenchmarkMetricKind::Failures).then_some(0.0))
     }
 }

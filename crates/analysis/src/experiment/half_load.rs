@@ -2,7 +2,7 @@
 //! up.
 
 use super::format::ExperimentFile;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 /// The set-up of an experiment with half the load, without its periods, and that load as text (`25
 /// clients`). `None` if the load can't be halved: with stages, if variants differ in the load, or
@@ -21,7 +21,7 @@ pub fn with_half_load(file: &ExperimentFile) -> Option<(ExperimentFile, String)>
         comparisons: Vec::new(),
         extended: Vec::new(),
         ended: None,
-        trouble: None,
+        problem: None,
         labels: fwit_run_file::labels::UserLabels::default(),
         ..file.clone()
     };
@@ -30,7 +30,7 @@ pub fn with_half_load(file: &ExperimentFile) -> Option<(ExperimentFile, String)>
     let load_label = if load.model == "open" {
         let rate = load.rate_per_s? / 2.0;
         half.base.load.rate_per_s = Some(rate);
-        format!("{} requests a second", format_three_digits(rate))
+        format!("{} requests a second", format_three_significant_digits(rate))
     } else {
         let clients = load.clients / 2;
         half.base.load.clients = clients;

@@ -8,7 +8,7 @@ use fwit_stats::verdict::{VariantNames, more_pairs_label};
 
 /// Numbers of pairs and periods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct PairCounts {
+pub(super) struct PairAndPeriodCounts {
     /// Included pairs.
     pub pairs: usize,
     /// For A and for B: the number of excluded periods, and of all periods.
@@ -21,7 +21,7 @@ pub(super) struct PairCounts {
 pub(super) fn format_headline(
     primaries: &[MetricComparison],
     variants: VariantNames<'_>,
-    counts: &PairCounts,
+    counts: &PairAndPeriodCounts,
 ) -> String {
     if primaries.is_empty() {
         return "No pair of periods was finished, so there is no result.".into();
@@ -147,7 +147,7 @@ fn describe_metric_change(m: &MetricComparison) -> String {
 /// Describes how many periods of each variant an earlier version of fwit excluded.
 pub(super) fn describe_excluded_periods(
     variants: VariantNames<'_>,
-    counts: &PairCounts,
+    counts: &PairAndPeriodCounts,
 ) -> Option<String> {
     let [[out_a, all_a], [out_b, all_b]] = counts.excluded;
     (out_a + out_b > 0).then(|| {

@@ -4,8 +4,8 @@
 //! Each pair has its own seed, so a client may use another node in each pair. It is therefore
 //! treated as a different client in each pair.
 
-use super::format::PeriodFile;
-use crate::run::merge::findings::MergedFindings;
+use super::format::PeriodRecord;
+use crate::run::merge::findings::MergedErrorsAndViolations;
 use fwit_run_file::faults::merge_fault_results;
 use fwit_run_file::format::{ClientRecord, RunFile};
 use fwit_run_file::measurements::Measurements;
@@ -13,7 +13,7 @@ use fwit_run_file::verification::VerificationResult;
 use fwit_run_file::warning::WarningLevel;
 
 /// The periods as one run; `None` if there are no periods.
-pub(super) fn merge_periods(periods: &[&PeriodFile], name: &str) -> Option<RunFile> {
+pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<RunFile> {
     let (first, rest) = periods.split_first()?;
     let mut sums = Measurements::default();
     for period in periods {
@@ -42,8 +42,8 @@ pub(super) fn merge_periods(periods: &[&PeriodFile], name: &str) -> Option<RunFi
 }
 
 /// The results of `verify` of all periods. Times count from the start of the experiment.
-fn merged_verification(periods: &[&PeriodFile]) -> Option<VerificationResult> {
-    let mut findings = MergedFindings::default();
+fn merged_verification(periods: &[&PeriodRecord]) -> Option<VerificationResult> {
+    let mut findings = MergedErrorsAndViolations::default();
     for period in periods {
         if let Some(found) = &period.run.verification {
             findings.add_verification(0, (period.started_s * 1e6) as i64, found.clone());
@@ -88,8 +88,8 @@ pub(crate) mod tests {
         variant: u32,
         position: u32,
         factor: f64,
-    ) -> PeriodFile {
-        PeriodFile {
+    ) -> PeriodRecord {
+        PeriodRecord {
             pair,
             attempt: 1,
             variant,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hdrhistogram::Histogram;
 
-use super::format::MarginsFile;
+use super::format::MetricMargins;
 use super::model::PRIMARY_METRIC_COUNT;
 use super::view::MetricUnit;
 use crate::run::columns::percentile_name;
@@ -12,7 +12,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::RunFile;
 use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 use fwit_stats::survival;
 use fwit_stats::verdict::ComparedMetric;
 
@@ -74,7 +74,7 @@ impl LatencyDistribution {
     /// few samples, it is the timeout if most requests failed, otherwise `None`.
     pub(super) fn quantile(&self, p: f64) -> Option<f64> {
         let bounds = self.censored.as_ref().map_or(0, |censored| censored.lower_bounds.len());
-        if percentile_visibility(p, self.successes.total().saturating_add(bounds))
+        if percentile_visibility(p, self.successes.sample_count().saturating_add(bounds))
             == PercentileVisibility::Hidden
         {
             return self.timeout_if_mostly_failed;
@@ -143,7 +143,7 @@ impl PeriodMetrics {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum MetricSelector {
+pub(super) enum PeriodMetricSelector {
     /// Successful requests per second.
     Throughput,
     /// A percentile of a group of operations.
@@ -157,8 +157,8 @@ pub const PRIMARY_METRIC_NAMES: [&str; PRIMARY_METRIC_COUNT] =
     ["throughput", "read p50", "read p99", "write p50", "write p99"];
 
 /// The primary metrics, in the order of tables.
-pub(super) fn primary_metrics() -> [MetricSelector; PRIMARY_METRIC_COUNT] {
-    use MetricSelector::{Group, Throughput};
+pub(super) fn primary_metrics() -> [PeriodMetricSelector; PRIMARY_METRIC_COUNT] {
+    use PeriodMetricSelector::{Group, Throughput};
     [
         Throughput,
         Group(OperationGroup::Reads, 0.5),
@@ -169,12 +169,12 @@ pub(super) fn primary_metrics() -> [MetricSelector; PRIMARY_METRIC_COUNT] {
 }
 
 /// Further, exploratory metrics. Their p-values are not corrected.
-pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<MetricSelector> {
+pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<PeriodMetricSelector> {
     let mut list = vec![
-        MetricSelector::Group(OperationGroup::Reads, 0.9),
-        MetricSelector::Group(OperationGroup::Writes, 0.9),
-        MetricSelector::Group(OperationGroup::All, 0.5),
-        MetricSelector::Group(OperationGroup::All, 0.99),
+        PeriodMetricSelector::Group(OperationGroup::Reads, 0.9),
+        PeriodMetricSelector::Group(OperationGroup::Writes, 0.9),
+        PeriodMetricSelector::Group(OperationGroup::All, 0.5),
+        PeriodMetricSelector::Group(OperationGroup::All, 0.99),
     ];
     let mut names: Vec<&String> = Vec::new();
     for name in periods.iter().flat_map(|p| p.by_op.keys()) {
@@ -183,18 +183,18 @@ pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<MetricSelect
         }
     }
     for name in names {
-        list.extend([0.5, 0.99].map(|p| MetricSelector::Op(name.clone(), p)));
+        list.extend([0.5, 0.99].map(|p| PeriodMetricSelector::Op(name.clone(), p)));
     }
     list
 }
 
-impl MetricSelector {
+impl PeriodMetricSelector {
     /// The metric's value in a period; `None` if the period has too few successful requests.
     pub(super) fn value_in_period(&self, period: &PeriodMetrics) -> Option<f64> {
         let value = match self {
-            MetricSelector::Throughput => Some(period.throughput),
-            MetricSelector::Group(group, p) => period.group_latencies(*group).quantile(*p),
-            MetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
+            PeriodMetricSelector::Throughput => Some(period.throughput),
+            PeriodMetricSelector::Group(group, p) => period.group_latencies(*group).quantile(*p),
+            PeriodMetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
         };
         value.filter(|v| v.is_finite() && *v > 0.0)
     }
@@ -202,21 +202,27 @@ impl MetricSelector {
     /// Whether its value in a period is only a lower bound.
     pub(super) fn is_lower_bound(&self, period: &PeriodMetrics) -> bool {
         match self {
-            MetricSelector::Throughput => false,
-            MetricSelector::Group(group, p) => period.group_latencies(*group).is_lower_bound(*p),
-            MetricSelector::Op(op, p) => period.by_op.get(op).is_some_and(|o| o.is_lower_bound(*p)),
+            PeriodMetricSelector::Throughput => false,
+            PeriodMetricSelector::Group(group, p) => {
+                period.group_latencies(*group).is_lower_bound(*p)
+            }
+            PeriodMetricSelector::Op(op, p) => {
+                period.by_op.get(op).is_some_and(|o| o.is_lower_bound(*p))
+            }
         }
     }
 
-    pub(super) fn to_metric(&self, margins: &MarginsFile) -> ComparedMetric {
+    pub(super) fn to_compared_metric(&self, margins: &MetricMargins) -> ComparedMetric {
         match self {
-            MetricSelector::Throughput => margins.apply_to(ComparedMetric::throughput(), None),
-            MetricSelector::Group(group, p) => {
-                let name = group.metric_prefix();
-                margins.apply_to(ComparedMetric::latency(name, *p), Some(*p))
+            PeriodMetricSelector::Throughput => {
+                margins.set_metric_margin(ComparedMetric::throughput(), None)
             }
-            MetricSelector::Op(op, p) => {
-                margins.apply_to(ComparedMetric::latency(op, *p), Some(*p))
+            PeriodMetricSelector::Group(group, p) => {
+                let name = group.metric_prefix();
+                margins.set_metric_margin(ComparedMetric::latency(name, *p), Some(*p))
+            }
+            PeriodMetricSelector::Op(op, p) => {
+                margins.set_metric_margin(ComparedMetric::latency(op, *p), Some(*p))
             }
         }
     }
@@ -224,17 +230,21 @@ impl MetricSelector {
     /// Its identifier in JSON, which never changes.
     pub(super) fn id(&self) -> String {
         match self {
-            MetricSelector::Throughput => "throughput".into(),
-            MetricSelector::Group(group, p) => {
+            PeriodMetricSelector::Throughput => "throughput".into(),
+            PeriodMetricSelector::Group(group, p) => {
                 let name = group.metric_prefix();
                 format!("{name}.{}", percentile_name(*p))
             }
-            MetricSelector::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),
+            PeriodMetricSelector::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),
         }
     }
 
     pub(super) fn unit(&self) -> MetricUnit {
-        if *self == MetricSelector::Throughput { MetricUnit::PerSecond } else { MetricUnit::Micros }
+        if *self == PeriodMetricSelector::Throughput {
+            MetricUnit::PerSecond
+        } else {
+            MetricUnit::Micros
+        }
     }
 }
 
@@ -247,7 +257,7 @@ pub(super) fn count_successes_and_errors(run: &RunFile) -> [u64; 2] {
 fn count_successes_and_errors_where(run: &RunFile, is_included: impl Fn(&str) -> bool) -> [u64; 2] {
     let (mut successes, mut errors) = (0_u64, 0_u64);
     for (_, counts) in run.totals.iter().filter(|(op, _)| is_included(op)) {
-        for (outcome, count) in RequestOutcome::ALL.into_iter().zip(counts.outcomes()) {
+        for (outcome, count) in RequestOutcome::ALL.into_iter().zip(counts.counts_by_outcome()) {
             successes = successes.saturating_add(if outcome.is_success() { count } else { 0 });
             errors = errors.saturating_add(if outcome.is_error() { count } else { 0 });
         }
@@ -258,7 +268,7 @@ fn count_successes_and_errors_where(run: &RunFile, is_included: impl Fn(&str) ->
 /// Extracts the metrics of a period, using the given latency measure.
 pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodMetrics {
     // One histogram for exact latencies, one for lower bounds.
-    let empty = || [new_histogram(), new_histogram()];
+    let empty = || [new_latency_histogram(), new_latency_histogram()];
     let mut groups: [[Histogram<u64>; 2]; 3] = std::array::from_fn(|_| empty());
     let mut by_op: BTreeMap<String, [Histogram<u64>; 2]> = BTreeMap::new();
     let successful = run.latency.iter().map(|e| (0, &e.op, e.measure, &e.hist));

@@ -38,8 +38,8 @@ pub mod view;
 
 pub use self::assemble::ExperimentOutcome;
 pub use analyze::analyze_experiment;
-pub use assemble::{ExperimentMetadata, PeriodId, finish_experiment, period_from_run};
-pub use compare::{VariantComparisons, compare_variants};
+pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, period_from_run};
+pub use compare::{VariantComparisons, compare_variants_with_first};
 pub use draft::{ExperimentDraft, ExperimentTemplate, VariantDraft};
 pub use extend::{combine_experiments, extend_experiment};
 pub use fwit_stats::verdict::more_pairs_label;
@@ -47,8 +47,8 @@ pub use half_load::with_half_load;
 pub use metrics::PRIMARY_METRIC_NAMES;
 pub use model::{
     Experiment, ExperimentVariant, MAX_VARIANTS, STICKINESS_PATHS, default_experiment_file,
-    min_pairs_for_order, min_pairs_for_significance, stickiness_experiment,
+    min_pairs_for_period_order, min_pairs_for_significance, stickiness_experiment,
 };
 pub use pair_estimate::{PriorExperiment, RequiredPairs};
-pub use read::{ExperimentError, open_experiment, read_experiment};
-pub use sequence::{ExperimentEvent, ExperimentStart, run_periods_in_order};
+pub use read::{ExperimentReadError, read_and_analyze_experiment, read_experiment};
+pub use sequence::{ExperimentEvent, ExperimentStartingPoint, run_periods_in_order};

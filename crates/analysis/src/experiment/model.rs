@@ -4,7 +4,7 @@
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-use super::format::{ExperimentDesign, ExperimentFile, MarginsFile, VariantFile};
+use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
@@ -76,13 +76,17 @@ impl Experiment {
     }
 }
 
-impl MarginsFile {
+impl MetricMargins {
     /// Sets the metric's margin to the one for percentile `p`, or for throughput if `p` is `None`.
-    pub fn apply_to(&self, mut metric: ComparedMetric, p: Option<f64>) -> ComparedMetric {
-        metric.margin = match p {
+    pub fn set_metric_margin(
+        &self,
+        mut metric: ComparedMetric,
+        percentile: Option<f64>,
+    ) -> ComparedMetric {
+        metric.margin = match percentile {
             None => self.throughput,
-            Some(p) if p <= 0.5 => self.p50,
-            Some(p) if p <= 0.95 => self.p90,
+            Some(percentile) if percentile <= 0.5 => self.p50,
+            Some(percentile) if percentile <= 0.95 => self.p90,
             Some(_) => self.p99,
         };
         metric
@@ -91,8 +95,8 @@ impl MarginsFile {
 
 /// The smallest number of pairs that can show a significant difference with this number of
 /// variants: the smallest possible p-value, times the number of comparisons, must be at most 0.05.
-pub fn min_pairs_for_significance(variants: usize) -> u32 {
-    let comparisons = variants.saturating_sub(1).max(1) as f64;
+pub fn min_pairs_for_significance(variant_count: usize) -> u32 {
+    let comparisons = variant_count.saturating_sub(1).max(1) as f64;
     let fails = |n: &u32| {
         comparisons * smallest_attainable_p(*n as usize, *n as usize / 2) > SIGNIFICANCE_LEVEL
     };
@@ -102,7 +106,7 @@ pub fn min_pairs_for_significance(variants: usize) -> u32 {
 /// The number of pairs that is enough to show a difference. With balanced order, it is
 /// [`min_pairs_for_significance`]. With random order, it is the number at which the orders are
 /// balanced enough in 95 % of experiments.
-pub fn min_pairs_for_order(variants: usize, random_order: bool) -> u32 {
+pub fn min_pairs_for_period_order(variants: usize, random_order: bool) -> u32 {
     /// Required share of random orders that can show a difference.
     const MIN_USABLE_ORDER_SHARE: f64 = 0.95;
     let fewest = min_pairs_for_significance(variants);
@@ -129,7 +133,7 @@ pub fn min_pairs_for_order(variants: usize, random_order: bool) -> u32 {
 pub fn default_experiment_file(
     plan: &Plan,
     name: &str,
-    variants: Vec<VariantFile>,
+    variants: Vec<VariantSpec>,
 ) -> ExperimentFile {
     let mut file = ExperimentFile {
         format: "fwit-experiment".into(),
@@ -141,11 +145,11 @@ pub fn default_experiment_file(
         base: to_plan_file(plan),
         variants,
         design: ExperimentDesign { extendable: true, ..ExperimentDesign::default() },
-        margins: MarginsFile::default(),
+        margins: MetricMargins::default(),
         started_at: String::new(),
         finished_at: String::new(),
         ended: None,
-        trouble: None,
+        problem: None,
         environment: BTreeMap::new(),
         calibration: BTreeMap::new(),
         extended: Vec::new(),
@@ -169,7 +173,7 @@ pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
         let changes = STICKINESS_PATHS.iter().zip(values);
         let changes = changes.filter(|(path, value)| *value || **path == STICKINESS_PATHS[0]);
         let changes = changes.map(|(path, value)| (path.to_string(), Value::Bool(value)));
-        VariantFile { name: name.into(), changes: changes.collect() }
+        VariantSpec { name: name.into(), changes: changes.collect() }
     };
     let variants = vec![variant("not sticky", true), variant("sticky", false)];
     let mut file = default_experiment_file(plan, "Sticky or not?", variants);

@@ -2,7 +2,7 @@
 
 use super::draft::ExperimentTemplate;
 use super::model::Experiment;
-use fwit_plan::plan::name::PlanNameParts;
+use fwit_plan::plan::name::GeneratedNameParts;
 
 impl Experiment {
     /// Gives the experiment a descriptive name, if it has none or only its template's label.
@@ -13,8 +13,11 @@ impl Experiment {
         if !name.is_empty() && question.is_none() {
             return self;
         }
-        let parts: Vec<PlanNameParts> =
-            self.variants.iter().map(|variant| PlanNameParts::from_plan(&variant.plan)).collect();
+        let parts: Vec<GeneratedNameParts> = self
+            .variants
+            .iter()
+            .map(|variant| GeneratedNameParts::from_plan(&variant.plan))
+            .collect();
         let Some(first) = parts.first() else { return self };
         let same_sticky = parts.iter().all(|p| p.sticky == first.sticky);
         let subject = first.format_name(same_sticky);

@@ -5,7 +5,7 @@
 use super::compare::VariantComparisons;
 use super::format::ExperimentFile;
 use super::metrics::median;
-use super::metrics::{MetricSelector, primary_metrics};
+use super::metrics::{PeriodMetricSelector, primary_metrics};
 use fwit_quantities::units::Micros;
 use fwit_stats::error::mean_and_variance;
 
@@ -22,13 +22,13 @@ const MIN_CARRYOVER_T_STATISTIC: f64 = 4.0;
 
 /// The logarithms of a metric in a variant's included periods, each with its index in the file. The
 /// sign is chosen so that higher is worse.
-fn signed_log_values(
+fn log_values_higher_is_worse(
     compared: &VariantComparisons,
-    selector: &MetricSelector,
+    selector: &PeriodMetricSelector,
     variant: usize,
 ) -> Vec<(usize, f64)> {
     let indexes = compared.pairs.iter().filter_map(|pair| pair.get(variant).copied());
-    let sign = if *selector == MetricSelector::Throughput { -1.0 } else { 1.0 };
+    let sign = if *selector == PeriodMetricSelector::Throughput { -1.0 } else { 1.0 };
     let value = |index: usize| {
         Some((
             index,
@@ -39,7 +39,7 @@ fn signed_log_values(
 }
 
 /// Returns the median of values from [`signed_log_values`], and the values that are much worse.
-pub(super) fn find_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
+pub(super) fn median_and_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
     let center = median(values.iter().map(|(_, v)| *v).collect());
     let spread = 1.4826 * median(values.iter().map(|(_, v)| (v - center).abs()).collect());
     let limit = center + (MIN_OUTLIER_DEVIATIONS * spread).max(libm::log(MIN_OUTLIER_FACTOR));
@@ -55,9 +55,9 @@ pub(super) fn outlier_period_notes(
         let mut found: Vec<(usize, String)> = Vec::new();
         let mut all = 0;
         for selector in primary_metrics() {
-            let values = signed_log_values(compared, &selector, variant);
+            let values = log_values_higher_is_worse(compared, &selector, variant);
             all = all.max(values.len());
-            let (center, worse) = find_outliers(&values);
+            let (center, worse) = median_and_outliers(&values);
             for (index, value) in worse {
                 if found.iter().all(|(known, _)| *known != index) {
                     found.push((index, describe_outlier(&selector, value, center)));
@@ -84,11 +84,14 @@ pub(super) fn outlier_period_notes(
 }
 
 /// "read p50 300 ms instead of 41.0 ms".
-fn describe_outlier(selector: &MetricSelector, value: f64, center: f64) -> String {
-    let name = selector.to_metric(&super::format::MarginsFile::default()).name;
+fn describe_outlier(selector: &PeriodMetricSelector, value: f64, center: f64) -> String {
+    let name = selector.to_compared_metric(&super::format::MetricMargins::default()).name;
     let [value, center] = [value, center].map(|log| match selector {
-        MetricSelector::Throughput => {
-            format!("{}/s", fwit_quantities::units::format_three_digits(libm::exp(-log)))
+        PeriodMetricSelector::Throughput => {
+            format!(
+                "{}/s",
+                fwit_quantities::units::format_three_significant_digits(libm::exp(-log))
+            )
         }
         _ => Micros(libm::exp(log) as u64).to_string(),
     });
@@ -106,7 +109,7 @@ pub(super) fn carryover_effect_note(
         for variant in 1..file.variants.len() {
             let mut after: [Vec<f64>; 2] = Default::default();
             for follower in [0, variant] {
-                let values = signed_log_values(compared, &selector, follower);
+                let values = log_values_higher_is_worse(compared, &selector, follower);
                 let groups = [0, variant].map(|first| -> Vec<f64> {
                     let follows = values.iter().filter(|(index, _)| before(*index) == Some(first));
                     follows.map(|(_, value)| *value).collect()
@@ -118,7 +121,7 @@ pub(super) fn carryover_effect_note(
             }
             let [(a, var_a), (b, var_b)] = after.each_ref().map(|v| mean_and_variance(v));
             let error = (var_a / after[0].len() as f64 + var_b / after[1].len() as f64).sqrt();
-            let margin = selector.to_metric(&file.margins).log_margin();
+            let margin = selector.to_compared_metric(&file.margins).log_margin();
             let enough = after.iter().all(|group| group.len() >= MIN_PERIODS_PER_PREDECESSOR);
             if enough
                 && error > 0.0
@@ -133,7 +136,7 @@ pub(super) fn carryover_effect_note(
                     "Periods after “{slow}” are worse than periods after “{fast}” ({}): “{slow}” seems \
                      to slow down the period that follows it. Use a longer settle time, or for \
                      `fwit ab`, --one-at-a-time.",
-                    selector.to_metric(&file.margins).name
+                    selector.to_compared_metric(&file.margins).name
                 ));
             }
         }

@@ -2,7 +2,7 @@
 //! cluster, such as a pilot of two pairs.
 
 use super::metrics::primary_metrics;
-use super::model::{Experiment, min_pairs_for_order};
+use super::model::{Experiment, min_pairs_for_period_order};
 use super::view::ExperimentView;
 use fwit_plan::plan::serialization::ClusterSection;
 use fwit_stats::power::{PLANNED_EFFECT_IN_MARGINS, pairs_needed};
@@ -69,10 +69,11 @@ impl PriorExperiment {
         let variants = experiment.variants.len();
         let level = SIGNIFICANCE_LEVEL
             / (primary_metrics().len() * variants.saturating_sub(1).max(1)) as f64;
-        let fewest = u64::from(min_pairs_for_order(variants, experiment.file.design.extendable));
+        let fewest =
+            u64::from(min_pairs_for_period_order(variants, experiment.file.design.extendable));
         let mut list: Vec<RequiredPairs> = Vec::new();
         for selector in primary_metrics() {
-            let metric = selector.to_metric(&experiment.file.margins);
+            let metric = selector.to_compared_metric(&experiment.file.margins);
             let effect = PLANNED_EFFECT_IN_MARGINS * metric.log_margin();
             let spreads = self.spreads.iter().filter(|(name, ..)| *name == metric.name);
             let needed = spreads.filter_map(|(_, pairs, sd)| {

@@ -17,7 +17,7 @@ const MAX_REPEATED_PAIRS: u32 = MAX_PAIRS / 2;
 
 /// Why a file can't be opened as an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ExperimentError {
+pub enum ExperimentReadError {
     /// The file has another format.
     #[error("This is not a fwit experiment: {0}.")]
     NotAnExperiment(String),
@@ -47,14 +47,14 @@ pub enum ExperimentError {
     Invalid(Vec<ValidationProblem>),
 }
 
-impl From<RunFileError> for ExperimentError {
+impl From<RunFileError> for ExperimentReadError {
     fn from(error: RunFileError) -> Self {
         match error {
-            RunFileError::TooLarge => ExperimentError::TooLarge,
+            RunFileError::TooLarge => ExperimentReadError::TooLarge,
             RunFileError::Corrupt { location, message: reason } => {
-                ExperimentError::Broken { location, reason }
+                ExperimentReadError::Broken { location, reason }
             }
-            other => ExperimentError::Broken {
+            other => ExperimentReadError::Broken {
                 location: "a run in it".into(),
                 reason: other.to_string(),
             },
@@ -74,7 +74,7 @@ struct FileHeader {
 }
 
 /// Reads an experiment file, with or without results; gzip is unpacked.
-pub fn read_experiment(bytes: &[u8]) -> Result<(ExperimentFile, Experiment), ExperimentError> {
+pub fn read_experiment(bytes: &[u8]) -> Result<(ExperimentFile, Experiment), ExperimentReadError> {
     parse_and_validate(bytes, |file| match file.benchmark {
         Some(_) => Err(vec![ValidationProblem::new(
             "benchmark",
@@ -106,22 +106,22 @@ fn experiment_for_viewing(file: &ExperimentFile) -> Result<Experiment, Vec<Valid
 fn parse_and_validate(
     bytes: &[u8],
     build_experiment: impl Fn(&ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>>,
-) -> Result<(ExperimentFile, Experiment), ExperimentError> {
+) -> Result<(ExperimentFile, Experiment), ExperimentReadError> {
     let mut file = parse_experiment_json(&decompress_and_decode(bytes)?)?;
     // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
     // pairs were added.
     file.set_required_version();
     fwit_run_file::timestamp::convert_to_utc(&mut file.started_at);
     fwit_run_file::timestamp::convert_to_utc(&mut file.finished_at);
-    let experiment = build_experiment(&file).map_err(ExperimentError::Invalid)?;
-    let broken = |location: String, reason: &str| ExperimentError::Broken {
+    let experiment = build_experiment(&file).map_err(ExperimentReadError::Invalid)?;
+    let broken = |location: String, reason: &str| ExperimentReadError::Broken {
         location,
         reason: reason.into(),
     };
     if file.periods.len() > (MAX_PAIRS + MAX_REPEATED_PAIRS) as usize * MAX_VARIANTS {
         return Err(broken("periods".into(), "there are more than any experiment has"));
     }
-    if let Some(problem) = file.labels.limit_violation() {
+    if let Some(problem) = file.labels.exceeded_limit_message() {
         return Err(broken("labels".into(), problem.trim_end_matches('.')));
     }
     let mut last = f64::NEG_INFINITY;
@@ -149,38 +149,40 @@ fn parse_and_validate(
     Ok((file, experiment))
 }
 
-fn parse_experiment_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentError> {
+fn parse_experiment_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentReadError> {
     let clip = |text: String| text.chars().take(200).collect::<String>();
     let head: FileHeader = fwit_plan::json::parse_object(bytes)
-        .map_err(|e| ExperimentError::NotAnExperiment(format!("it is not valid JSON: {e}")))?;
+        .map_err(|e| ExperimentReadError::NotAnExperiment(format!("it is not valid JSON: {e}")))?;
     match head.format.as_ref().map(|f| f.as_str().unwrap_or("?")) {
         Some("fwit-experiment") => {}
         Some(other) => {
-            return Err(ExperimentError::NotAnExperiment(format!(
+            return Err(ExperimentReadError::NotAnExperiment(format!(
                 "it calls itself “{}”",
                 clip(other.into())
             )));
         }
-        None => return Err(ExperimentError::NotAnExperiment("it has no “format”".into())),
+        None => return Err(ExperimentReadError::NotAnExperiment("it has no “format”".into())),
     }
     match head.version.as_ref().map(Value::as_u64) {
         Some(Some(v)) if v > u64::from(EXPERIMENT_FORMAT_VERSION) => {
-            return Err(ExperimentError::TooNew { found: v, known: EXPERIMENT_FORMAT_VERSION });
+            return Err(ExperimentReadError::TooNew { found: v, known: EXPERIMENT_FORMAT_VERSION });
         }
         None | Some(Some(1..)) => {}
         _ => {
-            return Err(ExperimentError::Broken {
+            return Err(ExperimentReadError::Broken {
                 location: "version".into(),
                 reason: "it is not a version".into(),
             });
         }
     }
     fwit_plan::json::parse_json(bytes)
-        .map_err(|e| ExperimentError::Broken { location: e.location, reason: clip(e.message) })
+        .map_err(|e| ExperimentReadError::Broken { location: e.location, reason: clip(e.message) })
 }
 
 /// Reads an experiment file and computes its view.
-pub fn open_experiment(bytes: &[u8]) -> Result<(ExperimentFile, ExperimentView), ExperimentError> {
+pub fn read_and_analyze_experiment(
+    bytes: &[u8],
+) -> Result<(ExperimentFile, ExperimentView), ExperimentReadError> {
     let (mut file, _) = parse_and_validate(bytes, experiment_for_viewing)?;
     let view = super::analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
@@ -196,10 +198,13 @@ mod tests {
     fn experiment_file_round_trips() {
         let file = experiment_with_slowdown(1.1);
         let json = serde_json::to_vec(&file).unwrap();
-        let (mut again, view) = open_experiment(&json).unwrap();
+        let (mut again, view) = read_and_analyze_experiment(&json).unwrap();
         assert!(again.comparisons == view.comparisons && view.comparisons.len() == 1);
         let written = serde_json::to_vec(&again).unwrap();
-        assert!(serde_json::to_vec(&open_experiment(&written).unwrap().0).unwrap() == written);
+        assert!(
+            serde_json::to_vec(&read_and_analyze_experiment(&written).unwrap().0).unwrap()
+                == written
+        );
         again.comparisons.clear();
         assert!(again == file);
         // The file has twenty runs with two operations.
@@ -218,23 +223,26 @@ mod tests {
         };
         assert!(matches!(
             change("\"version\":3", "\"version\":9"),
-            ExperimentError::TooNew { found: 9, .. }
+            ExperimentReadError::TooNew { found: 9, .. }
         ));
         assert!(matches!(
             change("fwit-experiment", "fwit-plan"),
-            ExperimentError::NotAnExperiment(_)
+            ExperimentReadError::NotAnExperiment(_)
         ));
-        assert!(matches!(change("\"pairs\":10", "\"pairs\":1"), ExperimentError::Invalid(_)));
-        assert!(matches!(change("\"pair\":9", "\"pair\":10"), ExperimentError::Broken { .. }));
+        assert!(matches!(change("\"pairs\":10", "\"pairs\":1"), ExperimentReadError::Invalid(_)));
+        assert!(matches!(change("\"pair\":9", "\"pair\":10"), ExperimentReadError::Broken { .. }));
         assert!(matches!(
             change("\"started_s\":11.0", "\"started_s\":-1.0"),
-            ExperimentError::Broken { .. }
+            ExperimentReadError::Broken { .. }
         ));
-        assert!(matches!(change("\"id\":\"\"", "\"idd\":\"\""), ExperimentError::Broken { .. }));
+        assert!(matches!(
+            change("\"id\":\"\"", "\"idd\":\"\""),
+            ExperimentReadError::Broken { .. }
+        ));
         let mut broken = experiment_with_slowdown(1.0);
         broken.periods[3].run.latency[0].hist =
             fwit_run_file::latencies::EncodedHistogram::default();
-        let error = open_experiment(&serde_json::to_vec(&broken).unwrap()).unwrap_err();
-        assert!(matches!(error, ExperimentError::Broken { .. }), "{error:?}");
+        let error = read_and_analyze_experiment(&serde_json::to_vec(&broken).unwrap()).unwrap_err();
+        assert!(matches!(error, ExperimentReadError::Broken { .. }), "{error:?}");
     }
 }

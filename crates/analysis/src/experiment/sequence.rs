@@ -6,7 +6,7 @@ use std::fmt::Display;
 use super::assemble::ExperimentOutcome;
 use super::assemble::PeriodId;
 use super::compare;
-use super::format::{ExperimentFile, PeriodFile};
+use super::format::{ExperimentFile, PeriodRecord};
 use super::model::Experiment;
 use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
 use crate::run::view::LiveSnapshot;
@@ -19,7 +19,7 @@ pub enum ExperimentEvent<'a> {
     /// A period begins.
     PeriodStarted(ExperimentProgress),
     /// A pair has ended. Contains all periods so far.
-    PairFinished(&'a [PeriodFile]),
+    PairFinished(&'a [PeriodRecord]),
     /// Sent about once a second. The state of the period's run is computed when the function is
     /// called.
     Snapshot(&'a dyn Fn() -> LiveSnapshot),
@@ -27,9 +27,9 @@ pub enum ExperimentEvent<'a> {
 
 /// The state from which an experiment begins or continues.
 #[allow(missing_debug_implementations, reason = "holds closures")]
-pub struct ExperimentStart<'a> {
+pub struct ExperimentStartingPoint<'a> {
     /// Periods that have already been run.
-    pub finished_periods: Vec<PeriodFile>,
+    pub finished_periods: Vec<PeriodRecord>,
     /// Time since its start.
     pub since_start: Micros,
     /// Returns the time since this call.
@@ -47,8 +47,8 @@ pub struct ExperimentStart<'a> {
 /// returned.
 pub async fn run_periods_in_order<E: Display>(
     experiment: &Experiment,
-    start: ExperimentStart<'_>,
-    period: impl AsyncFn(PeriodId, Micros) -> Result<Option<PeriodFile>, E>,
+    start: ExperimentStartingPoint<'_>,
+    period: impl AsyncFn(PeriodId, Micros) -> Result<Option<PeriodRecord>, E>,
     on_event: &dyn Fn(ExperimentEvent<'_>),
 ) -> Result<ExperimentOutcome, E> {
     let last = start.finished_periods.iter().map(|p| p.started_s).fold(0.0, f64::max);
@@ -145,7 +145,7 @@ fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
                 metric: m.name.clone(),
                 variant: c.variant,
                 verdict: m.verdict,
-                words: m.text.clone(),
+                description: m.text.clone(),
             })
             .collect()
     };

@@ -121,7 +121,7 @@ fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<Validati
             let mut setup = file.clone();
             setup.periods = Vec::new();
             setup.comparisons = Vec::new();
-            setup.trouble = None;
+            setup.problem = None;
             setup.ended = None;
             setup.set_required_version();
             setup.name = setup.name.trim().to_string();
@@ -231,9 +231,9 @@ fn resolve_period_order(
 
 #[cfg(test)]
 mod tests {
-    use super::super::format::VariantFile;
+    use super::super::format::VariantSpec;
     use super::super::model::{
-        min_pairs_for_order, min_pairs_for_significance, stickiness_experiment,
+        min_pairs_for_period_order, min_pairs_for_significance, stickiness_experiment,
     };
     use super::*;
     use fwit_plan::plan::preset_plan;
@@ -312,7 +312,7 @@ mod tests {
     #[test]
     fn orders_three_variants_by_a_latin_square() {
         let mut file = sample_experiment_file();
-        file.variants.push(VariantFile {
+        file.variants.push(VariantSpec {
             name: "more".into(),
             changes: [("load.entities".to_string(), json!(30))].into(),
         });
@@ -335,6 +335,9 @@ mod tests {
             ),
             (6, 9, 11)
         );
-        assert_eq!((min_pairs_for_order(2, false), min_pairs_for_order(2, true)), (6, 10));
+        assert_eq!(
+            (min_pairs_for_period_order(2, false), min_pairs_for_period_order(2, true)),
+            (6, 10)
+        );
     }
 }

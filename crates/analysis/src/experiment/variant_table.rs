@@ -21,7 +21,7 @@ impl ExperimentDraft {
     }
 
     /// The fields that have no row yet.
-    pub fn unselected_fields(&self, base: &PlanDraft) -> Vec<PlanField> {
+    pub fn fields_without_row(&self, base: &PlanDraft) -> Vec<PlanField> {
         let rows = self.table_fields(base);
         changeable_plan_fields(base).into_iter().filter(|field| !rows.contains(field)).collect()
     }
@@ -37,21 +37,21 @@ impl ExperimentDraft {
     /// Changes a field of a variant; an empty text restores the plan's value.
     pub fn set_cell(&mut self, variant: usize, path: &str, text: &str) {
         // Keeps the row while the user types, even if the cell is empty.
-        self.select_field(path);
+        self.add_field_row(path);
         if let Some(variant) = self.variants.get_mut(variant) {
             variant.changes = changes::with_changed_value(&variant.changes, path, text);
         }
     }
 
     /// Adds a field's row.
-    pub fn select_field(&mut self, path: &str) {
+    pub fn add_field_row(&mut self, path: &str) {
         if !self.picked.iter().any(|picked| picked == path) {
             self.picked.push(path.to_string());
         }
     }
 
     /// Removes a field's row. All variants have the plan's value then.
-    pub fn deselect_field(&mut self, path: &str) {
+    pub fn remove_field_row(&mut self, path: &str) {
         self.picked.retain(|picked| picked != path);
         for variant in &mut self.variants {
             variant.changes = changes::with_changed_value(&variant.changes, path, "");
@@ -106,11 +106,11 @@ mod tests {
         let (plan, base) = quick_plan_and_draft();
         let mut draft = ExperimentDraft::from_template(ExperimentTemplate::Same, &plan);
         assert!(draft.table_fields(&base).is_empty());
-        draft.select_field("mix.get");
-        draft.select_field("load.entities");
-        draft.select_field("mix.get");
+        draft.add_field_row("mix.get");
+        draft.add_field_row("load.entities");
+        draft.add_field_row("mix.get");
         assert_eq!(field_paths(&draft.table_fields(&base)), ["load.entities", "mix.get"]);
-        assert!(!field_paths(&draft.unselected_fields(&base)).contains(&"load.entities"));
+        assert!(!field_paths(&draft.fields_without_row(&base)).contains(&"load.entities"));
         draft.set_cell(1, "load.entities", "100");
         assert_eq!([0, 1].map(|variant| draft.cell_text(variant, "load.entities")), ["", "100"]);
         let experiment = draft.to_experiment(&plan).unwrap();
@@ -124,8 +124,8 @@ mod tests {
         draft.set_cell(0, "subscribers", "3");
         draft.set_cell(0, "subscribers", "");
         assert_eq!(draft.table_fields(&base).len(), 3);
-        draft.deselect_field("subscribers");
-        draft.deselect_field("load.entities");
+        draft.remove_field_row("subscribers");
+        draft.remove_field_row("load.entities");
         assert_eq!(field_paths(&draft.table_fields(&base)), ["mix.get"]);
     }
 
@@ -153,7 +153,7 @@ mod tests {
         let rest = "load.model = open\nnonsense";
         draft.variants[1].changes = format!("{rest}\nload.entities = 7");
         draft.set_cell(1, "load.entities", "8");
-        draft.deselect_field("disable_leader_stickiness");
+        draft.remove_field_row("disable_leader_stickiness");
         draft.set_cell(1, "load.entities", "");
         assert_eq!(draft.changes_outside_table(1, &base).join("\n"), rest);
         assert_eq!(draft.variants[1].changes, rest);

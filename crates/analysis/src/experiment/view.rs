@@ -12,8 +12,8 @@ use fwit_run_file::checks::Check;
 use fwit_run_file::labels::UserLabels;
 
 pub use super::format::{
-    AbsoluteDifference, MetricComparison, MetricUnit, PercentileShift, ReportedVerdict,
-    VariantComparison,
+    AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
+    VariantPercentileRatio,
 };
 
 /// The verdict on a metric while the experiment is in progress, from its e-value.
@@ -26,7 +26,8 @@ pub struct InterimVerdict {
     /// The verdict, from e-values.
     pub verdict: ReportedVerdict,
     /// The verdict as a sentence, without a full stop.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub description: String,
 }
 
 /// The progress of an experiment.
@@ -130,7 +131,8 @@ pub struct ExperimentView {
     /// How it ended; `None` if it was not run.
     pub ended: Option<RunEndReason>,
     /// Why it ended early.
-    pub trouble: Option<String>,
+    #[serde(rename = "trouble")]
+    pub problem: Option<String>,
     /// If the load generator was overloaded: the set-up with half the load, as JSON, and a label
     /// for that load.
     #[serde(rename = "lighter")]

@@ -5,7 +5,7 @@ use super::view::{ClientOpStats, RunView};
 
 /// Statistics of the selected and of the other clients, for one operation or for all.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ClientSelectionRow {
+pub struct SelectedVsOtherClients {
     /// The operation; `None` for all.
     pub op: Option<String>,
     /// The selected clients.
@@ -20,12 +20,13 @@ pub fn client_selection_rows(
     run: &RunView,
     selected: &[u32],
     ops: &[String],
-) -> Vec<ClientSelectionRow> {
-    let mut total = ClientSelectionRow::default();
+) -> Vec<SelectedVsOtherClients> {
+    let mut total = SelectedVsOtherClients::default();
     let mut rows = Vec::new();
     let is_requested = |op: &String| ops.is_empty() || ops.contains(op);
     for (op_index, (op, _)) in run.ops.iter().enumerate().filter(|(_, (op, _))| is_requested(op)) {
-        let mut row = ClientSelectionRow { op: Some(op.clone()), ..ClientSelectionRow::default() };
+        let mut row =
+            SelectedVsOtherClients { op: Some(op.clone()), ..SelectedVsOtherClients::default() };
         for (i, client) in run.clients.iter().enumerate() {
             let Some(client_op) = client.ops.get(op_index) else { continue };
             let is_selected = selected.iter().any(|c| *c as usize == i);

@@ -106,9 +106,8 @@ impl StatColumn {
             StatColumn::Percentile(percentile) => {
                 summary.visible_percentile_us(percentile).map(|us| us as f64)
             }
-            StatColumn::Max => {
-                (summary.sample_count() > 0 && summary.has_max()).then_some(summary.max_us as f64)
-            }
+            StatColumn::Max => (summary.count_including_censored() > 0 && summary.has_max())
+                .then_some(summary.max_us as f64),
             StatColumn::Errors => Some(row.errors() as f64),
             StatColumn::Redirected => Some(row.redirected as f64),
         }
@@ -137,7 +136,7 @@ impl StatColumn {
                 percentile_visibility(0.5, summary.count) == PercentileVisibility::Full
             }
             StatColumn::Percentile(percentile) => {
-                percentile_visibility(percentile.quantile(), summary.sample_count())
+                percentile_visibility(percentile.quantile(), summary.count_including_censored())
                     == PercentileVisibility::Full
             }
             _ => self.comparison_value(row, measure).is_some(),

@@ -16,8 +16,8 @@ pub(in crate::run) mod plans;
 
 use super::columns::{BetterDirection, ValueUnit};
 use crate::run::view::Percentile;
-pub use notes::{ComparedRunHeader, SimulationMix};
-use notes::{build_comparison_notes, classify_simulation_mix, have_different_clocks};
+pub use notes::{ComparedRunHeader, RealOrSimulated};
+use notes::{build_comparison_notes, classify_real_or_simulated, have_different_clocks};
 use plans::diff_run_plans;
 pub use plans::{PlanDifference, diff_plan_json};
 
@@ -43,9 +43,11 @@ pub struct MetricChange {
     /// The value divided by the first run's; `None` if that is zero.
     pub ratio: Option<f64>,
     /// Whether it improved.
-    pub tendency: ChangeAssessment,
+    #[serde(rename = "tendency")]
+    pub assessment: ChangeAssessment,
     /// `12.3 % faster`, `2.08 times as fast`, `2.40 times as high`, `+2.10 points`.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub description: String,
     /// 95 % confidence interval of the ratio, which covers only the noise within the two runs;
     /// `None` if it is not computed yet or can't be computed.
     pub interval: Option<[f64; 2]>,
@@ -58,7 +60,7 @@ pub struct MetricChange {
 
 /// One metric over all runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct ComparedMetric {
+pub struct MetricAcrossRuns {
     /// The operation, `None` for the whole run.
     pub op: Option<String>,
     /// Stable identifier for scripts, together with `op`: `throughput`, `p50`, `errors` …
@@ -92,7 +94,7 @@ pub struct ControlRun {
 
 /// Latency compared with the first run's, at one percentile.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct ShiftPoint {
+pub struct PercentileRatio {
     /// The percentile, 0 to 1.
     pub p: f64,
     /// The value divided by the first run's.
@@ -111,7 +113,7 @@ pub struct RunComparison {
     /// The differences between the plans, except for their names.
     pub plan_differences: Vec<PlanDifference>,
     /// All metrics: first those of the whole runs, then those of each operation.
-    pub metrics: Vec<ComparedMetric>,
+    pub metrics: Vec<MetricAcrossRuns>,
     /// Notes on the comparison, one sentence each.
     pub notes: Vec<String>,
     /// What the intervals show, one sentence per run; empty until they are computed.
@@ -122,7 +124,7 @@ pub struct RunComparison {
     #[serde(rename = "control_says")]
     pub control_findings: Vec<String>,
     /// The shift function of each run compared with the first; empty for the first.
-    pub shift: Vec<Vec<ShiftPoint>>,
+    pub shift: Vec<Vec<PercentileRatio>>,
     /// The latency groups of each run.
     #[serde(rename = "camps")]
     pub latency_groups: Vec<LatencyGroupsView>,
@@ -130,15 +132,15 @@ pub struct RunComparison {
 
 impl RunComparison {
     /// Whether the runs are real or simulated.
-    pub fn simulation_mix(&self) -> SimulationMix {
-        classify_simulation_mix(&self.runs)
+    pub fn real_or_simulated(&self) -> RealOrSimulated {
+        classify_real_or_simulated(&self.runs)
     }
 }
 
 /// The label of run number `i`: A to Z, then A2 …
-pub fn run_letter(i: usize) -> String {
-    let letter = char::from(b'A' + (i % 26) as u8);
-    if i < 26 { letter.to_string() } else { format!("{letter}{}", i / 26 + 1) }
+pub fn run_letter(run_index: usize) -> String {
+    let letter = char::from(b'A' + (run_index % 26) as u8);
+    if run_index < 26 { letter.to_string() } else { format!("{letter}{}", run_index / 26 + 1) }
 }
 
 /// The columns compared for whole runs. Means are included only if a run comes from another tool,
@@ -241,15 +243,15 @@ fn whole_run_metrics(
     runs: &[&RunView],
     measure: Measure,
     has_imported: bool,
-) -> Vec<ComparedMetric> {
+) -> Vec<MetricAcrossRuns> {
     let rows: Vec<Option<&StatsRow>> = runs.iter().map(|r| Some(&r.total)).collect();
     let columns = RUN_COLUMNS.into_iter().filter(|c| *c != StatColumn::Mean || has_imported);
     let mut list: Vec<_> =
         columns.map(|column| compare_column(None, column, &rows, measure)).collect();
     let effective = runs.iter().map(|r| Some(r.file.concurrency.effective)).collect();
-    list.push(build_compared_metric(
+    list.push(build_metric_across_runs(
         None,
-        MetricName { id: "concurrency", name: "effective concurrency" },
+        MetricIdAndName { id: "concurrency", name: "effective concurrency" },
         ValueUnit::Count,
         BetterDirection::Neither,
         effective,
@@ -259,11 +261,11 @@ fn whole_run_metrics(
         .iter()
         .map(|r| r.file.source.is_none().then_some(r.file.concurrency.waiting))
         .collect();
-    let in_browsers = runs.iter().any(|r| r.file.source.is_none() && r.has_browser());
+    let in_browsers = runs.iter().any(|r| r.file.source.is_none() && r.is_browser_run());
     if runs.iter().any(|run| run.file.source.is_none()) {
-        list.push(build_compared_metric(
+        list.push(build_metric_across_runs(
             None,
-            MetricName {
+            MetricIdAndName {
                 id: "waiting",
                 name: if in_browsers { "waiting in the browser" } else { "waiting for a slot" },
             },
@@ -273,12 +275,12 @@ fn whole_run_metrics(
             vec![true; runs.len()],
         ));
     }
-    list.extend(event_metrics(runs));
+    list.extend(event_delivery_metrics(runs));
     list
 }
 
 /// Delivered and lost events, if a run has subscribers.
-fn event_metrics(runs: &[&RunView]) -> Vec<ComparedMetric> {
+fn event_delivery_metrics(runs: &[&RunView]) -> Vec<MetricAcrossRuns> {
     let has_events = |run: &RunView| {
         run.file.source.is_none()
             && run.file.subscribers.published > 0
@@ -290,8 +292,8 @@ fn event_metrics(runs: &[&RunView]) -> Vec<ComparedMetric> {
     let count = |id, name, better, count: fn(&SubscriberResults) -> u64| {
         let values =
             runs.iter().map(|run| has_events(run).then(|| count(&run.file.subscribers) as f64));
-        let name = MetricName { id, name };
-        build_compared_metric(
+        let name = MetricIdAndName { id, name };
+        build_metric_across_runs(
             None,
             name,
             ValueUnit::Count,
@@ -312,7 +314,7 @@ fn event_metrics(runs: &[&RunView]) -> Vec<ComparedMetric> {
 }
 
 #[derive(Clone, Copy)]
-struct MetricName<'a> {
+struct MetricIdAndName<'a> {
     id: &'a str,
     name: &'a str,
 }
@@ -323,16 +325,16 @@ fn compare_column(
     column: StatColumn,
     rows: &[Option<&StatsRow>],
     measure: Measure,
-) -> ComparedMetric {
+) -> MetricAcrossRuns {
     let values =
         rows.iter().map(|row| row.and_then(|row| column.comparison_value(row, measure))).collect();
     let flags = |predicate: fn(StatColumn, &StatsRow, Measure) -> bool| {
         rows.iter().map(|row| row.is_some_and(|row| predicate(column, row, measure))).collect()
     };
     let (unit, better) = (column.unit(), column.better_direction());
-    let name = MetricName { id: &column.id(), name: &column.comparison_name() };
+    let name = MetricIdAndName { id: &column.id(), name: &column.comparison_name() };
     let mut metric =
-        build_compared_metric(op, name, unit, better, values, flags(StatColumn::is_reliable));
+        build_metric_across_runs(op, name, unit, better, values, flags(StatColumn::is_reliable));
     metric.is_lower_bound = flags(StatColumn::is_lower_bound);
     // A lower bound has no meaningful ratio.
     let first = metric.is_lower_bound.first().copied().unwrap_or_default();
@@ -348,7 +350,7 @@ pub(super) const ERROR_SHARE_TOLERANCE: f64 = 0.001;
 
 /// Removes "better" from runs in which more requests failed, and "worse" from runs in which fewer
 /// did: failed requests are not included in latencies, and leave more capacity for others.
-fn discount_changes_for_errors(metrics: &mut [ComparedMetric], runs: &[&RunView]) {
+fn discount_changes_for_errors(metrics: &mut [MetricAcrossRuns], runs: &[&RunView]) {
     let share = |run: &RunView, op: &Option<String>| match op {
         None => run.total.error_share(),
         Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, StatsRow::error_share),
@@ -359,12 +361,12 @@ fn discount_changes_for_errors(metrics: &mut [ComparedMetric], runs: &[&RunView]
         for (change, share) in metric.changes.iter_mut().zip(&shares) {
             let Some(change) = change else { continue };
             let more = *share > first + ERROR_SHARE_TOLERANCE
-                && change.tendency == ChangeAssessment::Better;
+                && change.assessment == ChangeAssessment::Better;
             let fewer = *share < first - ERROR_SHARE_TOLERANCE
-                && change.tendency == ChangeAssessment::Worse;
+                && change.assessment == ChangeAssessment::Worse;
             if more || fewer {
-                change.tendency = ChangeAssessment::Neutral;
-                change.words.push_str(if more {
+                change.assessment = ChangeAssessment::Neutral;
+                change.description.push_str(if more {
                     ", but more failed"
                 } else {
                     ", but fewer failed"
@@ -374,14 +376,14 @@ fn discount_changes_for_errors(metrics: &mut [ComparedMetric], runs: &[&RunView]
     }
 }
 
-fn build_compared_metric(
+fn build_metric_across_runs(
     op: Option<&str>,
-    name: MetricName<'_>,
+    name: MetricIdAndName<'_>,
     unit: ValueUnit,
     better: BetterDirection,
     values: Vec<Option<f64>>,
     reliable: Vec<bool>,
-) -> ComparedMetric {
+) -> MetricAcrossRuns {
     let first = values.first().copied().flatten().zip(reliable.first().copied());
     let changes = values
         .iter()
@@ -394,7 +396,7 @@ fn build_compared_metric(
             _ => None,
         })
         .collect();
-    ComparedMetric {
+    MetricAcrossRuns {
         op: op.map(ToString::to_string),
         id: name.id.into(),
         name: name.name.into(),
@@ -438,8 +440,8 @@ fn compute_change(
     MetricChange {
         difference,
         ratio,
-        tendency,
-        words: description,
+        assessment: tendency,
+        description,
         interval: None,
         control: None,
         control_interval: None,

@@ -30,7 +30,8 @@ const MAX_EVENTS: usize = 100;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct EventImpact {
     /// What happened.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub description: String,
     /// `None` for an election.
     pub kind: Option<TimelineEventKind>,
     /// Since the start, s.
@@ -118,7 +119,7 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
             let has_duration = until_s - at_s >= 0.5;
             let before = time_range_stats(&seconds, before_from, edge);
             EventImpact {
-                words: description.clone(),
+                description: description.clone(),
                 kind: *kind,
                 at_s: *at_s,
                 until_s: *until_s,
@@ -136,7 +137,7 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
                         if matches!(kind, None | Some(TimelineEventKind::Fault))
                             && !changed(f64::from(before_from)) =>
                     {
-                        measure_recovery(&seconds, before, *at_s, from, until)
+                        measure_throughput_recovery(&seconds, before, *at_s, from, until)
                     }
                     _ => ThroughputRecovery::Unknown,
                 },
@@ -150,7 +151,7 @@ fn floor_seconds(s: f64) -> u32 {
 }
 
 fn count_successes(second: &PerSecondRecord) -> u64 {
-    second.ops.values().map(|op| u64::from(op.answers)).sum()
+    second.ops.values().map(|op| u64::from(op.successes)).sum()
 }
 
 /// Statistics of the seconds `from..to`; `None` if there are none.
@@ -179,7 +180,7 @@ fn time_range_stats(seconds: &[&PerSecondRecord], from: u32, to: u32) -> Option<
 
 /// Time from `at_s` until the throughput recovered. Three-second means are compared with the mean
 /// before the event, because single seconds with few requests vary a lot.
-fn measure_recovery(
+fn measure_throughput_recovery(
     seconds: &[&PerSecondRecord],
     before: TimeRangeStats,
     at_s: f64,
@@ -228,8 +229,8 @@ mod tests {
     use super::*;
     use fwit_run_file::format::OperationSecondStats;
 
-    fn second_with_successes(t_s: u32, answers: u32) -> PerSecondRecord {
-        let op = OperationSecondStats { answers, ..OperationSecondStats::default() };
+    fn second_with_successes(t_s: u32, successes: u32) -> PerSecondRecord {
+        let op = OperationSecondStats { successes, ..OperationSecondStats::default() };
         let ops = [("get".to_string(), op)].into();
         PerSecondRecord { t_s, ops, ..PerSecondRecord::default() }
     }
@@ -239,7 +240,13 @@ mod tests {
             (0..).zip(rates).map(|(t, n)| second_with_successes(t, *n)).collect();
         let list: Vec<&PerSecondRecord> = list.iter().collect();
         let from = floor_seconds(at_s);
-        measure_recovery(&list, time_range_stats(&list, 0, from).unwrap(), at_s, from, until)
+        measure_throughput_recovery(
+            &list,
+            time_range_stats(&list, 0, from).unwrap(),
+            at_s,
+            from,
+            until,
+        )
     }
 
     #[test]

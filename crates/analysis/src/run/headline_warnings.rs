@@ -51,11 +51,11 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
         .filter(|s| f64::from(s.t_s) >= from.floor() && f64::from(s.t_s) + 1.0 <= to + 1e-6)
         .map(|s| SecondActivity {
             t_s: s.t_s,
-            successes: s.ops.values().fold(0, |sum, op| sum.saturating_add(op.answers)),
+            successes: s.ops.values().fold(0, |sum, op| sum.saturating_add(op.successes)),
             pending_requests: s.in_flight + s.waiting,
         })
         .collect();
-    if has_constant_clients(file) {
+    if has_continuous_demand(file) {
         // The file has no seconds after the last request.
         let next = seconds.last().map_or(from.floor() as u32, |last| last.t_s + 1);
         let more = (next..).take_while(|t_s| f64::from(*t_s) + 1.0 <= to + 1e-6).take(MAX_RUN_S);
@@ -78,7 +78,7 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
 }
 
 /// Whether clients want to send requests all the time, also while they pause.
-fn has_constant_clients(file: &RunFile) -> bool {
+fn has_continuous_demand(file: &RunFile) -> bool {
     let load = &file.plan.load;
     let changed = file.timeline.iter().any(|event| event.kind == TimelineEventKind::Level);
     file.source.is_none() && load.model == "closed" && load.stages.is_empty() && !changed
@@ -89,7 +89,7 @@ fn warmup_failures_warning(file: &RunFile) -> Option<String> {
     let mut sum = OutcomeCounts::default();
     file.warmup_totals.values().for_each(|counts| sum.merge(counts));
     let all = sum.issued;
-    let ended = RequestOutcome::ALL.into_iter().zip(sum.outcomes());
+    let ended = RequestOutcome::ALL.into_iter().zip(sum.counts_by_outcome());
     let failed = ended.filter(|(o, n)| o.is_error() && *n > 0);
     let (most_frequent, count) = failed.max_by_key(|(_, n)| *n).filter(|(_, n)| 2 * n > all)?;
     let pause = if most_frequent == RequestOutcome::RateLimited {

@@ -30,7 +30,7 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::{RunFileError, read_run_file};
 
 /// Reads a run file and computes its view.
-pub fn open_run(bytes: &[u8]) -> Result<(RunFile, view::RunView), RunFileError> {
+pub fn read_run_with_view(bytes: &[u8]) -> Result<(RunFile, view::RunView), RunFileError> {
     let file = read_run_file(bytes)?;
     let view = summary::build_run_view(&file);
     Ok((file, view))

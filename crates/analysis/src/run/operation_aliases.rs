@@ -39,7 +39,7 @@ pub fn rename_operations(file: &mut RunFile, aliases: &OperationAliases) {
             .chain(file.censored.iter_mut().map(|entry| &mut entry.op))
             .chain(file.parts.iter_mut().map(|entry| &mut entry.op))
             .chain(file.errors.iter_mut().map(|entry| &mut entry.op))
-            .chain(file.given.iter_mut().filter_map(|entry| entry.op.as_mut()))
+            .chain(file.reported.iter_mut().filter_map(|entry| entry.op.as_mut()))
             .filter(|name| *name == from)
             .for_each(|name| *name = to.into());
         move_key(&mut file.totals, from, to);

@@ -68,7 +68,7 @@ pub fn recover_run(head: &str, parts: &[String]) -> Result<RunFile, RunFileError
 /// Counts requests that were issued but have not ended as aborted, also in the last second.
 fn abort_unfinished_requests(file: &mut RunFile, seconds: &mut [PerSecondRecord]) {
     let abort = |counts: &mut OutcomeCounts| {
-        let ended: u64 = counts.outcomes().iter().sum();
+        let ended: u64 = counts.counts_by_outcome().iter().sum();
         let unfinished = counts.issued.saturating_sub(ended);
         counts.aborted = counts.aborted.saturating_add(unfinished);
         unfinished

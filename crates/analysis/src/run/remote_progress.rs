@@ -6,7 +6,7 @@
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
-use super::view::{LiveRunPhase, SecondView};
+use super::view::{LiveRunPhase, PerSecondView};
 
 /// The progress of a run, updated about once a second.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,7 +32,8 @@ pub struct RemoteProgress {
 pub struct ProgressStats {
     /// Successful requests per second.
     pub rate_per_s: f64,
-    pub answers: u64,
+    #[serde(rename = "answers")]
+    pub successes: u64,
     /// Requests that failed.
     pub errors: u64,
     /// Median cluster latency. `None` without enough samples. For several browsers, it is computed
@@ -95,13 +96,13 @@ const MAX_HISTORY_S: usize = 3_600;
 /// The data that a page reads to show a run in other browsers. The page and the CLI come from the
 /// same build, so the format may change.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct WatchedRun {
+pub struct RemoteRunStatus {
     /// Name of the plan.
     pub name: String,
     /// The current progress.
     pub now: RemoteProgress,
     /// The last hour, from the beginning of the load on, without latencies.
-    pub seconds: Vec<SecondView>,
+    pub seconds: Vec<PerSecondView>,
     /// The time up to which seconds have been counted, since the CLI started, and the state of each
     /// browser at that time.
     #[serde(skip)]
@@ -111,10 +112,10 @@ pub struct WatchedRun {
     load_started_at: Option<Micros>,
 }
 
-impl WatchedRun {
+impl RemoteRunStatus {
     /// A run that has not begun.
-    pub fn new(name: &str) -> WatchedRun {
-        WatchedRun { name: name.into(), ..WatchedRun::default() }
+    pub fn new(name: &str) -> RemoteRunStatus {
+        RemoteRunStatus { name: name.into(), ..RemoteRunStatus::default() }
     }
 
     /// Updates the progress. `uptime` is the time since the CLI started.
@@ -137,15 +138,15 @@ impl WatchedRun {
         let (counted_at, before) = &self.last_sample;
         let since = uptime.since(*counted_at).as_secs().max(1e-3);
         let per_second = |count: fn(&ProgressStats) -> u64| {
-            (count_increase(before, &current.browsers, count) as f64 / since).round() as u32
+            (counter_delta(before, &current.browsers, count) as f64 / since).round() as u32
         };
-        self.seconds.push(SecondView {
+        self.seconds.push(PerSecondView {
             t_s,
-            answers: per_second(|numbers| numbers.answers),
+            successes: per_second(|numbers| numbers.successes),
             errors: per_second(|numbers| numbers.errors),
             in_flight: current.sum.in_flight as f32,
             waiting: current.sum.waiting as f32,
-            ..SecondView::default()
+            ..PerSecondView::default()
         });
         self.seconds.drain(..self.seconds.len().saturating_sub(MAX_HISTORY_S));
         self.last_sample = (uptime, current.browsers.clone());
@@ -154,7 +155,7 @@ impl WatchedRun {
 
 /// The increase of a count since `before`, over all browsers. Each browser's counts restart at 0
 /// after its warm-up, and with each period of an experiment.
-fn count_increase(
+fn counter_delta(
     before: &[BrowserProgress],
     current: &[BrowserProgress],
     count: fn(&ProgressStats) -> u64,
@@ -175,9 +176,9 @@ mod tests {
 
     #[test]
     fn computes_per_second_counts_from_progress_updates() {
-        let mut watched = WatchedRun::new("plan");
-        let mut update = |uptime, elapsed, phase, answers, errors| {
-            let numbers = ProgressStats { answers, errors, ..ProgressStats::default() };
+        let mut watched = RemoteRunStatus::new("plan");
+        let mut update = |uptime, elapsed, phase, successes, errors| {
+            let numbers = ProgressStats { successes, errors, ..ProgressStats::default() };
             let state = RemoteBrowserState::Running;
             let browser = BrowserProgress {
                 name: "browser 1".into(),
@@ -204,11 +205,11 @@ mod tests {
         // Counts begin again with the measured window, even if they are higher than in the warm-up.
         update(7.0, 4.0, LiveRunPhase::Measuring, 310, 1);
         update(8.0, 5.0, LiveRunPhase::Draining, 400, 1);
-        let browser = |second: &SecondView| (second.t_s, second.answers, second.errors);
+        let browser = |second: &PerSecondView| (second.t_s, second.successes, second.errors);
         let seconds: Vec<_> = watched.seconds.iter().map(browser).collect();
         assert_eq!(seconds, [(1, 100, 0), (3, 100, 1), (4, 310, 1), (5, 90, 0)]);
         let text = fwit_plan::json::to_compact_string(&watched);
-        let read: WatchedRun = fwit_plan::json::parse_json(text.as_bytes()).unwrap();
+        let read: RemoteRunStatus = fwit_plan::json::parse_json(text.as_bytes()).unwrap();
         assert_eq!((read.now, read.seconds), (watched.now, watched.seconds));
     }
 }

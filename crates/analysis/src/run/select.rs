@@ -15,7 +15,7 @@ use fwit_run_file::format::{
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
-use fwit_stats::sparse::{SparseHistogram, bucket_range};
+use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
 /// The selected part. The default is the whole measured window.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +53,7 @@ pub struct SelectionView {
 }
 
 /// Computes the view of a part of a run.
-pub fn view_selection(file: &RunFile, selection: &RunSelection) -> SelectionView {
+pub fn build_selection_view(file: &RunFile, selection: &RunSelection) -> SelectionView {
     let mut part = extract_selection(file, selection);
     part.series.seconds.clear();
     let mut run = summary::build_run_view(&part);
@@ -103,7 +103,7 @@ fn filter_by_op_and_node(part: &mut RunFile, selection: &RunSelection) {
     part.parts.retain(|entry| has(&entry.op, &entry.node));
     if !selection.is_whole_run() {
         // Another tool's numbers are for one operation or one node. They can't be combined.
-        part.given.retain(|reported| match (&reported.op, &reported.node) {
+        part.reported.retain(|reported| match (&reported.op, &reported.node) {
             (Some(op), None) => selection.nodes.is_empty() && selection.includes_op(op),
             (None, Some(node)) => selection.ops.is_empty() && selection.includes_node(node),
             _ => false,
@@ -153,7 +153,7 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     }
     measured.write_to_run(part);
     let combined = LatencyBreakdownRecord { sums: parts, ..LatencyBreakdownRecord::default() };
-    part.parts = Vec::from_iter((parts.answers > 0).then_some(combined));
+    part.parts = Vec::from_iter((parts.successes > 0).then_some(combined));
     let count = seconds.len().max(1) as f64;
     let mean = |value_of: fn(&PerSecondRecord) -> f32| {
         round_to_three_decimals(
@@ -182,7 +182,7 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     });
     // These lists have data of the whole run.
     part.censored.clear();
-    part.given.clear();
+    part.reported.clear();
     part.timeline.clear();
     part.errors.clear();
     part.health.annotations.clear();
@@ -200,7 +200,7 @@ fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
 /// Adds the outcomes of an operation's requests in a second.
 fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &OperationSecondStats) {
     let mut add = |outcome: RequestOutcome, n: u32| outcomes[outcome.index()] += u64::from(n);
-    add(RequestOutcome::Ok, second.answers);
+    add(RequestOutcome::Ok, second.successes);
     add(RequestOutcome::Aborted, second.aborted);
     second.kinds.iter().for_each(|(kind, n)| add(*kind, *n));
     // Older files do not have the kinds of failures.
@@ -211,7 +211,7 @@ fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &Oper
 /// Adds the latencies of a sparse histogram, in the middle of their buckets.
 fn add_sparse_to_histogram(sum: &mut Histogram<u64>, latencies: &SparseHistogram) {
     for &(bucket, count) in latencies.bucket_counts() {
-        let (low, width) = bucket_range(bucket);
+        let (low, width) = bucket_start_and_width(bucket);
         // Recording can't fail, because the histogram may grow.
         sum.record_n(low + (width - 1) / 2, u64::from(count)).ok();
     }

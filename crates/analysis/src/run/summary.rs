@@ -6,8 +6,8 @@ use hdrhistogram::Histogram;
 
 use super::log_bins::build_log_histogram;
 use super::view::{
-    CensoredLatencies, ClientOpStats, ClientView, LatencyBreakdown, LatencySummary, LogHistogram,
-    Measure, OpSeries, PERCENTILES, PercentileCurve, RunView, SecondView, StatsRow,
+    CensoredLatencies, ClientOpStats, ClientView, LatencyBreakdown, LatencyPercentileCurve,
+    LatencySummary, LogHistogram, Measure, OpSeries, PERCENTILES, PerSecondView, RunView, StatsRow,
 };
 use super::{headline_warnings, time_series};
 use fwit_plan::protocol::OperationKind;
@@ -16,7 +16,7 @@ use fwit_run_file::histogram_codec;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::import_source::ReportedSummary;
 use fwit_run_file::measurements::{Measurements, RunPhase};
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 use fwit_stats::sparse::SparseHistogram;
 use fwit_stats::survival::{self, CensoredEstimate};
 
@@ -39,7 +39,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
             warnings.push(format!(
                 "The counts of “{op}” do not add up: {} issued, {} ended.",
                 counts.issued,
-                counts.outcomes().iter().sum::<u64>()
+                counts.counts_by_outcome().iter().sum::<u64>()
             ));
         }
         if !known.contains_key(op.as_str()) {
@@ -48,14 +48,14 @@ pub fn build_run_view(file: &RunFile) -> RunView {
     }
     let row = |op: Option<&str>, node: Option<&str>| {
         let length_s = file.window.measured_s;
-        let row = build_row(&measured, RunPhase::Measured, &Measure::ALL, op, node, length_s);
+        let row = build_stats_row(&measured, RunPhase::Measured, &Measure::ALL, op, node, length_s);
         apply_reported_figures(file, row)
     };
     let nodes: Vec<&str> = file.nodes.iter().map(|n| n.name.as_str()).collect();
     let total = row(None, None);
     let headlines = headline_warnings::run_headline_warnings(file, &total);
     let sums: Vec<OperationSecondStats> =
-        file.series.seconds.iter().map(PerSecondRecord::total_of_operations).collect();
+        file.series.seconds.iter().map(PerSecondRecord::sum_over_operations).collect();
     let seconds =
         file.series.seconds.iter().zip(&sums).map(|(cell, sum)| build_second_view(cell, sum));
     let seconds = seconds.collect();
@@ -68,7 +68,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         by_kind: [OperationKind::Read, OperationKind::Write]
             .map(|kind| (kind, summarize_operation_kind(&measured, &used, kind)))
             .into_iter()
-            .filter(|(_, summary)| summary.sample_count() > 0)
+            .filter(|(_, summary)| summary.count_including_censored() > 0)
             .collect(),
         total,
         intervals: super::intervals::single_run_intervals(file, &times),
@@ -84,11 +84,11 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         seconds,
         cluster_curves: percentile_curves(file, &measured, Measure::Cluster, &used, &nodes),
         response_curves: percentile_curves(file, &measured, Measure::Response, &used, &nodes),
-        histograms: log_histograms(&measured, &used),
+        histograms: build_log_histograms(&measured, &used),
         heat: time_series::build_heat_map(file, &times),
         headlines,
         clients: build_client_views(file, &used),
-        latency_groups: super::latency_groups::run_latency_groups(file),
+        latency_groups: super::latency_groups::latency_groups_of_run(file),
         slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),
         event_impacts: super::event_impact::compute_event_impacts(file),
         ops: used,
@@ -98,7 +98,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
 
 /// Builds a table row: the sums of an operation, a node, both, or all, over a window of this
 /// length. Only the measures in `latencies` are filled in.
-pub fn build_row(
+pub fn build_stats_row(
     measured: &Measurements,
     window: RunPhase,
     latencies: &[Measure],
@@ -124,7 +124,7 @@ pub fn build_row(
     };
     for measure in latencies {
         *row.latency_mut(*measure) = summarize_with_censored(
-            &measured.success_histogram(*measure, &is_selected),
+            &measured.success_latency_histogram(*measure, &is_selected),
             &measured.censored_histogram(*measure, &is_selected),
         );
     }
@@ -142,14 +142,14 @@ fn apply_reported_figures(file: &RunFile, mut row: StatsRow) -> StatsRow {
         // A link keeps exact percentiles, but not the other values.
         for measure in Measure::ALL {
             row.latency_mut(measure).mean_us =
-                mean_from_file(file, &is_selected, measure).unwrap_or_default();
+                mean_latency_from_file(file, &is_selected, measure).unwrap_or_default();
         }
     }
     if file.source.is_some() {
         apply_exact_mean_and_max(file, &is_selected, &mut row.cluster);
     }
-    if let Some(reported) =
-        find_reported_summary(file, op, node).filter(|_| row.cluster.sample_count() == 0)
+    if let Some(reported) = find_reported_summary(file, op, node)
+        .filter(|_| row.cluster.count_including_censored() == 0)
     {
         row.cluster = fwit_run_file::import_source::to_latency_summary(reported);
     }
@@ -162,7 +162,7 @@ fn apply_exact_mean_and_max(
     is_selected: &dyn Fn(&str, &str) -> bool,
     summary: &mut LatencySummary,
 ) {
-    if let Some(mean) = mean_from_file(file, is_selected, Measure::Cluster) {
+    if let Some(mean) = mean_latency_from_file(file, is_selected, Measure::Cluster) {
         summary.mean_us = mean;
         let entries = file.latency.iter().filter(|e| e.measure == Measure::Cluster);
         let matching = entries.filter(|e| is_selected(&e.op, &e.node));
@@ -175,7 +175,7 @@ fn apply_exact_mean_and_max(
 }
 
 /// The mean of these latencies, from the means in the file; `None` without latencies.
-fn mean_from_file(
+fn mean_latency_from_file(
     file: &RunFile,
     is_selected: &dyn Fn(&str, &str) -> bool,
     measure: Measure,
@@ -195,7 +195,7 @@ fn find_reported_summary<'f>(
     op: Option<&str>,
     node: Option<&str>,
 ) -> Option<&'f ReportedSummary> {
-    file.given.iter().find(|g| g.op.as_deref() == op && g.node.as_deref() == node)
+    file.reported.iter().find(|g| g.op.as_deref() == op && g.node.as_deref() == node)
 }
 
 pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
@@ -210,14 +210,14 @@ fn summarize_operation_kind(
 ) -> LatencySummary {
     let is_selected = |op: &str, _: &str| ops.contains(&(op.to_string(), kind));
     summarize_with_censored(
-        &measured.success_histogram(Measure::Cluster, &is_selected),
+        &measured.success_latency_histogram(Measure::Cluster, &is_selected),
         &measured.censored_histogram(Measure::Cluster, &is_selected),
     )
 }
 
 /// Count, mean and percentiles.
 pub fn summarize_histogram(histogram: &Histogram<u64>) -> LatencySummary {
-    summarize_with_censored(histogram, &new_histogram())
+    summarize_with_censored(histogram, &new_latency_histogram())
 }
 
 /// Count, mean and percentiles, including censored requests, for which only a lower bound is known.
@@ -242,9 +242,9 @@ pub fn summarize_with_censored(
                 estimate_at(i).is_some_and(CensoredEstimate::is_lower_bound)
             }),
             max_beyond: longest.is_some_and(CensoredEstimate::is_lower_bound),
-            answers_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
+            successes_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
         }),
-        given: None,
+        reported: None,
     }
 }
 
@@ -254,12 +254,12 @@ fn index_by_name<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, 
 }
 
 /// A second of a run, with the sum of its operations.
-pub fn build_second_view(cell: &PerSecondRecord, sum: &OperationSecondStats) -> SecondView {
+pub fn build_second_view(cell: &PerSecondRecord, sum: &OperationSecondStats) -> PerSecondView {
     let second = build_op_second_view(cell.t_s, sum);
-    SecondView {
+    PerSecondView {
         in_flight: cell.in_flight,
         waiting: cell.waiting,
-        cluster_us: second.cluster_us.or(cell.given_us),
+        cluster_us: second.cluster_us.or(cell.reported_us),
         littles_law_ratio: cell.littles_law_ratio,
         target: cell.target,
         slowest: cell.slowest.clone(),
@@ -267,15 +267,15 @@ pub fn build_second_view(cell: &PerSecondRecord, sum: &OperationSecondStats) -> 
     }
 }
 
-fn build_op_second_view(t_s: u32, op: &OperationSecondStats) -> SecondView {
-    SecondView {
+fn build_op_second_view(t_s: u32, op: &OperationSecondStats) -> PerSecondView {
+    PerSecondView {
         t_s,
-        answers: op.answers,
+        successes: op.successes,
         errors: op.errors,
         kinds: op.kinds.iter().map(|(kind, n)| (*kind, *n)).collect(),
         cluster_us: histogram_codec::p50_and_p99(&op.cluster),
         response_us: histogram_codec::p50_and_p99(&op.response),
-        ..SecondView::default()
+        ..PerSecondView::default()
     }
 }
 
@@ -286,7 +286,7 @@ fn series_by_operation(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<O
     let series = |(op, _): &(String, OperationKind)| {
         let second = |cell: &PerSecondRecord| match cell.ops.get(op) {
             Some(op_cell) => build_op_second_view(cell.t_s, op_cell),
-            None => SecondView { t_s: cell.t_s, ..SecondView::default() },
+            None => PerSecondView { t_s: cell.t_s, ..PerSecondView::default() },
         };
         OpSeries { op: op.clone(), seconds: cells.iter().map(second).collect() }
     };
@@ -295,12 +295,12 @@ fn series_by_operation(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<O
 
 /// The percentiles as a curve. It ends at the last known percentile, because a line from there to
 /// the maximum would be invented.
-fn curve_from_reported_summary(reported: &ReportedSummary) -> PercentileCurve {
+fn curve_from_reported_summary(reported: &ReportedSummary) -> LatencyPercentileCurve {
     let inner = reported.percentiles.iter().filter(|(p, _)| *p < 1.0);
     let points: Vec<(f64, u64)> = inner.copied().collect();
     // A curve needs at least three points.
     let count = if points.len() < 3 { 0 } else { reported.count };
-    PercentileCurve { op: reported.op.clone(), node: reported.node.clone(), count, points }
+    LatencyPercentileCurve { op: reported.op.clone(), node: reported.node.clone(), count, points }
 }
 
 fn percentile_curves(
@@ -309,9 +309,9 @@ fn percentile_curves(
     measure: Measure,
     ops: &[(String, OperationKind)],
     nodes: &[&str],
-) -> Vec<PercentileCurve> {
+) -> Vec<LatencyPercentileCurve> {
     let curve = |op: Option<&str>, node: Option<&str>| {
-        let h = measured.success_histogram(measure, &|o, n| {
+        let h = measured.success_latency_histogram(measure, &|o, n| {
             op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n)
         });
         let points =
@@ -322,7 +322,7 @@ fn percentile_curves(
             return curve_from_reported_summary(reported);
         }
         let points = if h.is_empty() { Vec::new() } else { points.collect() };
-        PercentileCurve {
+        LatencyPercentileCurve {
             op: op.map(Into::into),
             node: node.map(Into::into),
             count: h.len(),
@@ -336,9 +336,13 @@ fn percentile_curves(
         .collect()
 }
 
-fn log_histograms(measured: &Measurements, ops: &[(String, OperationKind)]) -> Vec<LogHistogram> {
+fn build_log_histograms(
+    measured: &Measurements,
+    ops: &[(String, OperationKind)],
+) -> Vec<LogHistogram> {
     let histogram = |op: Option<&str>| {
-        let h = measured.success_histogram(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
+        let h = measured
+            .success_latency_histogram(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
         build_log_histogram(op, &h)
     };
     std::iter::once(histogram(None))
@@ -351,7 +355,7 @@ fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<Cl
     let client = |e: &fwit_run_file::format::ClientRecord| ClientView {
         name: e.name.clone(),
         home: e.home.clone(),
-        latched: e.sticky_node.clone(),
+        sticky_node: e.sticky_node.clone(),
         ops: ops
             .iter()
             .map(|(op, _)| {

@@ -7,7 +7,7 @@ use super::view::{
 use crate::run::view::Percentile;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::count_format::format_with_commas;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
 
@@ -63,9 +63,9 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         ThresholdMetric::Latency(..) => Micros(value.round() as u64).to_string(),
         ThresholdMetric::LostEvents => format_with_commas(value as u64),
         ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
-            format!("{}%", format_three_digits(100.0 * value))
+            format!("{}%", format_three_significant_digits(100.0 * value))
         }
-        ThresholdMetric::Rate => format!("{}/s", format_three_digits(value)),
+        ThresholdMetric::Rate => format!("{}/s", format_three_significant_digits(value)),
         ThresholdMetric::Health => verdict.name().to_string(),
     };
     // Earlier versions called the latency at the cluster, with redirects, “service”.
@@ -102,13 +102,14 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
 /// The value in µs; `None` if tables would not show it either.
 fn latency_stat_us(summary: &LatencySummary, stat: LatencyStatistic) -> Option<f64> {
     match stat {
-        _ if summary.sample_count() == 0 => None,
+        _ if summary.count_including_censored() == 0 => None,
         LatencyStatistic::Mean if summary.count == 0 => None,
         LatencyStatistic::Mean => Some(summary.mean_us),
         LatencyStatistic::Max => Some(summary.max_us as f64),
         LatencyStatistic::Percentile(p) => {
             let percentile = Percentile::from_quantile(p)?;
-            (percentile_visibility(p, summary.sample_count()) != PercentileVisibility::Hidden)
+            (percentile_visibility(p, summary.count_including_censored())
+                != PercentileVisibility::Hidden)
                 .then(|| summary.at_us[percentile] as f64)
         }
     }

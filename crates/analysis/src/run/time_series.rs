@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::view::{HeatMap, NodeSeries};
+use super::view::{LatencyHeatMap, NodeSeries};
 use fwit_run_file::format::RunFile;
-use fwit_stats::sparse::{SparseHistogram, bucket_range};
+use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
 const MAX_HEAT_MAP_COLUMNS: usize = 300;
 /// Rows per power of ten, the finest first. The finest row has two buckets of a second's histogram.
@@ -32,23 +32,26 @@ pub(super) fn series_by_node(file: &RunFile) -> Vec<NodeSeries> {
 }
 
 /// A heat map of latencies over time. `times` are those of each second.
-pub(super) fn build_heat_map(file: &RunFile, times: &[SparseHistogram]) -> HeatMap {
+pub(super) fn build_heat_map(
+    file: &RunFile,
+    latencies_per_second: &[SparseHistogram],
+) -> LatencyHeatMap {
     let seconds = || file.series.seconds.iter().map(|second| second.t_s as usize);
     let length = seconds().map(|t_s| t_s + 1).max().unwrap_or_default().min(90_000);
     let column_s = length.div_ceil(MAX_HEAT_MAP_COLUMNS).max(1);
     // Other tools give a latency of 0 to requests that were never sent.
-    let sent = |(bucket, _): &&(_, u32)| bucket_range(*bucket).0 > 1;
+    let sent = |(bucket, _): &&(_, u32)| bucket_start_and_width(*bucket).0 > 1;
     let range_from = |from_s: f64| {
-        let later = seconds().zip(times).filter(|(t_s, _)| *t_s as f64 >= from_s);
+        let later = seconds().zip(latencies_per_second).filter(|(t_s, _)| *t_s as f64 >= from_s);
         let ends = later.flat_map(|(_, t)| {
             [t.bucket_counts().iter().find(sent), t.bucket_counts().last().filter(sent)]
         });
         let ends = ends.flatten().map(|(bucket, _)| *bucket);
         ends.clone().min().zip(ends.max())
     };
-    let Some((lowest, highest)) = range_from(0.0) else { return HeatMap::default() };
+    let Some((lowest, highest)) = range_from(0.0) else { return LatencyHeatMap::default() };
     let decades = |bucket| {
-        let (low, width) = bucket_range(bucket);
+        let (low, width) = bucket_start_and_width(bucket);
         (low as f64 + width as f64 / 2.0).log10()
     };
     // The chart shows the range of the measured time. The warm-up may add rows outside it.
@@ -66,7 +69,7 @@ pub(super) fn build_heat_map(file: &RunFile, times: &[SparseHistogram]) -> HeatM
         (lowest..=highest).map(|bucket| (bin(bucket) - first) as usize).collect();
     let rows = (last - first + 1) as usize;
     let mut counts = vec![0_u32; rows * length.div_ceil(column_s)];
-    for (t_s, latencies) in seconds().zip(times) {
+    for (t_s, latencies) in seconds().zip(latencies_per_second) {
         for (bucket, count) in latencies.bucket_counts().iter().filter(sent) {
             let row = row_of.get(usize::from(bucket - lowest)).copied().unwrap_or_default();
             if let Some(cell) = counts.get_mut(t_s / column_s * rows + row) {
@@ -75,7 +78,7 @@ pub(super) fn build_heat_map(file: &RunFile, times: &[SparseHistogram]) -> HeatM
         }
     }
     let edges_us = (first..=last + 1).map(|b| 10_f64.powf(b as f64 / per_decade)).collect();
-    HeatMap { column_s: column_s as u32, edges_us, counts }
+    LatencyHeatMap { column_s: column_s as u32, edges_us, counts }
 }
 
 #[cfg(test)]
@@ -84,7 +87,7 @@ mod tests {
     use fwit_run_file::format::PerSecondRecord;
 
     /// The heat map of one second of warm-up and one measured second, with these latencies in µs.
-    fn two_second_heat_map(warm_up: &[u64], measured: &[u64]) -> HeatMap {
+    fn two_second_heat_map(warm_up: &[u64], measured: &[u64]) -> LatencyHeatMap {
         let mut file = fwit_run_file::fixtures::sample_run();
         file.series.seconds =
             (0..2).map(|t_s| PerSecondRecord { t_s, ..PerSecondRecord::default() }).collect();

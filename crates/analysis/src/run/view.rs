@@ -15,7 +15,7 @@ use fwit_plan::plan::serialization::PlanFile;
 pub use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
 use fwit_quantities::sample::RequestOutcome;
-pub use fwit_quantities::sample::{BodyBytes, Measure, TimeSourceCounts};
+pub use fwit_quantities::sample::{BodyByteCounts, Measure, TimeSourceCounts};
 pub use fwit_run_file::browsers::BrowserResult;
 pub use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 pub use fwit_run_file::format::{ErrorGroup, NodeRecord, RunFile};
@@ -28,11 +28,11 @@ pub use fwit_run_file::labels::UserLabels;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 pub use fwit_run_file::leadership::{LeaderElection, LeaderSpan, LeadershipHistory, WriteGap};
 pub use fwit_run_file::percentiles::{
-    CensoredLatencies, LatencySummary, PERCENTILES, Percentile, PercentileVisibility,
-    ReportedStatistics, percentile_visibility,
+    AvailableStatistics, CensoredLatencies, LatencySummary, PERCENTILES, Percentile,
+    PercentileVisibility, percentile_visibility,
 };
 pub use fwit_run_file::server_metrics::{NodeMetricSeries, ServerMetrics};
-pub use fwit_run_file::slowest::{SlowRequest, SlowestOfSecond};
+pub use fwit_run_file::slowest::{SlowRequest, SlowestRequestOfSecond};
 pub use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
 pub use fwit_run_file::timeline::LiveRunPhase;
 pub use fwit_run_file::timeline::RunEndReason;
@@ -65,7 +65,7 @@ pub struct StatsRow {
     pub rate_per_s: f64,
     /// Size of their request and response bodies; `None` if the file does not have it.
     #[serde(default)]
-    pub bytes: Option<BodyBytes>,
+    pub bytes: Option<BodyByteCounts>,
     /// Cluster latency of successful requests: redirects and service.
     pub cluster: LatencySummary,
     /// Service time of successful requests: their last hop.
@@ -158,7 +158,9 @@ impl StatsRow {
 
 /// The latency measures that at least one of these rows has samples for.
 pub fn available_measures(rows: &[&StatsRow]) -> Vec<Measure> {
-    let has = |measure: &Measure| rows.iter().any(|row| row.latency(*measure).sample_count() > 0);
+    let has = |measure: &Measure| {
+        rows.iter().any(|row| row.latency(*measure).count_including_censored() > 0)
+    };
     Measure::ALL.into_iter().filter(has).collect()
 }
 
@@ -166,7 +168,8 @@ pub fn available_measures(rows: &[&StatsRow]) -> Vec<Measure> {
 /// response time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LatencyBreakdown {
-    pub answers: u64,
+    #[serde(rename = "answers")]
+    pub successes: u64,
     /// Responses timed by the page's clock. Their service time includes the browser queue and page
     /// processing.
     pub not_split: u64,
@@ -191,18 +194,19 @@ impl LatencyBreakdown {
     pub fn from_sums(sums: &LatencyBreakdownSums) -> Option<LatencyBreakdown> {
         let mean = |sum: u64| {
             fwit_run_file::histogram_codec::round_to_three_decimals(
-                sum as f64 / sums.answers as f64,
+                sum as f64 / sums.successes as f64,
             )
         };
-        (sums.answers > 0).then(|| LatencyBreakdown {
-            answers: sums.answers,
+        (sums.successes > 0).then(|| LatencyBreakdown {
+            successes: sums.successes,
             not_split: sums.not_split,
             wait_us: mean(sums.wait_us),
             redirect_us: mean(sums.redirect_us),
             browser_us: mean(sums.browser_us),
             service_us: mean(sums.service_us),
             page_us: mean(sums.page_us),
-            server_us: (sums.server_answers == sums.answers).then(|| mean(sums.server_us)),
+            server_us: (sums.server_timed_successes == sums.successes)
+                .then(|| mean(sums.server_us)),
         })
     }
 
@@ -214,11 +218,12 @@ impl LatencyBreakdown {
 
 /// One second of the run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct SecondView {
+pub struct PerSecondView {
     /// Whole seconds since the start of the run, warm-up included.
     pub t_s: u32,
     /// Requests that succeeded in it.
-    pub answers: u32,
+    #[serde(rename = "answers")]
+    pub successes: u32,
     /// Requests that failed in it.
     pub errors: u32,
     /// These failures by kind; empty if the file does not have them.
@@ -238,7 +243,7 @@ pub struct SecondView {
     /// second, if the target varies.
     pub target: Option<f32>,
     /// Its slowest request; `None` if the file does not have it.
-    pub slowest: Option<SlowestOfSecond>,
+    pub slowest: Option<SlowestRequestOfSecond>,
 }
 
 /// The seconds of one operation.
@@ -246,7 +251,7 @@ pub struct SecondView {
 pub struct OpSeries {
     pub op: String,
     /// Its seconds, as many as the run has.
-    pub seconds: Vec<SecondView>,
+    pub seconds: Vec<PerSecondView>,
 }
 
 /// The seconds of the requests to one node, one entry for each of the run's seconds.
@@ -259,7 +264,7 @@ pub struct NodeSeries {
 
 /// A latency curve over percentiles.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct PercentileCurve {
+pub struct LatencyPercentileCurve {
     /// The operation, `None` for all.
     pub op: Option<String>,
     /// The target node, `None` for all.
@@ -286,7 +291,7 @@ pub struct LogHistogram {
 /// Latency over time, for a heat map: one column per second (or per several, in long runs), and
 /// rows on a logarithmic axis.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct HeatMap {
+pub struct LatencyHeatMap {
     /// Seconds per column.
     pub column_s: u32,
     /// Edges of the rows, µs, rising; one more than rows.
@@ -302,7 +307,8 @@ pub struct ClientView {
     /// The node it picked at random when it was created.
     pub home: String,
     /// The node that it sticks to at the end, if any.
-    pub latched: Option<String>,
+    #[serde(rename = "latched")]
+    pub sticky_node: Option<String>,
     /// One entry per operation, in the order of [`RunView::ops`].
     pub ops: Vec<ClientOpStats>,
     /// Its failed requests.
@@ -343,18 +349,18 @@ pub struct RunView {
     /// One row per operation and node.
     pub by_op_node: Vec<StatsRow>,
     /// The seconds, warm-up included.
-    pub seconds: Vec<SecondView>,
+    pub seconds: Vec<PerSecondView>,
     pub op_seconds: Vec<OpSeries>,
     /// The seconds of each target node; empty if the file does not have them.
     pub node_seconds: Vec<NodeSeries>,
     /// Percentile curves of latencies at the cluster: all, each operation, each node.
-    pub cluster_curves: Vec<PercentileCurve>,
+    pub cluster_curves: Vec<LatencyPercentileCurve>,
     /// Response time curves: all, each operation, each node.
-    pub response_curves: Vec<PercentileCurve>,
+    pub response_curves: Vec<LatencyPercentileCurve>,
     /// Histograms of latencies at the cluster: all, each operation.
     pub histograms: Vec<LogHistogram>,
     /// Latencies at the cluster over time.
-    pub heat: HeatMap,
+    pub heat: LatencyHeatMap,
     /// Warnings to show before all numbers, one sentence each.
     pub headlines: Vec<String>,
     pub clients: Vec<ClientView>,
@@ -388,7 +394,7 @@ impl RunView {
             cluster_curves: Vec::new(),
             response_curves: Vec::new(),
             histograms: Vec::new(),
-            heat: HeatMap::default(),
+            heat: LatencyHeatMap::default(),
             headlines: Vec::new(),
             clients: Vec::new(),
             latency_groups: LatencyGroupsView::default(),
@@ -424,7 +430,7 @@ impl RunView {
     }
 
     /// Whether a browser sent the load, so that the latencies include the browser's delays.
-    pub fn has_browser(&self) -> bool {
+    pub fn is_browser_run(&self) -> bool {
         !self.is_simulated() && !self.is_native()
     }
 }
@@ -446,7 +452,8 @@ pub struct LiveSnapshot {
     /// Requests waiting for a connection now.
     pub waiting: u32,
     /// Clients that stick to a node, by node name, including those whose own node is the leader.
-    pub latched: Vec<(String, u32)>,
+    #[serde(rename = "latched")]
+    pub clients_by_sticky_node: Vec<(String, u32)>,
     /// Events received by all subscribers.
     pub events_received: u64,
     /// Actions that the user is asked to perform, each with its index and text. Finished ones are
@@ -467,7 +474,7 @@ impl Default for LiveSnapshot {
             total_us: 0,
             in_flight: 0,
             waiting: 0,
-            latched: Vec::new(),
+            clients_by_sticky_node: Vec::new(),
             events_received: 0,
             pending_user_actions: Vec::new(),
             target_load: 0.0,

@@ -1,7 +1,7 @@
 //! Checks after a run whether the warm-up was long enough, with MSER-5 over the seconds of the
 //! measured window.
 
-use super::view::SecondView;
+use super::view::PerSecondView;
 use fwit_stats::warmup::mser5_truncation;
 
 /// With fewer seconds, there are too few batches of five for the test.
@@ -14,13 +14,14 @@ const MIN_NOTABLE_DEVIATION: f64 = 0.05;
 
 /// A hint if the start of the measured window still looks like warm-up. `seconds` are the run's
 /// whole seconds; the measured window begins at `warmup_s`. Only for a constant load.
-pub fn short_warmup_hint(seconds: &[SecondView], warmup_s: f64) -> Option<String> {
+pub fn short_warmup_hint(seconds: &[PerSecondView], warmup_s: f64) -> Option<String> {
     let first = warmup_s.ceil();
-    let window: Vec<&SecondView> = seconds.iter().filter(|s| f64::from(s.t_s) >= first).collect();
+    let window: Vec<&PerSecondView> =
+        seconds.iter().filter(|s| f64::from(s.t_s) >= first).collect();
     if window.len() < MIN_MEASURED_S {
         return None;
     }
-    let rate: Vec<f64> = window.iter().map(|s| f64::from(s.answers)).collect();
+    let rate: Vec<f64> = window.iter().map(|s| f64::from(s.successes)).collect();
     // A second without a response has no latency, so the previous one is used.
     let latency: Vec<f64> = window
         .iter()
@@ -59,12 +60,12 @@ pub fn short_warmup_hint(seconds: &[SecondView], warmup_s: f64) -> Option<String
 mod tests {
     use super::*;
 
-    fn seconds_with_rate(rate: impl Fn(u32) -> f64) -> Vec<SecondView> {
-        let second = |t| SecondView {
+    fn seconds_with_rate(rate: impl Fn(u32) -> f64) -> Vec<PerSecondView> {
+        let second = |t| PerSecondView {
             t_s: t,
-            answers: rate(t) as u32,
+            successes: rate(t) as u32,
             response_us: Some([5_000, 9_000]),
-            ..SecondView::default()
+            ..PerSecondView::default()
         };
         (0..62).map(second).collect()
     }

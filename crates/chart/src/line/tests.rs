@@ -14,7 +14,7 @@ fn three_series_chart(n: usize) -> LineChart {
     for s in 0..3 {
         let y = (0..n)
             .map(|i| (i % 10 != 9).then_some(1000.0 * (s + 1) as f64 + (i % 7) as f64 * 50.0));
-        c = c.with_values(["get", "set", "delete"][s], y).unwrap();
+        c = c.with_series_from_values(["get", "set", "delete"][s], y).unwrap();
     }
     c
 }
@@ -25,8 +25,8 @@ fn default_size() -> ChartSize {
 
 #[test]
 fn rejects_series_of_wrong_length() {
-    let e = three_series_chart(10).with_values("bump", [Some(1.0)]).unwrap_err();
-    assert_eq!(e, ChartError::LengthMismatch { what: "bump".into(), found: 1, expected: 10 });
+    let e = three_series_chart(10).with_series_from_values("bump", [Some(1.0)]).unwrap_err();
+    assert_eq!(e, ChartError::LengthMismatch { subject: "bump".into(), found: 1, expected: 10 });
 }
 
 #[test]

@@ -23,7 +23,7 @@ pub const MAX_BROWSER_CONNECTIONS: u32 = ConcurrencyLimits::BROWSER.total;
 
 /// Why a node got no extra addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AddressSearchError {
+pub enum ExtraAddressError {
     /// The node's own address does not respond like a node. The connection check shows the reason.
     NodeUnreachable,
     /// Its status needs an API key, and the search had none.
@@ -38,11 +38,11 @@ pub enum AddressSearchError {
 
 /// The result of the search for one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AddressSearchResult {
+pub struct ExtraAddressSearchResult {
     /// The node's own address.
     pub url: BaseUrl,
     /// Its extra addresses, its own address first.
-    pub extra_addresses: Result<Vec<BaseUrl>, AddressSearchError>,
+    pub extra_addresses: Result<Vec<BaseUrl>, ExtraAddressError>,
 }
 
 /// How many clients can send to one node at the same time. With leader-sticky clients, all of them
@@ -64,7 +64,7 @@ pub fn max_clients_per_node(plan: &Plan) -> u32 {
 
 /// How many extra addresses each node needs, so that no client waits for a connection. Fewer if the
 /// extra addresses of all nodes would exceed the browser's limit.
-pub fn addresses_needed_per_node(plan: &Plan) -> usize {
+pub fn extra_addresses_per_node(plan: &Plan) -> usize {
     let nodes = plan.cluster.nodes.len().max(1) as u32;
     let max_addresses = (MAX_BROWSER_CONNECTIONS / CONNECTIONS_PER_ORIGIN / nodes).max(1);
     max_clients_per_node(plan).div_ceil(CONNECTIONS_PER_ORIGIN).clamp(1, max_addresses) as usize
@@ -87,7 +87,7 @@ pub fn candidate_addresses(plan: &Plan, node: &NodeConfig, count: usize) -> Vec<
 /// local nodes, each with its first and last candidate address. `None` if there is nothing to
 /// check.
 pub fn address_probe_plan(plan: &Plan, is_selected: impl Fn(&NodeConfig) -> bool) -> Option<Plan> {
-    let count = addresses_needed_per_node(plan);
+    let count = extra_addresses_per_node(plan);
     if count < 2 || plan.cluster.sim.is_some() {
         return None;
     }
@@ -105,8 +105,8 @@ pub fn address_probe_plan(plan: &Plan, is_selected: impl Fn(&NodeConfig) -> bool
 pub fn address_search_results(
     plan: &Plan,
     checks: &[NodeConnectionCheck],
-) -> Vec<AddressSearchResult> {
-    let count = addresses_needed_per_node(plan);
+) -> Vec<ExtraAddressSearchResult> {
+    let count = extra_addresses_per_node(plan);
     let nodes = plan.cluster.nodes.iter();
     nodes
         .filter_map(|node| {
@@ -115,7 +115,7 @@ pub fn address_search_results(
             let facts = facts.find(|facts| facts.first().is_some_and(|f| f.url == node_url))?;
             let extra_addresses = verify_addresses_reach_node(node, facts)
                 .map(|()| candidate_addresses(plan, node, count));
-            Some(AddressSearchResult { url: node.url.clone(), extra_addresses })
+            Some(ExtraAddressSearchResult { url: node.url.clone(), extra_addresses })
         })
         .collect()
 }
@@ -123,39 +123,46 @@ pub fn address_search_results(
 /// Checks that the candidate addresses reach the node.
 fn verify_addresses_reach_node(
     node: &NodeConfig,
-    facts: &[AddressProbeResult],
-) -> Result<(), AddressSearchError> {
-    let [node_facts, names @ ..] = facts else { return Err(AddressSearchError::NodeUnreachable) };
-    if matches!(node_facts.status, Some(401 | 403)) {
-        return Err(AddressSearchError::NeedsKey);
+    probe_results: &[AddressProbeResult],
+) -> Result<(), ExtraAddressError> {
+    let [node_result, alias_results @ ..] = probe_results else {
+        return Err(ExtraAddressError::NodeUnreachable);
+    };
+    if matches!(node_result.status, Some(401 | 403)) {
+        return Err(ExtraAddressError::NeedsKey);
     }
-    if !responds_as_node(node_facts) {
-        return Err(AddressSearchError::NodeUnreachable);
+    if !responds_as_node(node_result) {
+        return Err(ExtraAddressError::NodeUnreachable);
     }
-    if [HttpVersion::Http2, HttpVersion::Http3].iter().any(|p| p.label() == node_facts.http_version)
+    if [HttpVersion::Http2, HttpVersion::Http3]
+        .iter()
+        .any(|p| p.label() == node_result.http_version)
     {
-        return Err(AddressSearchError::Multiplexed);
+        return Err(ExtraAddressError::Multiplexed);
     }
     // The names resolve to 127.0.0.1 or [::1]. For a node at 127.0.0.2, that can be another program
     // with the same port.
     let is_other_loopback = node.url.host().starts_with("127.") && node.url.host() != "127.0.0.1";
-    for name in names {
-        let url = BaseUrl::parse(&name.url).map_err(|_| AddressSearchError::NodeUnreachable)?;
+    for name in alias_results {
+        let url = BaseUrl::parse(&name.url).map_err(|_| ExtraAddressError::NodeUnreachable)?;
         if !name.readable {
-            return Err(AddressSearchError::AliasUnreachable(url));
+            return Err(ExtraAddressError::AliasUnreachable(url));
         }
         let same =
-            name.node == node_facts.node && !(node_facts.node.is_none() && is_other_loopback);
+            name.node == node_result.node && !(node_result.node.is_none() && is_other_loopback);
         if !responds_as_node(name) || !same {
-            return Err(AddressSearchError::DifferentServer(url));
+            return Err(ExtraAddressError::DifferentServer(url));
         }
     }
     Ok(())
 }
 
 /// Whether the address itself returned a valid status response for the protocol.
-fn responds_as_node(facts: &AddressProbeResult) -> bool {
-    facts.readable && facts.protocol_fits && facts.redirects_to.is_none() && !facts.hidden_redirect
+fn responds_as_node(probe_result: &AddressProbeResult) -> bool {
+    probe_result.readable
+        && probe_result.protocol_fits
+        && probe_result.redirects_to.is_none()
+        && !probe_result.hidden_redirect
 }
 
 #[cfg(test)]
@@ -185,17 +192,17 @@ mod tests {
     fn potential_leader_needs_connections_for_all_clients() {
         let mut plan =
             plan_with_nodes(&["http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3"]);
-        assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (50, 9));
+        assert_eq!((max_clients_per_node(&plan), extra_addresses_per_node(&plan)), (50, 9));
         plan.disable_leader_stickiness = true;
-        assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (50, 9));
+        assert_eq!((max_clients_per_node(&plan), extra_addresses_per_node(&plan)), (50, 9));
         // Reads stay at the home node, with 17 clients each on average.
         plan.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get"));
-        assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (25, 5));
+        assert_eq!((max_clients_per_node(&plan), extra_addresses_per_node(&plan)), (25, 5));
         plan.load.clients = 6;
-        assert_eq!(addresses_needed_per_node(&plan), 1);
+        assert_eq!(extra_addresses_per_node(&plan), 1);
         plan.disable_leader_stickiness = false;
         plan.load.clients = 0;
-        assert_eq!(addresses_needed_per_node(&plan), 1);
+        assert_eq!(extra_addresses_per_node(&plan), 1);
     }
 
     #[test]
@@ -204,7 +211,7 @@ mod tests {
             let urls: Vec<String> = (1..=nodes).map(|i| format!("http://127.0.0.1:{i}")).collect();
             let mut plan = plan_with_nodes(&urls.iter().map(String::as_str).collect::<Vec<_>>());
             plan.load.clients = 1_000;
-            assert_eq!(addresses_needed_per_node(&plan), extra_addresses, "{nodes} nodes");
+            assert_eq!(extra_addresses_per_node(&plan), extra_addresses, "{nodes} nodes");
             assert!(
                 nodes * extra_addresses as u32 * CONNECTIONS_PER_ORIGIN
                     <= MAX_BROWSER_CONNECTIONS.max(64 * 6)
@@ -245,7 +252,7 @@ mod tests {
         assert_eq!(address_probe_plan(&preset_plan("three regions").unwrap(), |_| true), None);
     }
 
-    fn healthy_address_facts(url: &str, node: Option<&str>) -> AddressProbeResult {
+    fn healthy_probe_result(url: &str, node: Option<&str>) -> AddressProbeResult {
         AddressProbeResult {
             url: url.into(),
             readable: true,
@@ -269,25 +276,22 @@ mod tests {
             assert_eq!(results.len(), 1);
             results[0].extra_addresses.as_ref().map(Vec::len).map_err(Clone::clone)
         };
-        let node_facts = || healthy_address_facts("http://127.0.0.1:1", Some("a"));
-        let extra_address = || healthy_address_facts("http://l1.localhost:1", Some("a"));
+        let node_facts = || healthy_probe_result("http://127.0.0.1:1", Some("a"));
+        let extra_address = || healthy_probe_result("http://l1.localhost:1", Some("a"));
         assert_eq!(search(node_facts(), extra_address()), Ok(9));
-        let unnamed = |url| healthy_address_facts(url, None);
+        let unnamed = |url| healthy_probe_result(url, None);
         let loopback = "http://127.0.0.1:1";
         assert_eq!(search(unnamed(loopback), unnamed("http://l1.localhost:1")), Ok(9));
-        let another = Err(AddressSearchError::DifferentServer(name.clone()));
+        let another = Err(ExtraAddressError::DifferentServer(name.clone()));
         assert_eq!(
-            search(node_facts(), healthy_address_facts("http://l1.localhost:1", Some("b"))),
+            search(node_facts(), healthy_probe_result("http://l1.localhost:1", Some("b"))),
             another
         );
         assert_eq!(search(node_facts(), unnamed("http://l1.localhost:1")), another);
         // At another loopback address, only a node that reports its name can be identified.
         let other_loopback = "http://127.0.0.2:1";
         assert_eq!(search(unnamed(other_loopback), unnamed("http://l1.localhost:1")), another);
-        assert_eq!(
-            search(healthy_address_facts(other_loopback, Some("a")), extra_address()),
-            Ok(9)
-        );
+        assert_eq!(search(healthy_probe_result(other_loopback, Some("a")), extra_address()), Ok(9));
         assert_eq!(
             search(node_facts(), AddressProbeResult { protocol_fits: false, ..extra_address() }),
             another
@@ -295,13 +299,13 @@ mod tests {
         let moved = AddressProbeResult { redirects_to: Some("http://b".into()), ..extra_address() };
         assert_eq!(search(node_facts(), moved), another);
         let silent = AddressProbeResult { readable: false, ..extra_address() };
-        assert_eq!(search(node_facts(), silent), Err(AddressSearchError::AliasUnreachable(name)));
+        assert_eq!(search(node_facts(), silent), Err(ExtraAddressError::AliasUnreachable(name)));
         let keyed = AddressProbeResult { status: Some(401), protocol_fits: false, ..node_facts() };
-        assert_eq!(search(keyed, extra_address()), Err(AddressSearchError::NeedsKey));
+        assert_eq!(search(keyed, extra_address()), Err(ExtraAddressError::NeedsKey));
         let down = AddressProbeResult { readable: false, ..node_facts() };
-        assert_eq!(search(down, extra_address()), Err(AddressSearchError::NodeUnreachable));
+        assert_eq!(search(down, extra_address()), Err(ExtraAddressError::NodeUnreachable));
         let h2 = AddressProbeResult { http_version: "HTTP/2".into(), ..node_facts() };
-        assert_eq!(search(h2, extra_address()), Err(AddressSearchError::Multiplexed));
+        assert_eq!(search(h2, extra_address()), Err(ExtraAddressError::Multiplexed));
     }
 
     #[test]

@@ -85,10 +85,15 @@ pub type AbandonedNodes = BTreeMap<u16, Micros>;
 
 /// The node that a client uses if the protocol has no leader: its home node, or else the first
 /// other one that it has not abandoned. `number` spreads the clients of a node over the others.
-pub fn failover_node(home: u16, number: u32, nodes: u16, abandoned: &AbandonedNodes) -> u16 {
-    let others = u32::from(nodes.saturating_sub(1));
+pub fn failover_node(
+    home: u16,
+    client_number: u32,
+    node_count: u16,
+    abandoned: &AbandonedNodes,
+) -> u16 {
+    let others = u32::from(node_count.saturating_sub(1));
     let other = |i: u32| {
-        let index = ((number + i) % others.max(1)) as u16;
+        let index = ((client_number + i) % others.max(1)) as u16;
         if index < home { index } else { index + 1 }
     };
     let mut all = std::iter::once(home).chain((0..others).map(other));

@@ -61,20 +61,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         while lines.next().await.is_some() {}
     }
 
-    async fn run_fault_schedule(&self, number: u64, line: &ChaosRule) {
+    async fn run_fault_schedule(&self, rule_index: u64, rule: &ChaosRule) {
         let start = self.windows.get().start;
-        let mut random = RandomStream::new(self.plan.seed, "chaos", number);
-        match line.schedule {
-            ChaosSchedule::At(target_node) => {
-                self.clock.sleep_until(start + target_node).await;
-                self.execute_action(&line.text, &line.action, &mut random).await;
+        let mut random = RandomStream::new(self.plan.seed, "chaos", rule_index);
+        match rule.schedule {
+            ChaosSchedule::At(offset) => {
+                self.clock.sleep_until(start + offset).await;
+                self.execute_chaos_action(&rule.text, &rule.action, &mut random).await;
             }
             ChaosSchedule::Every(every, probability) => {
                 for turn in 1.. {
                     let due = start + Micros(every.0.saturating_mul(turn));
                     self.clock.sleep_until(due).await;
                     if random.uniform_unit() < probability {
-                        self.execute_action(&line.text, &line.action, &mut random).await;
+                        self.execute_chaos_action(&rule.text, &rule.action, &mut random).await;
                     }
                 }
             }
@@ -87,9 +87,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Executes an action, and undoes it when its time is over. `line` is its text.
-    pub(crate) async fn execute_action(
+    pub(crate) async fn execute_chaos_action(
         &self,
-        line: &str,
+        rule_text: &str,
         action: &ChaosAction,
         random: &mut RandomStream,
     ) {
@@ -117,31 +117,35 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
             }
             ChaosAction::Fault { fault, target: target_node, duration } => {
-                self.inject_fault(line, fault, *target_node, *duration, random).await;
+                self.inject_fault(rule_text, fault, *target_node, *duration, random).await;
             }
         }
     }
 
     /// Adds to the result of a fault's line.
-    fn record_fault_result(&self, line: &str, update: &FaultResult) {
+    fn record_fault_result(&self, rule_text: &str, update: &FaultResult) {
         let mut results = self.fault_results.borrow_mut();
-        if results.len() < MAX_FAULT_RESULTS && results.iter().all(|result| result.text != line) {
-            results.push(FaultResult { text: line.into(), ..FaultResult::default() });
+        if results.len() < MAX_FAULT_RESULTS
+            && results.iter().all(|result| result.text != rule_text)
+        {
+            results.push(FaultResult { text: rule_text.into(), ..FaultResult::default() });
         }
         // Beyond the limit, the last entry takes all results.
-        let index =
-            results.iter().position(|result| result.text == line).unwrap_or(MAX_FAULT_RESULTS - 1);
+        let index = results
+            .iter()
+            .position(|result| result.text == rule_text)
+            .unwrap_or(MAX_FAULT_RESULTS - 1);
         results.get_mut(index).into_iter().for_each(|result| result.merge(update));
     }
 
-    pub(crate) fn record_failed_fault(&self, line: &str, error: &str) {
+    pub(crate) fn record_failed_fault(&self, rule_text: &str, error: &str) {
         let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
-        self.record_fault_result(line, &failed);
+        self.record_fault_result(rule_text, &failed);
     }
 
     async fn inject_fault(
         &self,
-        line: &str,
+        rule_text: &str,
         fault: &FaultId,
         target_node: FaultTarget,
         duration: Option<Micros>,
@@ -161,7 +165,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let Some(node) = self.wait_for_fault_target(target_node, random).await else {
             // If the load has ended in the meantime, the fault was not due any more.
             if !self.permits.is_closed() {
-                self.record_failed_fault(line, "no leader is known");
+                self.record_failed_fault(rule_text, "no leader is known");
             }
             return self.add_timeline_event(
                 TimelineEventKind::Fault,
@@ -173,13 +177,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let index =
             self.timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, began);
         let end = |error: Option<&str>| {
-            error.into_iter().for_each(|error| self.record_failed_fault(line, error));
+            error.into_iter().for_each(|error| self.record_failed_fault(rule_text, error));
             self.timeline.borrow_mut().end_entry(index, self.clock.now(), error);
         };
         let Some(can_undo) = has_undo else {
             return end(Some(&chaos::unknown_fault_message(name, &self.protocol)));
         };
-        let target = match protocol_fault.is_some_and(ProtocolFault::needs_target) {
+        let target = match protocol_fault.is_some_and(ProtocolFault::needs_second_node) {
             true => match self.fetch_other_node_id(node).await {
                 Some(id) => id,
                 None => return end(Some("no other node reports its id")),
@@ -201,13 +205,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let number = self.next_fault_id.get();
         self.next_fault_id.set(number + 1);
         if can_undo {
-            let (fault, line) = (fault.clone(), line.to_owned());
+            let (fault, rule_text) = (fault.clone(), rule_text.to_owned());
             let open = ActiveFault {
                 id: number,
                 timeline_index: index,
                 fault,
                 node,
-                line,
+                line: rule_text,
                 began,
                 is_injected: false,
                 reserved_permit,
@@ -217,16 +221,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let injected = FaultResult { injected: 1, ..FaultResult::default() };
         match self.inject_or_undo_fault(fault, node, Some(&target)).await {
-            Ok(()) => self.record_fault_result(line, &injected),
+            Ok(()) => self.record_fault_result(rule_text, &injected),
             Err(FaultError::NoResponse(_))
                 if protocol_fault.is_some_and(|f| f.expects_no_response) =>
             {
-                self.record_fault_result(line, &injected);
+                self.record_fault_result(rule_text, &injected);
             }
             // Without a response, or if only a part of it failed, the fault may still have
             // happened. So it is undone too.
             Err(reason @ (FaultError::NoResponse(_) | FaultError::External(_))) if can_undo => {
-                self.record_failed_fault(line, &reason.to_string());
+                self.record_failed_fault(rule_text, &reason.to_string());
                 self.timeline.borrow_mut().append_to_message(index, &reason.to_string());
             }
             Err(reason) => {
@@ -254,8 +258,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Undoes a fault, and returns whether that succeeded. Until then, the fault stays active.
-    async fn undo_fault(&self, number: u64) -> bool {
-        let found = |open: &&ActiveFault| open.id == number;
+    async fn undo_fault(&self, active_fault_id: u64) -> bool {
+        let found = |open: &&ActiveFault| open.id == active_fault_id;
         let details =
             |open: &ActiveFault| (open.timeline_index, open.fault.clone(), open.node, open.began);
         let open = self.active_faults.borrow().iter().find(found).map(details);
@@ -264,20 +268,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         // Another action has injected the same fault at this node, and is still active. Undoing
         // that one undoes both.
         let same = |o: &ActiveFault| {
-            o.is_injected && o.id != number && (&o.fault, o.node) == (&fault, node)
+            o.is_injected && o.id != active_fault_id && (&o.fault, o.node) == (&fault, node)
         };
         if self.active_faults.borrow().iter().any(same) {
-            self.active_faults.borrow_mut().retain(|open| open.id != number);
+            self.active_faults.borrow_mut().retain(|open| open.id != active_fault_id);
             self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
             return true;
         }
         if let Err(reason) = self.inject_or_undo_fault(&fault, node, None).await {
             let mut open = self.active_faults.borrow_mut();
-            let open = open.iter_mut().find(|open| open.id == number);
+            let open = open.iter_mut().find(|open| open.id == active_fault_id);
             open.into_iter().for_each(|open| open.undo_error = Some(reason.to_string()));
             return false;
         }
-        self.active_faults.borrow_mut().retain(|open| open.id != number);
+        self.active_faults.borrow_mut().retain(|open| open.id != active_fault_id);
         self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
         true
     }

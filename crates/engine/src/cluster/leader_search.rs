@@ -32,13 +32,13 @@ const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
 /// Ends a search and wakes the waiting clients when it is dropped, even if the search was
 /// cancelled.
 struct LeaderSearchGuard<'a> {
-    finder: &'a LeaderCache,
+    cache: &'a LeaderCache,
 }
 
 impl Drop for LeaderSearchGuard<'_> {
     fn drop(&mut self) {
-        self.finder.searching.set(false);
-        self.finder.waiting.take().into_iter().for_each(Waker::wake);
+        self.cache.searching.set(false);
+        self.cache.waiting.take().into_iter().for_each(Waker::wake);
     }
 }
 
@@ -136,30 +136,30 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         since: Micros,
         redirected: Option<u16>,
     ) -> Option<u16> {
-        let finder = &self.leader_cache;
+        let cache = &self.leader_cache;
         loop {
-            if let Some((at, found)) = finder.last_result.get()
+            if let Some((at, found)) = cache.last_result.get()
                 && at >= since
             {
                 return found;
             }
-            if !finder.searching.replace(true) {
-                let search = LeaderSearchGuard { finder };
-                finder.search_count.set(finder.search_count.get() + 1);
+            if !cache.searching.replace(true) {
+                let search = LeaderSearchGuard { cache };
+                cache.search_count.set(cache.search_count.get() + 1);
                 self.trust.borrow_mut().begin_leader_search();
                 let mut found = None;
                 if let Some(node) = redirected {
                     found = self.fetch_leader_from_node(node).await;
                 }
                 if found.is_none() {
-                    found = self.fetch_all_statuses(true).await;
+                    found = self.find_leader_from_statuses(true).await;
                 }
                 // If a status names an untrusted leader, a redirect would lead there too.
-                let saw_untrusted_leader = self.trust.borrow().has_seen_untrusted_leader();
+                let saw_untrusted_leader = self.trust.borrow().current_search_found_untrusted();
                 if let (None, Some(node), false) = (found, redirected, saw_untrusted_leader) {
                     found = self.find_leader_by_following_redirect(node).await;
                 }
-                finder.last_result.set(Some((self.clock.now(), found)));
+                cache.last_result.set(Some((self.clock.now(), found)));
                 self.trust.borrow_mut().end_leader_search(found.is_some() || redirected.is_some());
                 drop(search);
                 return found;
@@ -170,7 +170,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     return Poll::Ready(());
                 }
                 registered = true;
-                finder.waiting.borrow_mut().push(cx.waker().clone());
+                cache.waiting.borrow_mut().push(cx.waker().clone());
                 Poll::Pending
             })
             .await;
@@ -214,7 +214,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// that it is the leader, or else a leader that a status names. With `stop_at_leader`, does not
     /// wait for the other nodes. Waits at most for the plan's timeout, and less once some nodes
     /// have responded.
-    pub async fn fetch_all_statuses(&self, stop_at_leader: bool) -> Option<u16> {
+    pub async fn find_leader_from_statuses(&self, stop_at_leader: bool) -> Option<u16> {
         let nodes = self.topology.borrow().nodes.len() as u16;
         let mut requests: FuturesUnordered<_> = (0..nodes)
             .map(|node| async move { (node, self.fetch_node_status(node).await) })

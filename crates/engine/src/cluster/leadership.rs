@@ -154,7 +154,7 @@ impl LeadershipTracker {
 
     /// The last known leader, and from when its reads must return the newest value. A node that
     /// has led since the load began has acknowledged all writes of the run itself.
-    pub fn established_leader(&self) -> Option<(u16, Micros)> {
+    pub fn leader_and_catch_up_deadline(&self) -> Option<(u16, Micros)> {
         let span = self.spans.last()?;
         let catch_up = if self.spans.len() == 1 { Micros::ZERO } else { NEW_LEADER_GRACE };
         Some((span.leader?, span.from + catch_up))
@@ -209,7 +209,7 @@ impl LeadershipTracker {
     /// process), the longest pause would exceed the limit in one of 150 runs. Gaps are at least
     /// half a second long, and twice as long as a write takes, because clients that start together
     /// wait for their first responses together.
-    pub fn significant_write_gaps(&self, load: Micros) -> Vec<(Micros, Micros)> {
+    pub fn significant_write_gaps(&self, load_duration: Micros) -> Vec<(Micros, Micros)> {
         let n = self.acknowledged as f64;
         if n < 10.0 {
             return Vec::new();
@@ -219,7 +219,7 @@ impl LeadershipTracker {
         loop {
             // The time of the gaps is excluded from the mean rate.
             let gap_total_us: u64 = found.iter().map(|(from, to)| to.since(*from).0).sum();
-            let mean = load.0.saturating_sub(gap_total_us) as f64 / n;
+            let mean = load_duration.0.saturating_sub(gap_total_us) as f64 / n;
             let limit = (mean * (libm::log(n) + 5.0)).max(min_gap_us);
             let long = |(from, to): &&(Micros, Micros)| to.since(*from).0 as f64 >= limit;
             let longer: Vec<_> = self.gaps.iter().filter(long).copied().collect();
@@ -240,8 +240,8 @@ mod tests {
         Micros::from_secs(s)
     }
 
-    fn spans_as_tuples(roles: &LeadershipTracker) -> Vec<(f64, Option<u16>, Option<u64>)> {
-        roles.leader_spans().iter().map(|s| (s.from.as_secs(), s.leader, s.term)).collect()
+    fn spans_as_tuples(tracker: &LeadershipTracker) -> Vec<(f64, Option<u16>, Option<u64>)> {
+        tracker.leader_spans().iter().map(|s| (s.from.as_secs(), s.leader, s.term)).collect()
     }
 
     #[test]
@@ -373,9 +373,9 @@ mod tests {
         let mut roles = LeadershipTracker::default();
         roles.record_leader_report(0, Some(0), Some(1), Micros(5));
         roles.start_load(Micros(10));
-        assert_eq!(roles.established_leader(), Some((0, Micros(10))));
+        assert_eq!(roles.leader_and_catch_up_deadline(), Some((0, Micros(10))));
         roles.record_leader_report(1, Some(1), Some(2), Micros(2_000_000));
-        assert_eq!(roles.established_leader(), Some((1, Micros(6_000_000))));
+        assert_eq!(roles.leader_and_catch_up_deadline(), Some((1, Micros(6_000_000))));
     }
 
     #[test]

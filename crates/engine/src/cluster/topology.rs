@@ -55,7 +55,7 @@ impl ClusterTopology {
         let mut topology = ClusterTopology { nodes: Vec::new(), addresses: Vec::new() };
         for node in &cluster.nodes {
             let index = topology.add_node(node.name.clone(), node.url.clone(), false);
-            for url in node.address_urls() {
+            for url in node.request_target_urls() {
                 topology.add_address(index, url.clone());
             }
         }
@@ -121,7 +121,7 @@ impl ClusterTopology {
 
     /// The connection limit of every address, if a browser opens `connections` connections to an
     /// origin. Addresses with the same origin share them evenly, with at least one each.
-    pub fn connection_limits(&self, connections: u32) -> Vec<u32> {
+    pub fn connection_limits(&self, connections_per_origin: u32) -> Vec<u32> {
         let mut sharing: BTreeMap<BaseUrl, u32> = BTreeMap::new();
         for address in &self.addresses {
             *sharing.entry(address.url.without_path()).or_default() += 1;
@@ -129,7 +129,10 @@ impl ClusterTopology {
         let share = |address: &TopologyAddress| {
             sharing.get(&address.url.without_path()).copied().unwrap_or(1)
         };
-        self.addresses.iter().map(|address| (connections / share(address)).max(1)).collect()
+        self.addresses
+            .iter()
+            .map(|address| (connections_per_origin / share(address)).max(1))
+            .collect()
     }
 
     /// The base URL of the node that responded to a request, from the URL after redirects. It is
@@ -145,7 +148,9 @@ impl ClusterTopology {
         }
         let url = BaseUrl::parse(response_url.split(['?', '#']).next().unwrap_or(response_url))?;
         let known = self.addresses.iter().map(|l| &l.url).chain(self.nodes.iter().map(|n| &n.url));
-        let longest = known.filter(|base| url.is_under(base)).max_by_key(|base| base.path().len());
+        let longest = known
+            .filter(|base| url.is_same_or_subpath_of(base))
+            .max_by_key(|base| base.path().len());
         Ok(longest.cloned().unwrap_or_else(|| url.without_path()))
     }
 

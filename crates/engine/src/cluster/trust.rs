@@ -46,7 +46,7 @@ impl OriginTrust {
     /// For a run on this cluster. With `restricts_origins`, only the plan's origins are allowed.
     pub fn new(cluster: &ClusterConfig, restricts_origins: bool) -> OriginTrust {
         OriginTrust {
-            origins: restricts_origins.then(|| cluster.api_key_origins()),
+            origins: restricts_origins.then(|| cluster.allowed_api_key_origins()),
             ..OriginTrust::default()
         }
     }
@@ -80,7 +80,7 @@ impl OriginTrust {
     }
 
     /// Whether the current search has found an untrusted leader.
-    pub fn has_seen_untrusted_leader(&self) -> bool {
+    pub fn current_search_found_untrusted(&self) -> bool {
         self.in_current_search.is_some()
     }
 
@@ -136,7 +136,7 @@ mod tests {
                     "n2",
                 );
             }
-            assert!(trust.has_seen_untrusted_leader());
+            assert!(trust.current_search_found_untrusted());
             trust.end_leader_search(true);
             assert_eq!(trust.last_untrusted_leader().unwrap().origin, format!("http://far:{port}"));
         }

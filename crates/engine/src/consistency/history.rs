@@ -14,8 +14,8 @@ use super::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperati
 use super::register::hash_value;
 use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement};
 use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
-use super::value_locator::ValueLocator;
-use crate::load::request_generator::pool_for_key_use;
+use super::value_locator::ResponseValueLocator;
+use crate::load::request_generator::pool_for_key_selection;
 use fwit_run_file::verification::ViolationKind;
 
 /// Maximum number of keys that are tracked and read back.
@@ -29,7 +29,7 @@ const MAX_UNSTORED_KEYS: usize = 1_000;
 const MIN_OWN_WRITE_START: Micros = Micros(1);
 
 /// The result of a read, or `None` without a valid response.
-pub fn read_result_from_outcome(
+pub fn observed_value_from_outcome(
     outcome: RequestOutcome,
     value: Option<&str>,
 ) -> Option<ObservedValue> {
@@ -59,7 +59,7 @@ pub struct OperationHistory {
     /// Checks whether each key is linearizable.
     pub linearizability: LinearizabilityChecker,
     /// Where in a response the value is located.
-    pub value_locations: ValueLocator,
+    pub value_locations: ResponseValueLocator,
     /// Whether reading the value of a rejected write is a violation. It is if values are unique,
     /// and no browser may have sent the write twice.
     rejections_are_final: bool,
@@ -82,7 +82,7 @@ pub struct CounterHistory {
 
 /// Writes without a clear result. The cluster may apply them at any later time.
 #[derive(Clone, Debug, Default)]
-pub struct PendingWrites {
+pub struct UnresolvedWrites {
     /// The key, and the hash of the value; `None` for a delete.
     writes: Vec<(KeyPool, String, Option<u64>)>,
     increments: Vec<(String, u64)>,
@@ -134,7 +134,7 @@ impl OperationHistory {
         self.is_enabled
     }
 
-    fn pool_registers_mut(
+    fn key_histories_mut(
         &mut self,
         pool: KeyPool,
     ) -> Option<&mut BTreeMap<String, KeyWriteHistory>> {
@@ -161,7 +161,7 @@ impl OperationHistory {
             self.counters.entry(key.to_string()).or_default().unacknowledged += 1;
             return Some(WriteInProgress { number, value: None });
         }
-        let pool = pool_for_key_use(operation.key)?;
+        let pool = pool_for_key_selection(operation.key)?;
         let deletes = matches!(operation.key, KeySelection::Forget(_));
         let value = (!deletes).then(|| hash_value(value));
         self.next_write_number = self.next_write_number.wrapping_add(1);
@@ -170,7 +170,7 @@ impl OperationHistory {
         }
         let has_capacity = self.values.len() + self.blobs.len() < MAX_TRACKED_KEYS;
         let full = self.tracked_writes >= MAX_TRACKED_WRITES;
-        let registers = self.pool_registers_mut(pool)?;
+        let registers = self.key_histories_mut(pool)?;
         let register = match registers.get_mut(key) {
             Some(register) => register,
             None if has_capacity => registers.entry(key.to_string()).or_default(),
@@ -215,7 +215,7 @@ impl OperationHistory {
             }
             return;
         }
-        let pool = pool_for_key_use(operation.key).unwrap_or(KeyPool::None);
+        let pool = pool_for_key_selection(operation.key).unwrap_or(KeyPool::None);
         if let (KeyPool::Values, true, Some(value)) =
             (pool, is_acknowledged, started_write.and_then(|b| b.value))
         {
@@ -226,14 +226,14 @@ impl OperationHistory {
             return;
         };
         let Some(register) =
-            self.pool_registers_mut(pool).and_then(|registers| registers.get_mut(key))
+            self.key_histories_mut(pool).and_then(|registers| registers.get_mut(key))
         else {
             return;
         };
         if is_acknowledged {
             register.record_acknowledged(number, node, at);
         } else if !is_outcome_unknown {
-            self.tracked_writes -= register.record_rejected(number);
+            self.tracked_writes -= register.remove_rejected_write(number);
         }
     }
 
@@ -248,7 +248,7 @@ impl OperationHistory {
         if !self.is_enabled || operation.kind != OperationKind::Read {
             return;
         }
-        let register = self.pool_registers_mut(pool).and_then(|registers| registers.get(read.key));
+        let register = self.key_histories_mut(pool).and_then(|registers| registers.get(read.key));
         let verdict = register.map(|register| register.classify_read(found, read.began));
         let is_allowed_stale = read.is_new_leader && matches!(verdict, Some(ReadVerdict::Stale(_)));
         if let (KeyPool::Values, ObservedValue::Value(value)) = (pool, found) {
@@ -266,7 +266,7 @@ impl OperationHistory {
             );
         }
         let rejections_are_final = self.rejections_are_final;
-        let register = self.pool_registers_mut(pool).and_then(|registers| registers.get(read.key));
+        let register = self.key_histories_mut(pool).and_then(|registers| registers.get(read.key));
         // Nothing is known about a key that this run has not written.
         let (Some(register), Some(verdict)) = (register, verdict) else { return };
         let must_be_fresh = operation.linearizable || read.is_leader && !read.is_new_leader;
@@ -287,7 +287,7 @@ impl OperationHistory {
         }
         let acknowledged = match verdict {
             ReadVerdict::Stale(_) | ReadVerdict::Foreign(_) => {
-                register.last_acknowledged(read.began)
+                register.last_acknowledged_write(read.began)
             }
             _ => None,
         };
@@ -365,7 +365,7 @@ impl OperationHistory {
 
     /// Some keys that were only deleted, or whose writes were all rejected. They can reveal a
     /// violation, but are no evidence that writes are durable.
-    pub(crate) fn unstored_keys(&self) -> Vec<(KeyPool, String)> {
+    pub(crate) fn deleted_or_rejected_keys(&self) -> Vec<(KeyPool, String)> {
         let can_be_wrong = |r: &KeyWriteHistory| {
             r.has_acknowledged_write() || self.rejections_are_final && r.has_rejected_write()
         };
@@ -375,34 +375,34 @@ impl OperationHistory {
     }
 
     /// The last acknowledged write or delete of a key.
-    pub(crate) fn last_acknowledged(
+    pub(crate) fn last_acknowledged_write(
         &self,
         pool: KeyPool,
         key: &str,
     ) -> Option<WriteAcknowledgement> {
         let registers = if pool == KeyPool::Blobs { &self.blobs } else { &self.values };
-        registers.get(key)?.last_acknowledged(Micros::MAX)
+        registers.get(key)?.last_acknowledged_write(Micros::MAX)
     }
 
     /// The writes of this run whose outcome is unknown, without those that it inherited.
-    pub fn pending_writes(&self) -> PendingWrites {
+    pub fn unresolved_writes(&self) -> UnresolvedWrites {
         let of_key = |(pool, key, register): (KeyPool, &String, &KeyWriteHistory)| {
             let values = register.unacknowledged_values(MIN_OWN_WRITE_START);
             values.map(|value| (pool, key.clone(), value)).collect::<Vec<_>>()
         };
         let open = self.counters.iter().filter(|(_, counter)| counter.unacknowledged > 0);
-        PendingWrites {
+        UnresolvedWrites {
             writes: self.iter_key_histories().flat_map(of_key).collect(),
             increments: open.map(|(key, counter)| (key.clone(), counter.unacknowledged)).collect(),
         }
     }
 
     /// Takes over writes of an earlier period, which may still take effect in this one.
-    pub fn inherit_pending_writes(&mut self, pending: PendingWrites) {
+    pub fn inherit_unresolved_writes(&mut self, pending: UnresolvedWrites) {
         for (pool, key, value) in pending.writes {
             let number = self.next_write_number;
             self.next_write_number = self.next_write_number.wrapping_add(1);
-            if let Some(registers) = self.pool_registers_mut(pool) {
+            if let Some(registers) = self.key_histories_mut(pool) {
                 let delta = registers.entry(key).or_default().record_write_start(
                     number,
                     0,
@@ -482,14 +482,14 @@ mod tests {
             self.read_from_node(true, key, found);
         }
 
-        fn read_from_node(&mut self, leads: bool, key: &str, found: ObservedValue) {
+        fn read_from_node(&mut self, is_leader: bool, key: &str, found: ObservedValue) {
             let op = self.operation_named("get");
             let (began, at_us) = (Micros(self.at), self.at);
             let ended = Micros(self.at + 1);
             let read = ReadContext {
                 op: 1,
                 node: 2,
-                is_leader: leads,
+                is_leader,
                 is_new_leader: false,
                 client: 3,
                 key,
@@ -561,7 +561,7 @@ mod tests {
             (
                 refused,
                 s.classify_final_value("k", ObservedValue::Value(hash_value("one"))),
-                s.history.unstored_keys().len(),
+                s.history.deleted_or_rejected_keys().len(),
             )
         };
         assert_eq!(scenario(false, 18), (1, ReadVerdict::Rejected, 1));
@@ -641,7 +641,7 @@ mod tests {
         s.record_write("delete", "k", "", RequestOutcome::NotFound);
         s.read_from_leader("k", ObservedValue::Absent);
         assert!(s.history.read_counts().next().is_none() && s.history.stored_keys().is_empty());
-        assert_eq!((s.history.values_compared, s.history.unstored_keys().len()), (0, 1));
+        assert_eq!((s.history.values_compared, s.history.deleted_or_rejected_keys().len()), (0, 1));
     }
 
     #[test]
@@ -652,8 +652,8 @@ mod tests {
         second.record_write("set", "k", "new", RequestOutcome::Ok);
         let late = ObservedValue::Value(hash_value("late"));
         assert!(matches!(second.classify_final_value("k", late), ReadVerdict::Foreign(_)));
-        second.history.inherit_pending_writes(first.history.pending_writes());
+        second.history.inherit_unresolved_writes(first.history.unresolved_writes());
         assert_eq!(second.classify_final_value("k", late), ReadVerdict::Allowed);
-        assert!(second.history.pending_writes().writes.is_empty());
+        assert!(second.history.unresolved_writes().writes.is_empty());
     }
 }

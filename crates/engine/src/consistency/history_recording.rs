@@ -1,8 +1,8 @@
 //! Passes the result of a request to the history, for the checks.
 
-use super::history::{ReadContext, WriteInProgress, read_result_from_outcome};
+use super::history::{ReadContext, WriteInProgress, observed_value_from_outcome};
 use crate::environment::{Clock, Transport, TransportResponse};
-use crate::load::request_generator::{GeneratedRequest, pool_for_key_use};
+use crate::load::request_generator::{GeneratedRequest, pool_for_key_selection};
 use crate::run_state::SharedRunState;
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
@@ -22,7 +22,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// value.
     pub(crate) fn must_discover_value_location(&self, op: usize) -> bool {
         let reads = self.protocol.operations().get(op).is_some_and(|operation| {
-            let pool = pool_for_key_use(operation.key).unwrap_or(KeyPool::None);
+            let pool = pool_for_key_selection(operation.key).unwrap_or(KeyPool::None);
             operation.kind == OperationKind::Read && pool != KeyPool::None
         });
         reads
@@ -42,40 +42,40 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn record_in_history(
         &self,
         sample: &RequestSample,
-        chosen: &GeneratedRequest,
+        request: &GeneratedRequest,
         started_write: Option<WriteInProgress>,
         reply: Option<&TransportResponse>,
         (outcome, node): (RequestOutcome, u16),
     ) {
-        let Some(operation) = self.protocol.operations().get(chosen.op) else { return };
+        let Some(operation) = self.protocol.operations().get(request.op) else { return };
         if !self.history.borrow().is_enabled() {
             return;
         }
         let text = reply.and_then(|r| r.text.as_deref()).filter(|_| outcome == RequestOutcome::Ok);
-        let value = text.and_then(|text| self.extract_value(chosen.op, &chosen.key, text));
+        let value = text.and_then(|text| self.extract_value(request.op, &request.key, text));
         let mut history = self.history.borrow_mut();
         if operation.kind == OperationKind::Write && operation.key != KeySelection::Counter {
             match outcome {
                 RequestOutcome::Ok => {
-                    history.value_locations.record_write(&chosen.key, &chosen.value);
+                    history.value_locations.record_write(&request.key, &request.value);
                 }
-                _ => history.value_locations.forget_key(&chosen.key),
+                _ => history.value_locations.forget_key(&request.key),
             }
         }
         // These responses are not real rejections: the write may have happened.
         let is_outcome_unknown = reply.is_some_and(|r| r.too_long || r.status == 408);
         let ended = if is_outcome_unknown { RequestOutcome::Timeout } else { outcome };
-        history.record_write_end(operation, &chosen.key, started_write, ended, node, sample.done);
-        let found = reply.and_then(|_| read_result_from_outcome(outcome, value.as_deref()));
+        history.record_write_end(operation, &request.key, started_write, ended, node, sample.done);
+        let found = reply.and_then(|_| observed_value_from_outcome(outcome, value.as_deref()));
         let start = self.windows.get().start;
-        let leader = self.leadership.borrow().established_leader();
+        let leader = self.leadership.borrow().leader_and_catch_up_deadline();
         let read = ReadContext {
             op: sample.op,
             node,
             is_leader: self.leadership.borrow().current_leader() == Some(node),
             is_new_leader: leader.is_some_and(|(_, established)| sample.issued < established),
             client: sample.client,
-            key: &chosen.key,
+            key: &request.key,
             began: sample.issued,
             ended: sample.done,
             at_us: sample.issued.since(start).0,

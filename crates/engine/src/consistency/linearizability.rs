@@ -130,11 +130,11 @@ pub struct LinearizabilityViolation {
     pub events: Vec<(usize, TimedOperation)>,
 }
 
-/// Finds two values that no order allows. With `resent`, ignores those that are explained if a
-/// browser sent a write twice.
+/// Finds two values that no order allows. With `allow_resends`, ignores those that are explained if
+/// a browser sent a write twice.
 fn find_conflicting_zones<'z>(
     zones: impl Iterator<Item = &'z ValueZone>,
-    resent: bool,
+    allow_resends: bool,
 ) -> Option<[&'z ValueZone; 2]> {
     // A write without a response may never have happened, unless its value was read.
     let mut all: Vec<&ValueZone> =
@@ -145,7 +145,7 @@ fn find_conflicting_zones<'z>(
         forward_zones.retain(|before| before.latest_start() > zone.lower_bound());
         let conflicting = forward_zones.iter().find(|before| {
             let twice = before.may_be_resent_around(zone) || zone.may_be_resent_around(before);
-            before.conflicts_with(zone) && !(resent && twice)
+            before.conflicts_with(zone) && !(allow_resends && twice)
         });
         if let Some(before) = conflicting {
             return Some([before, zone]);
@@ -311,7 +311,7 @@ impl LinearizabilityChecker {
     }
 
     /// The stored contradictions, at most one per key.
-    pub fn contradictions(&self) -> &[LinearizabilityViolation] {
+    pub fn violations(&self) -> &[LinearizabilityViolation] {
         &self.contradictions
     }
 

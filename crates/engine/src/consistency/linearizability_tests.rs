@@ -39,11 +39,11 @@ fn has_valid_order(rest: &[HistoryOp], optional: &[HistoryOp], value: u64) -> bo
         || optional.iter().enumerate().any(|(i, op)| extra(i, op))
 }
 
-/// With `twice`, each write may happen a second time before its end.
-fn is_linearizable_by_brute_force(ops: &[HistoryOp], twice: bool) -> bool {
+/// With `allow_resends`, each write may happen a second time before its end.
+fn is_linearizable_by_brute_force(ops: &[HistoryOp], allow_resends: bool) -> bool {
     let (mut rest, mut optional): (Vec<HistoryOp>, Vec<HistoryOp>) =
         ops.iter().partition(|op| op.ended != u64::MAX || !op.writes);
-    if twice {
+    if allow_resends {
         optional.extend(ops.iter().filter(|op| op.writes));
     }
     rest.sort_by_key(|op| op.began);
@@ -51,12 +51,12 @@ fn is_linearizable_by_brute_force(ops: &[HistoryOp], twice: bool) -> bool {
 }
 
 fn checker_with_history(ops: &[HistoryOp]) -> LinearizabilityChecker {
-    let mut orders = LinearizabilityChecker::default();
+    let mut checker = LinearizabilityChecker::default();
     let event = |op: &HistoryOp| {
         TimedOperation::new(op.writes, 0, 0, 0, Micros(op.began)).with_end(Micros(op.ended))
     };
     for op in ops.iter().filter(|op| op.writes) {
-        orders.record_write_start(
+        checker.record_write_start(
             "k",
             op.value,
             TimedOperation::new(true, 0, 0, 0, Micros(op.began)),
@@ -64,18 +64,18 @@ fn checker_with_history(ops: &[HistoryOp]) -> LinearizabilityChecker {
     }
     for op in ops.iter().filter(|op| op.ended != u64::MAX) {
         if op.writes {
-            orders.record_write_acknowledged("k", op.value, Micros(op.ended));
+            checker.record_write_acknowledged("k", op.value, Micros(op.ended));
         } else {
-            orders.record_read("k", op.value, event(op), ReadGuarantee::Linearizable);
+            checker.record_read("k", op.value, event(op), ReadGuarantee::Linearizable);
         }
     }
-    orders
+    checker
 }
 
 /// The result of the check, without and with writes that a browser sends twice.
 fn linearizable_without_and_with_resends(ops: &[HistoryOp]) -> [bool; 2] {
-    let orders = checker_with_history(ops);
-    let Some(zones) = orders.keys.get("k") else { return [true; 2] };
+    let checker = checker_with_history(ops);
+    let Some(zones) = checker.keys.get("k") else { return [true; 2] };
     [false, true].map(|resent| find_conflicting_zones(zones.values(), resent).is_none())
 }
 
@@ -180,7 +180,7 @@ fn detects_value_that_was_read_and_then_lost() {
     let mut found = checker_with_history(&lost);
     found.check_all_keys(None);
     assert_eq!((found.violating_key_count(), found.checked, found.linearizable_reads), (1, 3, 2));
-    let events = &found.contradictions()[0].events;
+    let events = &found.violations()[0].events;
     let reported: Vec<_> = events.iter().map(|(v, e)| (*v, e.is_write, e.began.0)).collect();
     assert_eq!(reported, [(0, true, 0), (1, true, 20), (1, false, 30), (0, false, 50)]);
     // Without the last read, there is no contradiction.

@@ -9,7 +9,7 @@ use std::pin::pin;
 use futures_util::future::{Either, join_all, select};
 use futures_util::stream::{self, StreamExt};
 
-use super::history::{CounterHistory, read_result_from_outcome};
+use super::history::{CounterHistory, observed_value_from_outcome};
 use super::register::{ObservedValue, ReadVerdict};
 use super::results::{ConsistencyFinding, ReadBackResult};
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
@@ -171,7 +171,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             Err(reason) => reason,
         };
-        Some(progress.into_read_back(&items, end))
+        Some(progress.into_result(&items, end))
     }
 
     /// Reads all items, and then again those that were wrong or unreadable. Returns why any items
@@ -269,8 +269,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .incremented_counters()
             .into_iter()
             .map(|(key, c)| ReadBackItem::Counter(key, c));
-        let unstored =
-            history.unstored_keys().into_iter().map(|(p, key)| ReadBackItem::Unstored(p, key));
+        let unstored = history
+            .deleted_or_rejected_keys()
+            .into_iter()
+            .map(|(p, key)| ReadBackItem::Unstored(p, key));
         let mut items: Vec<ReadBackItem> = keys.chain(counters).chain(unstored).collect();
         items.retain(|item| {
             let reason = match item {
@@ -462,7 +464,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut history = self.history.borrow_mut();
         let acknowledged = match violation {
             ViolationKind::Refused => None,
-            _ => history.last_acknowledged(pool, key),
+            _ => history.last_acknowledged_write(pool, key),
         };
         history.findings.add_finding(ConsistencyFinding {
             violation,
@@ -507,7 +509,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let outcome = reply.outcome(&self.protocol, op);
             let text = reply.text.as_deref().filter(|_| outcome == RequestOutcome::Ok);
             let value = text.and_then(|text| self.extract_value(op, key, text));
-            if let Some(found) = read_result_from_outcome(outcome, value.as_deref()) {
+            if let Some(found) = observed_value_from_outcome(outcome, value.as_deref()) {
                 return Ok((found, value));
             }
         }
@@ -524,7 +526,7 @@ struct ReadRoundCounts {
 
 impl ReadBackProgress {
     /// The final result, in which unfinished items are unchecked. `end` is why the check has ended.
-    fn into_read_back(mut self, items: &[ReadBackItem], end: UncheckedReason) -> ReadBackResult {
+    fn into_result(mut self, items: &[ReadBackItem], end: UncheckedReason) -> ReadBackResult {
         for (item, state) in items.iter().zip(&self.states) {
             let reason = match state {
                 ReadBackItemState::Done => continue,
@@ -534,7 +536,7 @@ impl ReadBackProgress {
             };
             let mut unchecked = UncheckedCount::new(reason, 1);
             if let (UncheckedReason::Unreadable, Some(error)) = (reason, &self.last_error) {
-                unchecked.why = format!("{}, last with “{error}”", unchecked.why);
+                unchecked.description = format!("{}, last with “{error}”", unchecked.description);
             }
             self.result.add_unchecked(item, unchecked);
         }

@@ -109,17 +109,17 @@ impl KeyWriteHistory {
     }
 
     /// Records that a write was acknowledged.
-    pub fn record_acknowledged(&mut self, number: u32, node: u16, at: Micros) {
+    pub fn record_acknowledged(&mut self, write_number: u32, node: u16, at: Micros) {
         // Search from the end, because a write that ends has usually begun recently.
-        if let Some(write) = self.writes.iter_mut().rev().find(|w| w.number == number) {
+        if let Some(write) = self.writes.iter_mut().rev().find(|w| w.number == write_number) {
             (write.node, write.ended) = (node, at);
             self.was_stored |= write.value.is_some();
         }
     }
 
     /// Removes a write that certainly did not happen. Returns how many writes were removed.
-    pub fn record_rejected(&mut self, number: u32) -> usize {
-        let index = self.writes.iter().rposition(|w| w.number == number);
+    pub fn remove_rejected_write(&mut self, write_number: u32) -> usize {
+        let index = self.writes.iter().rposition(|w| w.number == write_number);
         let Some(write) = index.map(|index| self.writes.remove(index)) else { return 0 };
         if let Some(value) = write.value {
             self.rejected_values.push_back(value);
@@ -142,7 +142,7 @@ impl KeyWriteHistory {
     }
 
     /// The write that began last among those that were acknowledged before `before`.
-    pub fn last_acknowledged(&self, before: Micros) -> Option<WriteAcknowledgement> {
+    pub fn last_acknowledged_write(&self, before: Micros) -> Option<WriteAcknowledgement> {
         let write = self.writes.iter().filter(|w| w.ended < before).max_by_key(|w| w.begun)?;
         Some(WriteAcknowledgement { op: write.op, node: write.node, at: write.ended })
     }
@@ -309,7 +309,7 @@ mod tests {
         let mut r = history_with_writes(&[(Some(1), 10, None)]);
         assert!(!r.has_acknowledged_write());
         assert_eq!(r.classify_read(ObservedValue::Value(9), Micros(50)), ReadVerdict::Allowed);
-        assert_eq!((r.record_rejected(0), r.record_rejected(0)), (1, 0));
+        assert_eq!((r.remove_rejected_write(0), r.remove_rejected_write(0)), (1, 0));
         let deleted = history_with_writes(&[(None, 1, Some(2))]);
         assert_eq!(deleted.classify_read(VALUE_B, Micros(9)), ReadVerdict::Foreign(Micros(7)));
     }
@@ -318,7 +318,7 @@ mod tests {
     fn bounds_unacknowledged_writes_and_detects_rejected_values() {
         let mut r = history_with_writes(&[(Some(1), 1, Some(2))]);
         r.record_write_start(9, 0, Some(2), Micros(3));
-        r.record_rejected(9);
+        r.remove_rejected_write(9);
         assert_eq!(r.classify_read(VALUE_B, Micros(50)), ReadVerdict::Rejected);
         for i in 10..5_000 {
             r.record_write_start(i, 0, Some(i.into()), Micros(i.into()));

@@ -13,7 +13,7 @@ const MAX_SEARCH_ATTEMPTS: u32 = 500;
 
 /// The locations that were found, and the values to search for.
 #[derive(Debug, Default)]
-pub struct ValueLocator {
+pub struct ResponseValueLocator {
     /// Key and value of recent acknowledged writes.
     written: HashMap<String, String>,
     bytes: usize,
@@ -21,7 +21,7 @@ pub struct ValueLocator {
     locations: BTreeMap<usize, Result<ValueExtractor, u32>>,
 }
 
-impl ValueLocator {
+impl ResponseValueLocator {
     /// Records an acknowledged write.
     pub fn record_write(&mut self, key: &str, value: &str) {
         self.forget_key(key);
@@ -77,7 +77,7 @@ mod tests {
 
     #[test]
     fn locates_value_by_searching_for_last_write() {
-        let mut locator = ValueLocator::default();
+        let mut locator = ResponseValueLocator::default();
         let response = |value: &str| format!(r#"{{"meta":{{"n":1}},"data":{{"v":"{value}"}}}}"#);
         assert_eq!(locator.extract_value(3, "k", &response("one")), None);
         locator.record_write("k", "one");
@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn search_attempts_and_memory_are_bounded() {
-        let mut locator = ValueLocator::default();
+        let mut locator = ResponseValueLocator::default();
         locator.record_write("k", "one");
         (0..MAX_SEARCH_ATTEMPTS)
             .for_each(|_| assert_eq!(locator.extract_value(0, "k", "nothing"), None));

@@ -24,7 +24,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         chosen.op = op;
         let mut generator = RequestGenerator::new(&self.plan, 0, &self.run_id);
         generator.fill_key_and_value(operations, &self.topic, self.clock.now(), &mut chosen);
-        let request = self.protocol.build_request(op, &chosen.as_choice());
+        let request = self.protocol.build_request(op, &chosen.as_operation_args());
         let call = TransportRequest {
             address,
             base: &base,

@@ -69,7 +69,8 @@ pub enum FindingSeverity {
 pub struct ConnectionFinding {
     pub grade: FindingSeverity,
     /// What was found: `reachable`, `CORS` …
-    pub what: String,
+    #[serde(rename = "what")]
+    pub subject: String,
     /// What it means and what to change. Empty if there is no problem.
     pub advice: String,
 }
@@ -88,7 +89,7 @@ impl AddressProbeResult {
     pub fn findings(&self) -> Vec<ConnectionFinding> {
         let finding = |grade, label: &str, advice: String| ConnectionFinding {
             grade,
-            what: label.into(),
+            subject: label.into(),
             advice,
         };
         if !self.readable {
@@ -213,14 +214,14 @@ impl AddressProbeResult {
     }
 
     /// Advice for an address that redirects.
-    fn redirect_advice(&self, to: &str) -> String {
-        match BaseUrl::from_response_url(to, &self.path) {
+    fn redirect_advice(&self, redirect_url: &str) -> String {
+        match BaseUrl::from_response_url(redirect_url, &self.path) {
             Ok(Some(base)) => format!(
                 "It redirects to {base}: write that for this node. A redirect costs time, and \
                  only the other address is checked here."
             ),
             _ => format!(
-                "It redirects to {to}, which is no node's status: check the address; is a login \
+                "It redirects to {redirect_url}, which is no node's status: check the address; is a login \
                  or a proxy in front of the node?"
             ),
         }
@@ -383,7 +384,7 @@ mod tests {
                 waited_us: Some(4_500_000),
                 ..healthy_probe_result()
             };
-            facts.findings().pop().map(|f| (f.grade, f.what, f.advice)).unwrap()
+            facts.findings().pop().map(|f| (f.grade, f.subject, f.advice)).unwrap()
         };
         let (grade, label, advice) = slow(false, false);
         assert_eq!((grade, label.as_str()), (FindingSeverity::Bad, "not reachable"));

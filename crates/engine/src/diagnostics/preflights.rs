@@ -165,27 +165,27 @@ type ScheduledRequest = Reverse<(Micros, u32)>;
 /// themselves needs no preflights.
 pub fn forecast_preflights(
     plan: &Plan,
-    has_key: bool,
+    has_api_key: bool,
     assumptions: ForecastAssumptions,
 ) -> Vec<OperationPreflights> {
     let protocol = &*plan.cluster.protocol;
     // Both the key and `traceparent` are headers that a simple request can't have.
-    let has_key = has_key || plan.cluster.traceparent;
-    if plan.cluster.sim.is_some() || !mix_needs_preflight(protocol, plan, has_key) {
+    let has_api_key = has_api_key || plan.cluster.traceparent;
+    if plan.cluster.sim.is_some() || !mix_needs_preflight(protocol, plan, has_api_key) {
         return Vec::new();
     }
-    let mut simulation = PreflightSimulation::new(plan, protocol, has_key, assumptions);
+    let mut simulation = PreflightSimulation::new(plan, protocol, has_api_key, assumptions);
     simulation.simulate_requests();
     simulation.results.retain(|op| op.preflights > 0);
     simulation.results
 }
 
 /// Whether any operation of the mix needs a preflight.
-fn mix_needs_preflight(protocol: &Protocol, plan: &Plan, has_key: bool) -> bool {
+fn mix_needs_preflight(protocol: &Protocol, plan: &Plan, has_api_key: bool) -> bool {
     let needs = |op| {
         let request =
             protocol.build_request(op, &OperationArgs { key: "a", value: "\"v\"", version: "0" });
-        has_key || !request.is_cors_simple()
+        has_api_key || !request.is_cors_simple()
     };
     plan.mix.iter().enumerate().any(|(op, (_, weight))| *weight > 0 && needs(op))
 }
@@ -209,13 +209,13 @@ impl<'a> PreflightSimulation<'a> {
     fn new(
         plan: &'a Plan,
         protocol: &'a Protocol,
-        has_key: bool,
+        has_api_key: bool,
         assumptions: ForecastAssumptions,
     ) -> PreflightSimulation<'a> {
         let mut addresses = Vec::new();
         let mut count = 0;
         for node in &plan.cluster.nodes {
-            let url_count = node.address_urls().count();
+            let url_count = node.request_target_urls().count();
             addresses.push((count..count + url_count).collect());
             count += url_count;
         }
@@ -237,7 +237,7 @@ impl<'a> PreflightSimulation<'a> {
         PreflightSimulation {
             plan,
             protocol,
-            has_key,
+            has_key: has_api_key,
             assumed: assumptions,
             cache: PreflightCache::new(assumptions.limits),
             connections: vec![
@@ -295,7 +295,7 @@ impl<'a> PreflightSimulation<'a> {
             if writes && first != 0 {
                 done = self.simulate_hop(0, client, &chosen, done, in_window);
             }
-            chooser.record_success(operations, &chosen, None);
+            chooser.remember_key_after_success(operations, &chosen, None);
             let next = gap.map_or_else(|| done + chooser.next_think_time(), |gap| due + gap);
             queue.push(Reverse((next, client)));
         }
@@ -322,7 +322,7 @@ impl<'a> PreflightSimulation<'a> {
         let sent = due.max(*connection);
         let done = sent + self.assumed.response_time;
         *connection = done;
-        let choice = chosen.as_choice();
+        let choice = chosen.as_operation_args();
         let request = self.protocol.build_request(chosen.op, &choice);
         let url = format!("{address}{}", request.path);
         let fragments = self.fragments.entry(url.clone()).or_default();
@@ -350,17 +350,18 @@ mod tests {
         let chrome = "Mozilla/5.0 (X11) AppleWebKit/537.36 Chrome/148.0.0.0 Safari/537.36";
         let safari = "Mozilla/5.0 (Macintosh) AppleWebKit/605.1.15 Version/26.0 Safari/605.1.15";
         assert_eq!(PreflightCacheLimits::from_user_agent(chrome), PreflightCacheLimits::CHROMIUM);
-        let asked = |browser: &str, urls: u64| {
+        let count_preflights = |browser: &str, urls: u64| {
             let mut cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(browser));
-            let ask = |i: u64| {
+            let needs_preflight = |i: u64| {
                 cache.needs_preflight(&format!("/{}", i % urls), Micros(i), MAX_PREFLIGHT_AGE)
             };
-            (0..10 * urls).map(ask).filter(|asked| *asked).count() as u64
+            (0..10 * urls).map(needs_preflight).filter(|count_preflights| *count_preflights).count()
+                as u64
         };
         let firefox = "Mozilla/5.0 (X11; rv:145.0) Gecko/20100101 Firefox/145.0";
-        assert_eq!(asked(firefox, 100), 100);
-        assert!(asked(firefox, 300) > 5 * 300);
-        assert_eq!((asked(chrome, 300), asked(safari, 3_000)), (300, 3_000));
+        assert_eq!(count_preflights(firefox, 100), 100);
+        assert!(count_preflights(firefox, 300) > 5 * 300);
+        assert_eq!((count_preflights(chrome, 300), count_preflights(safari, 3_000)), (300, 3_000));
         let mut cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(safari));
         let at = |minutes: u64| Micros(minutes * 60_000_000);
         assert!(

@@ -20,7 +20,7 @@ const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 
 /// One trial request and its response.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TrialStep {
+pub struct TrialRequestResult {
     pub op: String,
     /// Method and address.
     pub request: String,
@@ -29,7 +29,8 @@ pub struct TrialStep {
     /// HTTP status, or 0 without a response.
     pub status: u16,
     /// The beginning of the response's text.
-    pub answer: String,
+    #[serde(rename = "answer")]
+    pub response: String,
     /// How long it took, µs.
     pub took_us: u64,
     /// The outcome: `ok`, `not found`, …
@@ -51,11 +52,11 @@ pub struct TrialStep {
 /// reports that it leads, or else to the first one.
 pub async fn send_trial_requests<T: Transport, C: Clock>(
     plan: &Plan,
-    has_key: bool,
+    has_api_key: bool,
     transport: &T,
     clock: &C,
     run_id: &str,
-) -> Vec<TrialStep> {
+) -> Vec<TrialRequestResult> {
     let protocol = &*plan.cluster.protocol;
     let operations = protocol.operations();
     let topology = ClusterTopology::new(&plan.cluster);
@@ -71,16 +72,16 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
         generator.fill_key_and_value(operations, &topic, clock.now(), &mut chosen);
-        let request = protocol.build_request(op, &chosen.as_choice());
-        let mut step = TrialStep {
+        let request = protocol.build_request(op, &chosen.as_operation_args());
+        let mut step = TrialRequestResult {
             op: operation.name.clone(),
             request: format!("{} {base}{}", request.method.name(), request.path),
             body: text_excerpt(&request.body),
-            preflight_reasons: preflight_reasons(&request, has_key, protocol.auth_header(""))
+            preflight_reasons: preflight_reasons(&request, has_api_key, protocol.auth_header(""))
                 .into_iter()
                 .chain(plan.cluster.traceparent.then(|| "the header traceparent".to_string()))
                 .collect(),
-            ..TrialStep::default()
+            ..TrialRequestResult::default()
         };
         let sent = clock.now();
         let call = TransportRequest {
@@ -102,12 +103,12 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
                 let text = reply.text.as_deref();
                 let outcome = reply.outcome(protocol, op);
                 step.status = reply.status;
-                step.answer = text_excerpt(text.unwrap_or_default());
+                step.response = text_excerpt(text.unwrap_or_default());
                 if outcome == RequestOutcome::Ok {
                     step.value =
                         text.and_then(|t| protocol.extract_value(op, t)).map(|v| text_excerpt(&v));
                     step.version = protocol.extract_version(op, text);
-                    generator.record_success(operations, &chosen, step.version.clone());
+                    generator.remember_key_after_success(operations, &chosen, step.version.clone());
                 }
                 outcome
             }
@@ -166,7 +167,7 @@ fn text_excerpt(text: &str) -> String {
 /// The parts of a request that make a browser send a preflight (Fetch standard).
 fn preflight_reasons(
     request: &ProtocolRequest,
-    has_key: bool,
+    has_api_key: bool,
     auth: Option<(&str, String)>,
 ) -> Vec<String> {
     let mut list = Vec::new();
@@ -178,7 +179,7 @@ fn preflight_reasons(
         let headers = request.headers.list.iter();
         list.extend(headers.map(|(name, value)| format!("the header {name}: {value}")));
     }
-    if let (true, Some((name, _))) = (has_key, auth) {
+    if let (true, Some((name, _))) = (has_api_key, auth) {
         list.push(format!("the header {name}"));
     }
     list
@@ -210,7 +211,7 @@ mod tests {
     #[test]
     fn lists_the_reasons_for_a_preflight() {
         let couch = fwit_plan::protocol::built_in_protocol("couchdb").unwrap();
-        let request = couch.build_request(0, &GeneratedRequest::default().as_choice());
+        let request = couch.build_request(0, &GeneratedRequest::default().as_operation_args());
         let list = preflight_reasons(&request, true, couch.auth_header("a:b"));
         let expected = [
             "the method PUT",

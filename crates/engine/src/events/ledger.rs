@@ -7,7 +7,7 @@ use hdrhistogram::Histogram;
 
 use super::excused_times::ExcusedTimeRanges;
 use fwit_quantities::units::Micros;
-use fwit_stats::histogram::{MAX_LATENCY_US, new_histogram};
+use fwit_stats::histogram::{MAX_LATENCY_US, new_latency_histogram};
 
 /// Maximum number of stored interruptions per stream.
 const MAX_STORED_INTERRUPTIONS: usize = 10_000;
@@ -16,8 +16,8 @@ const SUBSCRIBE_GRACE: Micros = Micros(1_000_000);
 
 /// All events of a run.
 #[derive(Debug)]
-pub struct EventLedger {
-    publishers: Vec<PublisherState>,
+pub struct EventDeliveryLedger {
+    publishers: Vec<PublishedEvents>,
     subscribers: Vec<SubscriberState>,
     delivery_latency: Histogram<u64>,
     /// How long an event may take to arrive.
@@ -27,14 +27,14 @@ pub struct EventLedger {
 /// The events of one publisher. Those that all subscribers have received are only counted, which
 /// limits the memory.
 #[derive(Clone, Debug, Default)]
-struct PublisherState {
+struct PublishedEvents {
     /// How many events, from the first on, were acknowledged and received by all subscribers.
     settled: u64,
     /// The state of the later events, by sequence number.
     pending: VecDeque<PublishStatus>,
 }
 
-impl PublisherState {
+impl PublishedEvents {
     fn published_count(&self) -> u64 {
         self.settled + self.pending.len() as u64
     }
@@ -95,10 +95,10 @@ pub struct DeliveryCounts {
     pub overdue: u64,
 }
 
-impl EventLedger {
+impl EventDeliveryLedger {
     /// An empty ledger for these numbers of publishers and subscribers. An event may take `timeout`
     /// to arrive.
-    pub fn new(publishers: u32, subscribers: u32, timeout: Micros) -> EventLedger {
+    pub fn new(publishers: u32, subscribers: u32, timeout: Micros) -> EventDeliveryLedger {
         let subscriber = SubscriberState {
             first_opened_at: None,
             seen: vec![ReceivedEvents::default(); publishers as usize],
@@ -110,10 +110,10 @@ impl EventLedger {
             unconfirmed_since: None,
             subscribed_at: None,
         };
-        EventLedger {
-            publishers: vec![PublisherState::default(); publishers as usize],
+        EventDeliveryLedger {
+            publishers: vec![PublishedEvents::default(); publishers as usize],
             subscribers: vec![subscriber; subscribers as usize],
-            delivery_latency: new_histogram(),
+            delivery_latency: new_latency_histogram(),
             timeout,
         }
     }
@@ -159,11 +159,12 @@ impl EventLedger {
     }
 
     /// Records that a subscriber's stream is open. If it was interrupted, the interruption ended at
-    /// `up`. `resumes`: the stream continues at the position of the last event that was received.
+    /// `reconnected_at`. `resumes`: the stream continues at the position of the last event that was
+    /// received.
     pub fn record_stream_opened(
         &mut self,
         subscriber: usize,
-        up: Micros,
+        reconnected_at: Micros,
         now: Micros,
         resumes: bool,
     ) {
@@ -179,7 +180,7 @@ impl EventLedger {
             if let Some(from) = s.interrupted_since.take()
                 && s.interruptions.len() < MAX_STORED_INTERRUPTIONS
             {
-                s.interruptions.push((from, up.max(from)));
+                s.interruptions.push((from, reconnected_at.max(from)));
             }
         }
     }
@@ -217,7 +218,7 @@ impl EventLedger {
         now: Micros,
     ) -> bool {
         let published =
-            self.publishers.get(publisher as usize).map_or(0, PublisherState::published_count);
+            self.publishers.get(publisher as usize).map_or(0, PublishedEvents::published_count);
         let seen =
             self.subscribers.get_mut(subscriber).and_then(|s| s.seen.get_mut(publisher as usize));
         // An event that this run did not publish is ignored, and must not use memory.
@@ -294,7 +295,7 @@ impl EventLedger {
     /// The number of acknowledged events.
     pub fn total_acknowledged(&self) -> u64 {
         let acknowledged = |p: &&PublishStatus| matches!(p, PublishStatus::Acknowledged(_));
-        let count_acknowledged = |publisher: &PublisherState| {
+        let count_acknowledged = |publisher: &PublishedEvents| {
             publisher.settled + publisher.pending.iter().filter(acknowledged).count() as u64
         };
         self.publishers.iter().map(count_acknowledged).sum()
@@ -385,7 +386,7 @@ mod tests {
 
     #[test]
     fn fully_delivered_events_are_pruned() {
-        let mut l = EventLedger::new(1, 2, TIMEOUT);
+        let mut l = EventDeliveryLedger::new(1, 2, TIMEOUT);
         (0..2).for_each(|s| l.record_stream_opened(s, Micros(0), Micros(0), false));
         for seq in 1..=1_000 {
             l.record_published(0, seq);
@@ -409,8 +410,8 @@ mod tests {
         );
     }
 
-    fn ledger_with_four_events() -> EventLedger {
-        let mut l = EventLedger::new(2, 1, TIMEOUT);
+    fn ledger_with_four_events() -> EventDeliveryLedger {
+        let mut l = EventDeliveryLedger::new(2, 1, TIMEOUT);
         l.record_stream_opened(0, Micros(100), Micros(100), false);
         for seq in 1..=4 {
             l.record_published(0, seq);
@@ -487,9 +488,9 @@ mod tests {
     /// `lost` and after it. `script` runs at the start of each second. Returns the overdue events.
     fn count_overdue_events(
         lost: std::ops::Range<u64>,
-        script: impl Fn(&mut EventLedger, u64, Micros),
+        script: impl Fn(&mut EventDeliveryLedger, u64, Micros),
     ) -> u64 {
-        let mut l = EventLedger::new(1, 1, TIMEOUT);
+        let mut l = EventDeliveryLedger::new(1, 1, TIMEOUT);
         l.record_stream_opened(0, Micros::ZERO, Micros::ZERO, false);
         for second in 1..=30 {
             let at = Micros(second * 1_000_000);
@@ -507,7 +508,7 @@ mod tests {
     #[test]
     fn only_events_lost_while_connected_are_overdue() {
         let gap = |resumes: bool| {
-            move |l: &mut EventLedger, second: u64, at: Micros| match second {
+            move |l: &mut EventDeliveryLedger, second: u64, at: Micros| match second {
                 12 => l.record_stream_error(0, "gone".into(), at),
                 15 => l.record_stream_opened(0, at, at, resumes),
                 _ => {}
@@ -521,14 +522,14 @@ mod tests {
         assert_eq!(count_overdue_events(10..15, gap(false)), 0, "around a disconnect");
         assert_eq!(count_overdue_events(5..15, gap(false)), 2, "long before the disconnect");
         assert_eq!(count_overdue_events(10..15, gap(true)), 5, "it has resumed");
-        let gone = |l: &mut EventLedger, second, at| {
+        let gone = |l: &mut EventDeliveryLedger, second, at| {
             gap(true)(l, second, at);
             if second == 16 {
                 l.record_stream_error(0, "the position is too old".into(), at);
             }
         };
         assert_eq!(count_overdue_events(10..31, gone), 0, "resuming has failed");
-        let paused = |l: &mut EventLedger, second, at| {
+        let paused = |l: &mut EventDeliveryLedger, second, at| {
             if second == 20 {
                 l.excuse_losses(0, Micros(12_000_000), at);
             }

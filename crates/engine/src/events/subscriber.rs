@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::environment::{Clock, EventStream, StreamItem, Transport};
+use crate::environment::{Clock, EventStream, EventStreamItem, Transport};
 use crate::load::error_message::extract_stream_error;
 use crate::run_state::SharedRunState;
 use fwit_plan::protocol::{EventStreamKind, StreamPosition};
@@ -130,7 +130,7 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
         let resumes = self.position.is_some();
         loop {
             match events.next().await {
-                Ok(StreamItem::Open) => {
+                Ok(EventStreamItem::Open) => {
                     let now = shared.clock.now();
                     // A poll listens from the time at which it was sent, because its response only
                     // comes with new events.
@@ -142,17 +142,19 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                         resumes,
                     );
                 }
-                Ok(StreamItem::Message(text, at)) => {
+                Ok(EventStreamItem::Message(text, at)) => {
                     let position =
                         shared.protocol.next_resume_position(self.position.clone(), &text);
                     self.update_position(position);
                     self.handle_message(&text, at);
                 }
-                Ok(StreamItem::Position(text)) if shared.protocol.has_out_of_band_position() => {
+                Ok(EventStreamItem::Position(text))
+                    if shared.protocol.has_out_of_band_position() =>
+                {
                     self.update_position(StreamPosition::new(&text).or(self.position.clone()));
                 }
-                Ok(StreamItem::Position(_)) => {}
-                Ok(StreamItem::PollCompleted) => {
+                Ok(EventStreamItem::Position(_)) => {}
+                Ok(EventStreamItem::PollCompleted) => {
                     if self.position.is_none() {
                         // The next poll can't ask for the events since this one.
                         let now = shared.clock.now();

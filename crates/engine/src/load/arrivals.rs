@@ -53,7 +53,7 @@ impl Iterator for ArrivalSchedule {
         let at = if self.stages.is_empty() {
             self.elapsed_s
         } else {
-            stages::arrival_time_s(&self.stages, self.elapsed_s)?
+            stages::nth_arrival_time_s(&self.stages, self.elapsed_s)?
         };
         Some(Micros::from_secs(at))
     }

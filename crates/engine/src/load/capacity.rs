@@ -150,7 +150,7 @@ impl CapacitySearch {
     /// Length of the measured part of a step at this rate, s.
     fn step_duration_s(&self, rate: f64) -> u64 {
         let preferred_s = match self.limit.metric {
-            _ if self.state.borrow().0.is_bracketing() => COARSE_STEP_S,
+            _ if self.state.borrow().0.is_still_bracketing() => COARSE_STEP_S,
             ThresholdMetric::Latency(..) => (STEP_TO_LIMIT_RATIO * self.limit.limit / 1e6)
                 .clamp(STEP_BOUNDS_S[0], STEP_BOUNDS_S[1]),
             _ => STEP_BOUNDS_S[0],
@@ -173,7 +173,7 @@ impl CapacitySearch {
             steps: steps.iter().map(|j| j.step).collect(),
             ..CapacityResult::default()
         };
-        let passed = |j: &&StepMeasurements| search.is_within_limit(&to_search_step(j));
+        let passed = |j: &&StepMeasurements| search.is_within_limit(&to_rate_step_result(j));
         let max_passed_rate =
             steps.iter().filter(passed).map(|j| j.step.rate_per_s).reduce(f64::max);
         let step_s = self.step_duration_s(max_passed_rate.unwrap_or(self.max_rate)) as f64;
@@ -196,7 +196,8 @@ impl CapacitySearch {
         };
         let CapacityInterval { mut low, mut best, high } = estimate;
         // After a few steps, the fitted curve can be above the highest measured rate of responses.
-        if let Some(max_success_rate) = steps.iter().map(|j| j.step.answers_per_s).reduce(f64::max)
+        if let Some(max_success_rate) =
+            steps.iter().map(|j| j.step.successes_per_s).reduce(f64::max)
         {
             (low, best) = (low.min(max_success_rate), best.min(max_success_rate));
         }
@@ -213,7 +214,7 @@ impl CapacitySearch {
     }
 }
 
-fn to_search_step(measured: &StepMeasurements) -> RateStepResult {
+fn to_rate_step_result(measured: &StepMeasurements) -> RateStepResult {
     let CapacityStep { from_s, to_s, rate_per_s, late, .. } = measured.step;
     RateStepResult {
         rate: rate_per_s,

@@ -7,7 +7,9 @@ use std::rc::Rc;
 
 use futures_util::future::{Either, select};
 
-use super::error_message::{failure_message, replace_key_with_placeholder, wrong_response_message};
+use super::error_message::{
+    failure_message, protocol_mismatch_message, replace_key_with_placeholder,
+};
 use super::guards::{ActiveClientGuard, WaitingClientGuard};
 use super::permits::ConnectionPermit;
 use super::request_generator::{GeneratedRequest, RequestGenerator};
@@ -22,9 +24,9 @@ use crate::run_state::SharedRunState;
 use crate::run_windows::RunWindows;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest};
-use fwit_quantities::sample::{BodyBytes, RequestOutcome, RequestSample};
+use fwit_quantities::sample::{BodyByteCounts, RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
-use fwit_stats::error_groups::ErrorKey;
+use fwit_stats::error_groups::ErrorGroupKey;
 use fwit_stats::random::RandomStream;
 
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
@@ -91,7 +93,11 @@ impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
         (self.sample.issued, self.sample.sent, self.current_node) =
             (now, now, Some(self.sample.first_node));
         self.issued = true;
-        shared.recorder.borrow_mut().record_issued(self.sample.op, self.sample.first_node, now);
+        shared.recorder.borrow_mut().record_request_issued(
+            self.sample.op,
+            self.sample.first_node,
+            now,
+        );
     }
 
     /// Records that its next hop is being sent. `redirect` is the time of the previous hop and of
@@ -116,7 +122,7 @@ impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
             TimingAvailability::Absent => (None, None),
         };
         let mut recorder = self.client.shared.recorder.borrow_mut();
-        recorder.record_system_exit(self.sample.done);
+        recorder.record_request_departure(self.sample.done);
         recorder.record_ended(self.sample, self.current_node, known, pending_ticket);
     }
 
@@ -125,7 +131,7 @@ impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
         self.is_pending = false;
         self.sample.done = self.client.shared.clock.now();
         let mut recorder = self.client.shared.recorder.borrow_mut();
-        recorder.record_system_exit(self.sample.done);
+        recorder.record_request_departure(self.sample.done);
         recorder.record_never_issued(&self.sample);
     }
 }
@@ -269,7 +275,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         self.update_sticky_node();
         let operations = shared.protocol.operations();
         let op = self.generator.borrow_mut().pick_operation(operations);
-        shared.recorder.borrow_mut().record_system_entry(due, shared.clock.now());
+        shared.recorder.borrow_mut().record_request_arrival(due, shared.clock.now());
         let mut pending = PendingRequest {
             client: self,
             sample: RequestSample {
@@ -284,7 +290,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
                 redirect: Micros::ZERO,
                 done: due,
                 outcome: RequestOutcome::Aborted,
-                bytes: BodyBytes::default(),
+                bytes: BodyByteCounts::default(),
             },
             current_node: None,
             issued: false,
@@ -294,7 +300,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         // for it too.
         if let Some(lost_at) = self.leader_lost_at.get() {
             let search_start = shared.clock.now();
-            self.find_lost_leader(lost_at).await;
+            self.rediscover_leader(lost_at).await;
             pending.sample.redirect = shared.clock.now().since(search_start);
         }
         let mut node = self.target_node();
@@ -309,7 +315,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             shared.clock.now(),
             &mut chosen,
         );
-        let request = shared.protocol.build_request(chosen.op, &chosen.as_choice());
+        let request = shared.protocol.build_request(chosen.op, &chosen.as_operation_args());
         pending.record_issued();
         let issued = pending.sample.issued;
         let (operation, key) = (&operations[chosen.op], &chosen.key);
@@ -429,19 +435,19 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
     /// the target can't be found.
     fn unknown_redirect_message(
         &self,
-        name: &str,
+        node_name: &str,
         reply: &Result<Option<TransportResponse>, TransportError>,
         suffix: &str,
     ) -> String {
         let Ok(Some(TransportResponse { leader: Some(to), .. })) = reply else {
-            return format!("{name} redirects to where this browser can't see{suffix}");
+            return format!("{node_name} redirects to where this browser can't see{suffix}");
         };
         let base = BaseUrl::parse(to);
         if base.is_ok_and(|base| self.shared.trust.borrow().is_allowed(&base)) {
-            return format!("{name} redirects to {to}{suffix}");
+            return format!("{node_name} redirects to {to}{suffix}");
         }
         format!(
-            "{name} redirects to {to}, which the plan does not name: add the node, or trust its \
+            "{node_name} redirects to {to}, which the plan does not name: add the node, or trust its \
              origin (--trust)"
         )
     }
@@ -529,7 +535,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         };
         let reason = match reply {
             Ok(Some(reply)) if outcome == RequestOutcome::WrongAnswer => {
-                Some(wrong_response_message(reply))
+                Some(protocol_mismatch_message(reply))
             }
             _ => None,
         };
@@ -572,7 +578,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             let status = response.map_or(0, |reply| reply.status);
             let message =
                 hop_result.error_message.clone().unwrap_or_else(|| failure_message(reply));
-            let key = ErrorKey {
+            let key = ErrorGroupKey {
                 outcome,
                 op: chosen.op as u8,
                 node: pending.sample.first_node,
@@ -581,7 +587,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             shared.record_error(key, self.number, status, pending.sample.issued);
         }
         if outcome == RequestOutcome::Aborted {
-            shared.record_resource_error(failure_message(reply), pending.sample.issued);
+            shared.record_local_resource_error(failure_message(reply), pending.sample.issued);
         }
         if outcome == RequestOutcome::Ok {
             let operations = shared.protocol.operations();
@@ -593,7 +599,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             let version = shared
                 .protocol
                 .extract_version(chosen.op, response.and_then(|reply| reply.text.as_deref()));
-            self.generator.borrow_mut().record_success(operations, chosen, version);
+            self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
             if let Some(seq) = chosen.event {
                 shared.ledger.borrow_mut().record_acknowledged(
                     self.number,
@@ -603,7 +609,9 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
             }
         }
         if outcome == RequestOutcome::Conflict {
-            self.generator.borrow_mut().record_conflict(shared.protocol.operations(), chosen);
+            self.generator
+                .borrow_mut()
+                .forget_version_after_conflict(shared.protocol.operations(), chosen);
         }
         if let Ok(Some(TransportResponse { retry_after: Some(pause), .. })) = reply {
             let now = shared.clock.now();
@@ -645,9 +653,9 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
     }
 
     /// After a failure, a leader-sticky client looks for the leader before it continues.
-    async fn find_lost_leader(&self, since: Micros) {
+    async fn rediscover_leader(&self, leader_lost_at: Micros) {
         let shared = &*self.shared;
-        if let Some(leader) = shared.find_leader(since).await {
+        if let Some(leader) = shared.find_leader(leader_lost_at).await {
             self.sticky_node.set(Some(leader));
             self.leader_lost_at.set(None);
         } else {

@@ -41,7 +41,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Executes the user's actions as they arrive. Returns when the channel is closed and all
     /// actions are done.
-    pub async fn handle_controls(&self, mut controls: Receiver<RunControl>) {
+    pub async fn execute_user_actions(&self, mut controls: Receiver<RunControl>) {
         let mut actions = FuturesUnordered::new();
         let mut open = true;
         while open || !actions.is_empty() {
@@ -70,7 +70,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                         self.plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
                     match chaos::parse_chaos_action(&text, &self.protocol, &names) {
                         Ok(action) => actions.push(async move {
-                            self.execute_action(&text, &action, &mut self.manual_fault_rng()).await;
+                            self.execute_chaos_action(&text, &action, &mut self.manual_fault_rng())
+                                .await;
                         }),
                         Err(error) => self.add_timeline_event(
                             TimelineEventKind::Fault,
@@ -112,7 +113,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The current target load, from the plan or the user: clients, or requests per second.
     pub fn target_load(&self) -> f64 {
         let start = self.windows.get().start;
-        let planned = || self.plan.load.target_level_at(self.clock.now().since(start));
+        let planned = || self.plan.load.target_load_at(self.clock.now().since(start));
         self.load_override.get().unwrap_or_else(planned)
     }
 }

@@ -15,7 +15,7 @@ const MESSAGE_FIELDS: [&str; 8] =
     ["message", "reason", "detail", "error_description", "error", "errors", "msg", "title"];
 
 /// The message for a response that does not fit the protocol, with its beginning.
-pub fn wrong_response_message(reply: &TransportResponse) -> String {
+pub fn protocol_mismatch_message(reply: &TransportResponse) -> String {
     let start = truncate_to_one_line(reply.text.as_deref().unwrap_or_default(), MAX_EXAMPLE_CHARS);
     format!("HTTP {}, but no answer of this protocol: {start}", reply.status)
 }
@@ -93,8 +93,8 @@ fn markup_error_message(body: &str) -> Option<String> {
 }
 
 fn truncate_to_one_line(text: &str, max_chars: usize) -> String {
-    let words = text.split_whitespace().flat_map(|word| [" ", word]).skip(1);
-    words.flat_map(str::chars).take(max_chars).collect()
+    let pieces = text.split_whitespace().flat_map(|word| [" ", word]).skip(1);
+    pieces.flat_map(str::chars).take(max_chars).collect()
 }
 
 #[cfg(test)]

@@ -8,14 +8,14 @@ pub(super) struct WaitingClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunSt
 
 impl<'a, T: Transport, C: Clock> WaitingClientGuard<'a, T, C> {
     pub(super) fn new(shared: &'a SharedRunState<T, C>) -> Self {
-        shared.recorder.borrow_mut().record_wait_start(shared.clock.now());
+        shared.recorder.borrow_mut().record_connection_wait_start(shared.clock.now());
         WaitingClientGuard(shared)
     }
 }
 
 impl<T: Transport, C: Clock> Drop for WaitingClientGuard<'_, T, C> {
     fn drop(&mut self) {
-        self.0.recorder.borrow_mut().record_wait_end(self.0.clock.now());
+        self.0.recorder.borrow_mut().record_connection_wait_end(self.0.clock.now());
     }
 }
 

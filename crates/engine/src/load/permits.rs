@@ -33,7 +33,7 @@ struct PermitPoolState {
 
 /// The kind of request that needs a permit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum RequestKind {
+enum PermitPurpose {
     /// A status request. Other requests may depend on it, so it goes first, even before those of
     /// other addresses.
     Status,
@@ -58,7 +58,7 @@ struct AddressQueue {
 #[derive(Debug)]
 struct QueuedRequest {
     ticket: u64,
-    purpose: RequestKind,
+    purpose: PermitPurpose,
     state: Rc<RefCell<WaiterState>>,
 }
 
@@ -100,7 +100,7 @@ impl PermitPool {
         if let Some(address) = inner.addresses.get_mut(address) {
             address.limit = limit.max(1);
         }
-        inner.grant_free_permits();
+        inner.grant_permits_to_waiters();
     }
 
     pub fn address_limit(&self, address: usize) -> u32 {
@@ -110,18 +110,18 @@ impl PermitPool {
     /// Waits for a permit of an address, ahead of all other requests. For status requests, on which
     /// other requests may depend.
     pub fn acquire_with_priority(&self, address: usize) -> PermitFuture {
-        self.enqueue(address, RequestKind::Status)
+        self.enqueue(address, PermitPurpose::Status)
     }
 
     /// Waits for a permit of an address, for a further hop of a request that was already issued.
     pub fn acquire_for_next_hop(&self, address: usize) -> PermitFuture {
-        self.enqueue(address, RequestKind::NextHop)
+        self.enqueue(address, PermitPurpose::NextHop)
     }
 
     /// Waits for a permit of an address, for a new request. If the address does not exist, it waits
     /// forever.
     pub fn acquire(&self, address: usize) -> PermitFuture {
-        self.enqueue(address, RequestKind::NewRequest)
+        self.enqueue(address, PermitPurpose::NewRequest)
     }
 
     /// Stops granting permits to new requests. Those that are waiting get `None` immediately.
@@ -131,7 +131,7 @@ impl PermitPool {
         let mut rejected = 0;
         for address in &mut inner.addresses {
             address.queue.retain(|waiting| {
-                let keep = waiting.purpose != RequestKind::NewRequest;
+                let keep = waiting.purpose != PermitPurpose::NewRequest;
                 if !keep {
                     waiting.state.borrow_mut().reject_and_wake();
                     rejected += 1;
@@ -140,7 +140,7 @@ impl PermitPool {
             });
         }
         inner.waiting -= rejected;
-        inner.grant_free_permits();
+        inner.grant_permits_to_waiters();
     }
 
     /// Whether [`PermitPool::close`] was called.
@@ -148,12 +148,12 @@ impl PermitPool {
         self.inner.borrow().closed
     }
 
-    fn enqueue(&self, address: usize, purpose: RequestKind) -> PermitFuture {
+    fn enqueue(&self, address: usize, purpose: PermitPurpose) -> PermitFuture {
         let mut inner = self.inner.borrow_mut();
         let ticket = inner.next_ticket;
         inner.next_ticket += 1;
         let mut state = None;
-        if inner.closed && purpose == RequestKind::NewRequest {
+        if inner.closed && purpose == PermitPurpose::NewRequest {
             let mut waiter = WaiterState::default();
             waiter.reject_and_wake();
             state = Some(Rc::new(RefCell::new(waiter)));
@@ -161,7 +161,7 @@ impl PermitPool {
             let waiter = Rc::new(RefCell::new(WaiterState::default()));
             if let Some(l) = inner.addresses.get_mut(address) {
                 let waiting = QueuedRequest { ticket, purpose, state: waiter.clone() };
-                if purpose == RequestKind::Status {
+                if purpose == PermitPurpose::Status {
                     l.urgent.push_front(waiting);
                 } else {
                     l.queue.push_back(waiting);
@@ -191,7 +191,7 @@ impl PermitPool {
         if let Some(l) = inner.addresses.get_mut(address) {
             l.in_use -= 1;
         }
-        inner.grant_free_permits();
+        inner.grant_permits_to_waiters();
     }
 }
 
@@ -212,10 +212,10 @@ impl AddressQueue {
     }
 
     /// The sort key of the next waiting request, if the address has a free permit.
-    fn next_waiter_priority(&self) -> Option<(bool, u64)> {
+    fn next_waiter_sort_key(&self) -> Option<(bool, u64)> {
         let next = self.urgent.front().or(self.queue.front());
         let next = next.filter(|_| self.in_use < self.limit)?;
-        Some((next.purpose != RequestKind::Status, next.ticket))
+        Some((next.purpose != PermitPurpose::Status, next.ticket))
     }
 }
 
@@ -240,10 +240,10 @@ impl PermitPoolState {
 
     /// Gives free permits to the requests that have waited longest. Wakers are called while this is
     /// borrowed, which works because a waker only schedules its task.
-    fn grant_free_permits(&mut self) {
+    fn grant_permits_to_waiters(&mut self) {
         while self.waiting > 0 && self.in_use < self.total {
             let first = (0..self.addresses.len())
-                .filter_map(|i| Some((self.addresses[i].next_waiter_priority()?, i)))
+                .filter_map(|i| Some((self.addresses[i].next_waiter_sort_key()?, i)))
                 .min();
             let Some((_, i)) = first else { return };
             let address = &mut self.addresses[i];

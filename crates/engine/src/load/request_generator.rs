@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 
 use crate::consistency::register::hash_value;
-use fwit_plan::plan::{KeyConfig, LoadModel, Plan};
+use fwit_plan::plan::{KeyValueConfig, LoadModel, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
 use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
@@ -23,7 +23,7 @@ pub fn counter_key(number: u32) -> String {
 pub struct RequestGenerator {
     client: u32,
     run_id: String,
-    keys: KeyConfig,
+    keys: KeyValueConfig,
     /// Cumulative sums of the weights.
     cumulative_weights: Vec<u32>,
     operation_rng: RandomStream,
@@ -65,7 +65,7 @@ pub struct GeneratedRequest {
 
 impl GeneratedRequest {
     /// Key, value and version in the form that a protocol takes.
-    pub fn as_choice(&self) -> OperationArgs<'_> {
+    pub fn as_operation_args(&self) -> OperationArgs<'_> {
         OperationArgs { key: &self.key, value: &self.value, version: &self.version }
     }
 }
@@ -209,7 +209,7 @@ impl RequestGenerator {
             _ => {}
         }
         if operation.is_some_and(|o| o.has_version) {
-            let known = pool_for_key_use(key_use).and_then(|pool| self.key_pool_mut(pool));
+            let known = pool_for_key_selection(key_use).and_then(|pool| self.key_pool_mut(pool));
             let version = known.and_then(|known| known.versions.get(&out.key_number).cloned());
             let version = version.or(forgotten);
             out.version.push_str(version.as_deref().unwrap_or("0"));
@@ -217,7 +217,7 @@ impl RequestGenerator {
     }
 
     /// Remembers the key of a successful operation, and the key's version from the response.
-    pub fn record_success(
+    pub fn remember_key_after_success(
         &mut self,
         operations: &[Operation],
         chosen: &GeneratedRequest,
@@ -225,7 +225,8 @@ impl RequestGenerator {
     ) {
         let cap = self.keys.known as usize;
         let Some(key) = operations.get(chosen.op).map(|o| o.key) else { return };
-        let Some(pool) = pool_for_key_use(key).and_then(|pool| self.key_pool_mut(pool)) else {
+        let Some(pool) = pool_for_key_selection(key).and_then(|pool| self.key_pool_mut(pool))
+        else {
             return;
         };
         if matches!(key, KeySelection::Any(_) | KeySelection::Fresh(_)) {
@@ -238,9 +239,14 @@ impl RequestGenerator {
     }
 
     /// Forgets the key's version after a conflict, because another client has changed the key.
-    pub fn record_conflict(&mut self, operations: &[Operation], chosen: &GeneratedRequest) {
+    pub fn forget_version_after_conflict(
+        &mut self,
+        operations: &[Operation],
+        chosen: &GeneratedRequest,
+    ) {
         let key = operations.get(chosen.op).filter(|o| o.sends_version).map(|o| o.key);
-        if let Some(pool) = key.and_then(pool_for_key_use).and_then(|pool| self.key_pool_mut(pool))
+        if let Some(pool) =
+            key.and_then(pool_for_key_selection).and_then(|pool| self.key_pool_mut(pool))
         {
             pool.versions.remove(&chosen.key_number);
         }
@@ -275,7 +281,7 @@ impl RequestGenerator {
 }
 
 /// The pool in which a key with this use is remembered. `None` for counters and topics.
-pub(crate) fn pool_for_key_use(key: KeySelection) -> Option<KeyPool> {
+pub(crate) fn pool_for_key_selection(key: KeySelection) -> Option<KeyPool> {
     match key {
         KeySelection::Any(pool)
         | KeySelection::Known(pool)
@@ -340,7 +346,7 @@ mod tests {
                 chosen.op = c.pick_operation(ops);
                 c.fill_key_and_value(ops, "topic", Micros(5), &mut chosen);
                 if succeeds {
-                    c.record_success(ops, &chosen, None);
+                    c.remember_key_after_success(ops, &chosen, None);
                 }
                 (chosen.op, format!("{} {} {}", chosen.key, chosen.value, c.next_think_time().0))
             })
@@ -405,7 +411,7 @@ mod tests {
                 "publish" => assert_eq!(chosen.key, "t"),
                 _ => {}
             }
-            c.record_success(ops, &chosen, None);
+            c.remember_key_after_success(ops, &chosen, None);
             assert!(c.value_keys.keys.len() <= 100 && c.blob_keys.keys.len() <= 100);
         }
     }
@@ -418,16 +424,16 @@ mod tests {
         let mut c = quick_plan_generator(1, 0);
         let mut chosen = GeneratedRequest { op: op("put"), ..GeneratedRequest::default() };
         c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
-        c.record_success(ops, &chosen, Some("7".into()));
+        c.remember_key_after_success(ops, &chosen, Some("7".into()));
         let written = chosen.key.clone();
         chosen.op = op("compare_and_put");
         c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
         assert_eq!((&chosen.key, chosen.version.as_str()), (&written, "7"));
         assert!(!chosen.value.is_empty());
-        c.record_success(ops, &chosen, Some("9".into()));
+        c.remember_key_after_success(ops, &chosen, Some("9".into()));
         c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
         assert_eq!(chosen.version, "9");
-        c.record_conflict(ops, &chosen);
+        c.forget_version_after_conflict(ops, &chosen);
         c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
         assert_eq!(chosen.version, "0");
         // A delete sends no value and no version, and removes both from the pool.

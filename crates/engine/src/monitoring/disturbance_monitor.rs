@@ -10,7 +10,7 @@ use hdrhistogram::Histogram;
 
 use fwit_quantities::units::Micros;
 use fwit_run_file::health::DisturbanceKind;
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 
 pub const HEARTBEAT_INTERVAL: Micros = Micros(25_000);
 /// A heartbeat that is later than this is recorded as a disturbance.
@@ -52,8 +52,8 @@ pub struct DisturbanceMonitor {
 impl Default for DisturbanceMonitor {
     fn default() -> DisturbanceMonitor {
         DisturbanceMonitor {
-            lag: new_histogram(),
-            observed_lag: new_histogram(),
+            lag: new_latency_histogram(),
+            observed_lag: new_latency_histogram(),
             window: (Micros::ZERO, Micros::ZERO),
             spans: Vec::new(),
             ongoing: Vec::new(),
@@ -64,12 +64,12 @@ impl Default for DisturbanceMonitor {
 }
 
 impl DisturbanceMonitor {
-    /// Starts the load at `now`, with the measured window `window`. Earlier disturbances are
-    /// removed, and those in progress begin at `now`.
-    pub fn start_load(&mut self, now: Micros, window: (Micros, Micros)) {
+    /// Starts the load at `now`, with `measured_window`. Earlier disturbances are removed, and
+    /// those in progress begin at `now`.
+    pub fn reset_for_load_start(&mut self, now: Micros, measured_window: (Micros, Micros)) {
         self.lag.reset();
         self.observed_lag.reset();
-        self.window = window;
+        self.window = measured_window;
         self.spans.clear();
         self.ongoing.iter_mut().for_each(|(_, since)| *since = now);
     }
@@ -178,7 +178,7 @@ mod tests {
     #[test]
     fn late_heartbeats_are_counted_and_long_ones_are_spans() {
         let mut i = DisturbanceMonitor::default();
-        i.start_load(Micros(0), (Micros(SECOND_US), Micros(20 * SECOND_US)));
+        i.reset_for_load_start(Micros(0), (Micros(SECOND_US), Micros(20 * SECOND_US)));
         i.record_heartbeat(Micros(SECOND_US / 2), Micros(SECOND_US / 2 + 90_000));
         i.record_heartbeat(Micros(2 * SECOND_US), Micros(2 * SECOND_US + 3_000));
         i.record_heartbeat(Micros(3 * SECOND_US), Micros(3 * SECOND_US + 150_000));
@@ -208,7 +208,7 @@ mod tests {
     fn a_late_heartbeat_counts_for_the_beats_it_missed() {
         // 99 ms late every 2.7 s: 3.7 % of the time, but only one heartbeat in a hundred.
         let mut i = DisturbanceMonitor::default();
-        i.start_load(Micros(0), (Micros(0), Micros(60 * SECOND_US)));
+        i.reset_for_load_start(Micros(0), (Micros(0), Micros(60 * SECOND_US)));
         let (mut due, mut stall) = (Micros(0), Micros(2_700_000));
         while due < Micros(60 * SECOND_US) {
             let now = if due >= stall { due + Micros(99_000) } else { due };
@@ -231,7 +231,7 @@ mod tests {
     fn ongoing_disturbance_lasts_until_now() {
         let mut i = DisturbanceMonitor::default();
         i.set_disturbance_active(DisturbanceKind::Hidden, true, Micros(0));
-        i.start_load(Micros(SECOND_US), (Micros(2 * SECOND_US), Micros(10 * SECOND_US)));
+        i.reset_for_load_start(Micros(SECOND_US), (Micros(2 * SECOND_US), Micros(10 * SECOND_US)));
         i.set_disturbance_active(DisturbanceKind::Hidden, true, Micros(3 * SECOND_US));
         assert_eq!(
             i.disturbance_duration(

@@ -58,7 +58,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 readings.push((node, reading));
             }
             drop(requests);
-            self.server_metrics.borrow_mut().add_round(at, &readings);
+            self.server_metrics.borrow_mut().add_scrape_round(at, &readings);
             let pause = if longest > LARGE_RESPONSE_BYTES {
                 LARGE_SCRAPE_INTERVAL
             } else {

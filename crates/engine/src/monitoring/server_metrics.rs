@@ -37,7 +37,11 @@ pub struct ServerMetricsLog {
 
 impl ServerMetricsLog {
     /// Adds a round of readings.
-    pub fn add_round(&mut self, at: Micros, readings: &[(u16, Option<ServerMetricsSample>)]) {
+    pub fn add_scrape_round(
+        &mut self,
+        at: Micros,
+        readings: &[(u16, Option<ServerMetricsSample>)],
+    ) {
         if self.rounds.len() >= MAX_ROUNDS {
             let mut keep = false;
             let mut thin = || {
@@ -152,14 +156,14 @@ mod tests {
     fn rounds_stay_aligned_with_missing_samples_and_after_thinning() {
         let mut vitals = ServerMetricsLog::default();
         let reading = |at| Some(ServerMetricsSample { at: Micros(at), values: [1.0; 4] });
-        vitals.add_round(Micros(1), &[(0, reading(1)), (1, None), (2, None)]);
-        vitals.add_round(Micros(2), &[(1, reading(2))]);
-        vitals.add_round(Micros(3), &[(0, reading(3)), (1, None), (2, None)]);
+        vitals.add_scrape_round(Micros(1), &[(0, reading(1)), (1, None), (2, None)]);
+        vitals.add_scrape_round(Micros(2), &[(1, reading(2))]);
+        vitals.add_scrape_round(Micros(3), &[(0, reading(3)), (1, None), (2, None)]);
         let nodes: Vec<_> = vitals.samples_by_node().map(|(n, list)| (n, list.len())).collect();
         assert_eq!(nodes, [(0, 3), (1, 3)]);
         assert!(vitals.should_scrape(1) && vitals.nodes[0][1].is_none());
         for i in 4..3_000 {
-            vitals.add_round(Micros(i), &[(0, reading(i)), (1, None), (2, None)]);
+            vitals.add_scrape_round(Micros(i), &[(0, reading(i)), (1, None), (2, None)]);
         }
         assert!(vitals.round_start_times().len() <= MAX_ROUNDS);
         assert_eq!(vitals.nodes[0].len(), vitals.round_start_times().len());

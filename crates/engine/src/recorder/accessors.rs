@@ -2,7 +2,7 @@
 
 use hdrhistogram::Histogram;
 
-use super::{ClientTally, NodeTally, Recorder, SecondTally};
+use super::{ClientTally, NodeConnectionTally, Recorder, SecondTally};
 use crate::run_windows::RunWindows;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -45,7 +45,7 @@ impl Recorder {
     }
 
     /// What is known of the nodes' connections.
-    pub fn node_tallies(&self) -> &[NodeTally] {
+    pub fn node_tallies(&self) -> &[NodeConnectionTally] {
         &self.nodes
     }
 
@@ -69,7 +69,7 @@ impl Recorder {
     }
 
     /// How long requests were stalled in the browser, µs.
-    pub fn stall_histogram(&self) -> &Histogram<u64> {
+    pub fn browser_stall_histogram(&self) -> &Histogram<u64> {
         &self.stall
     }
 
@@ -84,7 +84,7 @@ impl Recorder {
     }
 
     /// Number of requests with this outcome, including those of the warm-up.
-    pub fn outcome_total(&self, outcome: RequestOutcome) -> u64 {
+    pub fn total_with_outcome(&self, outcome: RequestOutcome) -> u64 {
         let windows = [RunPhase::Warmup, RunPhase::Measured];
         windows.map(|window| self.counts_in_window(window).outcomes[outcome.index()]).iter().sum()
     }

@@ -16,7 +16,7 @@ use std::collections::HashMap;
 
 use hdrhistogram::Histogram;
 
-pub use self::tallies::{ClientTally, NodeTally, SecondTally, SlowestSample};
+pub use self::tallies::{ClientTally, NodeConnectionTally, SecondTally, SlowestSample};
 use fwit_quantities::sample::{
     HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
 };
@@ -27,7 +27,7 @@ use fwit_run_file::latency_histograms::LatencyHistograms;
 use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
 use fwit_stats::error_groups::ErrorAggregator;
 use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
-use fwit_stats::histogram::{new_histogram, record_latency};
+use fwit_stats::histogram::{new_latency_histogram, record_latency};
 use fwit_stats::moments::Moments;
 use fwit_stats::slowest::SlowestRequestTracker;
 use fwit_stats::sparse::SparseHistogram;
@@ -50,8 +50,8 @@ pub struct Recorder {
     /// The first second with a latency that was not recorded because of [`MAX_SERIES_BUCKETS`].
     full_from_s: Option<u32>,
     clients: Vec<ClientTally>,
-    nodes: Vec<NodeTally>,
-    pending_timings: HashMap<u64, PendingTiming>,
+    nodes: Vec<NodeConnectionTally>,
+    pending_timings: HashMap<u64, SampleAwaitingTiming>,
     in_flight: TimeWeightedGauge,
     waiting: TimeWeightedGauge,
     /// Requests that are due and have not ended.
@@ -72,7 +72,7 @@ pub struct Recorder {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct PendingTiming {
+struct SampleAwaitingTiming {
     sample: RequestSample,
     since: Micros,
 }
@@ -107,9 +107,9 @@ impl Recorder {
             active_window: WindowedGauge::new(measured.0, measured.1),
             system_window: WindowedGauge::new(measured.0, measured.1),
             recorded_us: 0,
-            stall: new_histogram(),
-            server: new_histogram(),
-            redirect: new_histogram(),
+            stall: new_latency_histogram(),
+            server: new_latency_histogram(),
+            redirect: new_latency_histogram(),
             errors: ErrorAggregator::default(),
             slowest: SlowestRequestTracker::default(),
         };
@@ -124,7 +124,7 @@ impl Recorder {
         for op in 0..self.measurements.operations.len() {
             self.measurements.stats_mut(op, node);
         }
-        self.nodes.push(NodeTally {
+        self.nodes.push(NodeConnectionTally {
             http_version: HttpVersion::Unknown,
             sources: TimeSourceCounts::default(),
             timing_header: false,
@@ -138,18 +138,18 @@ impl Recorder {
     }
 
     /// The window for a request that was issued at this time.
-    pub fn window_at(&self, issued: Micros) -> RunPhase {
+    pub fn phase_at(&self, issued: Micros) -> RunPhase {
         if issued >= self.measured_from { RunPhase::Measured } else { RunPhase::Warmup }
     }
 
     /// A request starts to wait for a connection.
-    pub fn record_wait_start(&mut self, now: Micros) {
+    pub fn record_connection_wait_start(&mut self, now: Micros) {
         self.waiting.increment(now);
         self.waiting_window.increment(now);
     }
 
     /// A request stops waiting for a connection.
-    pub fn record_wait_end(&mut self, now: Micros) {
+    pub fn record_connection_wait_end(&mut self, now: Micros) {
         self.waiting.decrement(now);
         self.waiting_window.decrement(now);
     }
@@ -165,13 +165,13 @@ impl Recorder {
     }
 
     /// A request enters the system. It was due at `due`, but is processed only from `now` on.
-    pub fn record_system_entry(&mut self, due: Micros, now: Micros) {
+    pub fn record_request_arrival(&mut self, due: Micros, now: Micros) {
         self.in_system.increment_backdated(due, now);
         self.system_window.increment_backdated(due, now);
     }
 
     /// A request ended, with any outcome.
-    pub fn record_system_exit(&mut self, now: Micros) {
+    pub fn record_request_departure(&mut self, now: Micros) {
         self.in_system.decrement(now);
         self.system_window.decrement(now);
     }
@@ -182,8 +182,8 @@ impl Recorder {
     }
 
     /// A request was handed to the network stack.
-    pub fn record_issued(&mut self, op: u8, node: u16, now: Micros) {
-        let window = self.window_at(now);
+    pub fn record_request_issued(&mut self, op: u8, node: u16, now: Micros) {
+        let window = self.phase_at(now);
         self.counts_mut(window, node, op).issued += 1;
         self.increment_in_flight(node, now);
     }
@@ -200,7 +200,7 @@ impl Recorder {
 
     /// The browser sent a preflight (CORS) before a hop of a request that was issued at `issued`.
     pub fn record_preflight(&mut self, op: u8, node: u16, issued: Micros) {
-        let window = self.window_at(issued);
+        let window = self.phase_at(issued);
         self.counts_mut(window, node, op).preflights += 1;
     }
 
@@ -246,17 +246,17 @@ impl Recorder {
         if let Some(last_hop_node) = last_hop_node {
             self.decrement_in_flight(last_hop_node, sample.done);
         }
-        let window = self.window_at(sample.issued);
+        let window = self.phase_at(sample.issued);
         let counts = self.counts_mut(window, sample.first_node, sample.op);
         counts.outcomes[sample.outcome.index()] += 1;
         counts.redirected += u64::from(sample.redirected);
         if sample.outcome.is_success() && sample.done < self.measured_to {
-            let counts = self.counts_mut(self.window_at(sample.done), sample.first_node, sample.op);
+            let counts = self.counts_mut(self.phase_at(sample.done), sample.first_node, sample.op);
             counts.completed += 1;
             counts.bytes.merge(sample.bytes);
         }
         let response = sample.response_time().0;
-        if let Some(op) = self.second_op_mut(sample.done, sample.op) {
+        if let Some(op) = self.op_second_stats_mut(sample.done, sample.op) {
             op.count_outcome(sample.outcome);
         }
         if sample.outcome.is_success() {
@@ -271,7 +271,7 @@ impl Recorder {
             }
             if sample.outcome.is_error() {
                 self.record_node_failure(sample.done, sample.first_node);
-                if let Some(cell) = self.second_mut(sample.done) {
+                if let Some(cell) = self.second_tally_mut(sample.done) {
                     let latency = sample.done.since(sample.issued);
                     cell.slowest = cell.slowest.max(SlowestSample {
                         latency,
@@ -284,9 +284,13 @@ impl Recorder {
             // The response would have taken longer than this, so the time is a lower bound.
             if matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted) {
                 let last_hop = sample.done.since(sample.sent);
-                let (issued, due) = (self.is_measured(sample.issued), self.is_measured(sample.due));
+                let (issued, due) = (
+                    self.is_in_measured_window(sample.issued),
+                    self.is_in_measured_window(sample.due),
+                );
                 if issued || due {
-                    self.times_mut(&sample).record_without_response(&sample, last_hop, issued, due);
+                    self.latency_histograms_mut(&sample)
+                        .record_without_response(&sample, last_hop, issued, due);
                 }
             }
             return;
@@ -294,7 +298,8 @@ impl Recorder {
         match (wire, timing_ticket) {
             (Some(wire), _) => self.record_latencies(&sample, Some(&wire)),
             (None, Some(ticket)) => {
-                self.pending_timings.insert(ticket, PendingTiming { sample, since: sample.done });
+                self.pending_timings
+                    .insert(ticket, SampleAwaitingTiming { sample, since: sample.done });
             }
             (None, None) => self.record_latencies(&sample, None),
         }
@@ -303,16 +308,16 @@ impl Recorder {
     /// A request was due, but got no connection before the load ended.
     pub fn record_never_issued(&mut self, sample: &RequestSample) {
         self.add_time_in_system(sample.due, sample.done);
-        if self.is_measured(sample.due) && sample.due < self.measured_to {
-            self.times_mut(sample).record_never_issued(sample.done.since(sample.due));
+        if self.is_in_measured_window(sample.due) && sample.due < self.measured_to {
+            self.latency_histograms_mut(sample).record_never_issued(sample.done.since(sample.due));
         }
     }
 
     /// Whether a request at this time belongs to the measured window. This includes requests issued
     /// after the end of the window, before its timer fires, so that every request belongs to a
     /// window.
-    fn is_measured(&self, at: Micros) -> bool {
-        self.window_at(at) == RunPhase::Measured
+    fn is_in_measured_window(&self, at: Micros) -> bool {
+        self.phase_at(at) == RunPhase::Measured
     }
 
     /// Adds the time that a request spent in the system.
@@ -324,7 +329,7 @@ impl Recorder {
         while at < until {
             let second = (at.since(self.start).0 / 1_000_000 + 1) * 1_000_000;
             let stop = until.min(self.start + Micros(second));
-            let Some(cell) = self.second_mut(at) else { return };
+            let Some(cell) = self.second_tally_mut(at) else { return };
             cell.recorded_us += stop.since(at).0;
             at = stop;
         }
@@ -361,8 +366,8 @@ impl Recorder {
     }
 
     fn record_latencies(&mut self, sample: &RequestSample, wire: Option<&NetworkTiming>) {
-        let measured = self.is_measured(sample.issued);
-        let due = self.is_measured(sample.due);
+        let measured = self.is_in_measured_window(sample.issued);
+        let due = self.is_in_measured_window(sample.due);
         let parts = sample.latency_breakdown(wire);
         // The page was not running during this time.
         let suspended = parts.page_processing - MAX_PAGE_PROCESSING;
@@ -391,7 +396,7 @@ impl Recorder {
             }
         }
         let server = wire.and_then(|wire| wire.server);
-        let second = self.second_mut(sample.done);
+        let second = self.second_tally_mut(sample.done);
         if let Some(cell) = second {
             cell.parts.add_request(parts, server, source);
             cell.slowest = cell.slowest.max(SlowestSample {
@@ -400,12 +405,13 @@ impl Recorder {
                 node: sample.first_node,
             });
         }
-        self.slowest.record_parts(sample, parts);
+        self.slowest.record_latency_breakdown(sample, parts);
         if measured {
-            self.times_mut(sample).record_service_time(parts);
+            self.latency_histograms_mut(sample).record_service_and_cluster_time(parts);
         }
         if due {
-            self.times_mut(sample).record_response_time(parts, server, source);
+            self.latency_histograms_mut(sample)
+                .record_wait_and_response_time(parts, server, source);
         }
         if !measured {
             return;
@@ -427,7 +433,7 @@ impl Recorder {
         }
     }
 
-    fn times_mut(&mut self, sample: &RequestSample) -> &mut LatencyHistograms {
+    fn latency_histograms_mut(&mut self, sample: &RequestSample) -> &mut LatencyHistograms {
         let cell = self.measurements.stats_mut(sample.op.into(), sample.first_node.into());
         cell.latencies_mut(sample.redirected)
     }
@@ -449,7 +455,7 @@ impl Recorder {
             self.full_from_s.get_or_insert(second);
             return;
         }
-        if let Some(op) = self.second_op_mut(at, op) {
+        if let Some(op) = self.op_second_stats_mut(at, op) {
             let histogram = histogram(op);
             let before = histogram.bucket_counts().len();
             histogram.record(value);
@@ -458,11 +464,11 @@ impl Recorder {
         }
     }
 
-    fn second_op_mut(&mut self, at: Micros, op: u8) -> Option<&mut OperationSecondStats> {
-        self.second_mut(at)?.ops.get_mut(usize::from(op))
+    fn op_second_stats_mut(&mut self, at: Micros, op: u8) -> Option<&mut OperationSecondStats> {
+        self.second_tally_mut(at)?.ops.get_mut(usize::from(op))
     }
 
-    fn second_mut(&mut self, at: Micros) -> Option<&mut SecondTally> {
+    fn second_tally_mut(&mut self, at: Micros) -> Option<&mut SecondTally> {
         let second = (at.since(self.start).0 / 1_000_000) as usize;
         if self.seconds.len() <= second {
             // 25 hours, which is longer than any plan. This limits the memory if the clock is

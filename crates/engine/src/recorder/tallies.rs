@@ -42,7 +42,7 @@ pub struct ClientTally {
 
 /// Data about a node's connections.
 #[derive(Clone, Debug)]
-pub struct NodeTally {
+pub struct NodeConnectionTally {
     /// The most recent HTTP version.
     pub http_version: HttpVersion,
     /// Successful requests by the clock that timed them.
@@ -64,7 +64,7 @@ pub struct NodeTally {
     pub in_flight: WindowedGauge,
 }
 
-impl NodeTally {
+impl NodeConnectionTally {
     /// Records the time from sending a request to its response.
     pub(super) fn update_min_rtt(&mut self, latency: Micros) {
         self.min_rtt = Some(self.min_rtt.map_or(latency, |min_rtt| min_rtt.min(latency)));

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use fwit_quantities::sample::{BodyBytes, Measure, RequestOutcome};
+use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 
 fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64) -> RequestSample {
@@ -19,7 +19,7 @@ fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64)
         redirect: Micros::ZERO,
         done: Micros(issued + latency_us),
         outcome,
-        bytes: BodyBytes { sent: 10, received: 20 },
+        bytes: BodyByteCounts { sent: 10, received: 20 },
     }
 }
 
@@ -65,7 +65,7 @@ fn single_client_recorder() -> Recorder {
 
 /// The latencies of all successful requests.
 fn latency_histogram(r: &Recorder, measure: Measure) -> Histogram<u64> {
-    r.measurements().success_histogram(measure, &|_, _| true).into_owned()
+    r.measurements().success_latency_histogram(measure, &|_, _| true).into_owned()
 }
 
 /// The counts of an operation.
@@ -73,15 +73,15 @@ fn operation_counts(r: &Recorder, window: RunPhase, op: &str) -> RequestCounts {
     r.measurements().total_counts(window, &|name, _| name == op)
 }
 
-fn record_request(recorder: &mut Recorder, s: RequestSample, late: Option<u64>) {
-    recorder.record_issued(s.op, s.first_node, s.issued);
+fn record_request(recorder: &mut Recorder, s: RequestSample, timing_ticket: Option<u64>) {
+    recorder.record_request_issued(s.op, s.first_node, s.issued);
     let mut at = s.first_node;
     if let (true, Some(next)) = (s.redirected, s.responding_node) {
         recorder.record_hop_end(s.first_node, s.issued + s.redirect);
         recorder.record_next_hop(next, s.sent);
         at = next;
     }
-    recorder.record_ended(s, Some(at), None, late);
+    recorder.record_ended(s, Some(at), None, timing_ticket);
 }
 
 #[test]
@@ -109,19 +109,19 @@ fn late_network_timing_replaces_page_clock() {
 #[test]
 fn redirected_request_parts_sum_to_response_time() {
     let mut r = single_client_recorder();
-    let asked = request_sample(0, RequestOutcome::Ok, 2_000_000, 50_000);
-    let redirected = redirected_sample(asked, 7_000, 11_000);
+    let original = request_sample(0, RequestOutcome::Ok, 2_000_000, 50_000);
+    let redirected = redirected_sample(original, 7_000, 11_000);
     record_request(&mut r, redirected, Some(7));
     r.record_network_timing(7, Some(&network_timing_for(&redirected, 40_000)));
     let sums = LatencyBreakdownSums {
-        answers: 1,
+        successes: 1,
         not_split: 0,
         wait_us: 11_005,
         redirect_us: 7_000,
         browser_us: 3,
         service_us: 40_000,
         page_us: 9_997,
-        server_answers: 1,
+        server_timed_successes: 1,
         server_us: 20_000,
     };
     assert_eq!(r.measurements().total_breakdown(&|op, node| (op, node) == ("0", "0")), sums);
@@ -165,7 +165,7 @@ fn warm_up_is_counted_separately_without_latencies() {
     assert_eq!(operation_counts(&r, RunPhase::Measured, "1").issued, 2);
     assert_eq!(latency_histogram(&r, Measure::Service).len(), 1, "errors have no latency");
     assert_eq!(r.client_tallies()[0].errors, 1);
-    assert_eq!(r.second_tallies()[0].ops[1].answers, 1);
+    assert_eq!(r.second_tallies()[0].ops[1].successes, 1);
     assert_eq!(r.second_tallies()[1].ops[1].kinds[&RequestOutcome::Timeout], 1);
 }
 
@@ -207,13 +207,13 @@ proptest! {
                 prop_assert_eq!(counts.issued, counts.outcomes.iter().sum::<u64>());
             }
         }
-        let answers = r.counts_in_window(RunPhase::Measured).successes();
+        let successes = r.counts_in_window(RunPhase::Measured).successes();
         // Service times count by time of issue; waits and response times count by due time. For
         // requests without a response, the wait is known exactly, and the response time has a lower
         // bound.
         for (measure, expected) in [
-            (Measure::Service, answers),
-            (Measure::Cluster, answers),
+            (Measure::Service, successes),
+            (Measure::Cluster, successes),
             (Measure::Wait, due_answers + cut),
             (Measure::Response, due_answers),
         ] {
@@ -221,13 +221,13 @@ proptest! {
         }
         prop_assert_eq!(r.measurements().censored_histogram(Measure::Response, &|_, _| true).len(), cut);
         let parts = r.measurements().total_breakdown(&|_, _| true);
-        prop_assert_eq!(parts.answers, due_answers);
+        prop_assert_eq!(parts.successes, due_answers);
         let sum = parts.wait_us + parts.redirect_us + parts.browser_us + parts.service_us + parts.page_us;
         prop_assert_eq!(sum, responses);
         prop_assert_eq!(r.in_flight_and_waiting_gauges().0.value(), 0);
         let of_clients: u64 = r.client_tallies().iter().flat_map(|e| &e.ops).map(|o| o.count()).sum();
-        prop_assert_eq!(of_clients, answers);
-        let seconds: u64 = r.second_tallies().iter().flat_map(|s| &s.ops).map(|o| u64::from(o.answers + o.errors + o.aborted)).sum();
+        prop_assert_eq!(of_clients, successes);
+        let seconds: u64 = r.second_tallies().iter().flat_map(|s| &s.ops).map(|o| u64::from(o.successes + o.errors + o.aborted)).sum();
         prop_assert_eq!(seconds, requests.len() as u64);
     }
 

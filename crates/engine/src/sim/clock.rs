@@ -185,14 +185,14 @@ impl Wake for WakeFlag {
 /// The simulation can't continue: no future can run, and there is no timer.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the simulation is stuck at {0}: nothing is due and nothing can go on")]
-pub struct SimulationStuck(pub Micros);
+pub struct SimulationDeadlock(pub Micros);
 
 impl VirtualClock {
     /// Runs a future to completion.
     ///
     /// # Errors
     /// [`SimulationStuck`] if it waits for something that no timer causes.
-    pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output, SimulationStuck> {
+    pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output, SimulationDeadlock> {
         let mut future = pin!(future);
         let mut task = RootTask::default();
         loop {
@@ -210,7 +210,7 @@ impl VirtualClock {
         future: F,
         mut is_slice_over: impl FnMut() -> bool,
         mut yield_now: impl FnMut() -> R,
-    ) -> Result<F::Output, SimulationStuck> {
+    ) -> Result<F::Output, SimulationDeadlock> {
         let mut future = pin!(future);
         let mut task = RootTask::default();
         loop {
@@ -230,7 +230,7 @@ impl VirtualClock {
         mut future: Pin<&mut F>,
         task: &mut RootTask,
         steps: u32,
-    ) -> Result<Option<F::Output>, SimulationStuck> {
+    ) -> Result<Option<F::Output>, SimulationDeadlock> {
         let mut cx = Context::from_waker(&task.waker);
         for _ in 0..steps {
             while task.flag.0.swap(false, Ordering::Relaxed) {
@@ -239,7 +239,7 @@ impl VirtualClock {
                 }
             }
             if !self.fire_next_timer() {
-                return Err(SimulationStuck(self.now()));
+                return Err(SimulationDeadlock(self.now()));
             }
         }
         Ok(None)
@@ -358,14 +358,14 @@ mod tests {
             || true,
             std::future::pending::<()>,
         );
-        assert_eq!(outer.block_on(stuck), Ok(Err(SimulationStuck(Micros(6_000)))));
+        assert_eq!(outer.block_on(stuck), Ok(Err(SimulationDeadlock(Micros(6_000)))));
     }
 
     #[test]
     fn pending_future_without_timer_is_stuck() {
         assert_eq!(
             VirtualClock::default().block_on(std::future::pending::<()>()),
-            Err(SimulationStuck(Micros(0)))
+            Err(SimulationDeadlock(Micros(0)))
         );
     }
 }

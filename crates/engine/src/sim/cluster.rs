@@ -9,7 +9,9 @@ use super::outage_timeline::OutageTimeline;
 use super::request_parser::{self, SimRequest, SimWrite};
 use super::service_time::{DriftProcess, ServiceTimeDistribution, sample_one_way_delay};
 use super::store::{SimKeyValueStore, StoredValue};
-use fwit_plan::plan::{FollowerReadMode, FollowerWriteMode, SimCluster, SimDelay, SimRateLimit};
+use fwit_plan::plan::{
+    FollowerReadMode, FollowerWriteMode, SimCluster, SimRateLimit, SimRoundTrip,
+};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
@@ -19,7 +21,7 @@ pub struct SimClusterState {
     sim: SimCluster,
     nodes: Vec<SimNodeState>,
     /// Round trips between nodes, at index `from * n + to`.
-    links: Vec<SimDelay>,
+    links: Vec<SimRoundTrip>,
     link_random: RandomStream,
     factors: [f64; request_parser::OPERATION_COUNT],
     fsync: ServiceTimeDistribution,
@@ -38,7 +40,7 @@ pub struct SimClusterState {
 #[derive(Debug)]
 struct SimNodeState {
     name: String,
-    client_rtt: SimDelay,
+    client_rtt: SimRoundTrip,
     read: ServiceTimeDistribution,
     write: ServiceTimeDistribution,
     redirect: ServiceTimeDistribution,
@@ -147,7 +149,7 @@ impl SimClusterState {
     }
 
     /// A random one-way delay between the clients and a node.
-    pub fn sample_client_delay(&mut self, node: usize) -> Micros {
+    pub fn sample_client_network_delay(&mut self, node: usize) -> Micros {
         self.nodes
             .get_mut(node)
             .map_or(Micros::ZERO, |n| sample_one_way_delay(n.client_rtt, &mut n.network_rng))
@@ -236,7 +238,7 @@ impl SimClusterState {
                 {
                     return respond(done, 400, SimResponseBody::Text("Blob already exists"));
                 }
-                let Some(at) = self.replicate_to_majority(node, done) else {
+                let Some(at) = self.majority_commit_time(node, done) else {
                     return respond(done, 503, SimResponseBody::Text("lost the majority"));
                 };
                 // The server continues with other requests during the commit.
@@ -311,7 +313,7 @@ impl SimClusterState {
     /// When a write that the leader finished at `done` is durable at a majority. This depends on
     /// the leader's sync, and the round trips and syncs of the fastest other nodes. `None` if too
     /// few nodes are up.
-    fn replicate_to_majority(&mut self, leader: usize, done: Micros) -> Option<Micros> {
+    fn majority_commit_time(&mut self, leader: usize, done: Micros) -> Option<Micros> {
         let drift = self.drift.slowdown_factor_at(done);
         let mut acks = std::mem::take(&mut self.acks);
         acks.clear();
@@ -345,7 +347,8 @@ impl SimClusterState {
     /// Sends a committed event to every subscriber, through the subscriber's node.
     fn publish_event(&mut self, leader: usize, text: &str, at: Micros) {
         for (index, node) in self.event_streams.streams_for_event(text) {
-            let delay = self.sample_link_delay(leader, node) + self.sample_client_delay(node);
+            let delay =
+                self.sample_link_delay(leader, node) + self.sample_client_network_delay(node);
             self.event_streams.deliver_event(index, text, at + delay);
         }
     }

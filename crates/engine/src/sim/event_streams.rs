@@ -89,10 +89,10 @@ impl SimEventStreams {
         matching.map(|(i, s)| (i, s.node)).collect()
     }
 
-    /// Sends an event to the stream at `index`. It arrives at `at`, plus the simulated delay, and
-    /// can be lost or duplicated.
-    pub fn deliver_event(&mut self, index: usize, text: &str, at: Micros) {
-        let Some(stream) = self.streams.get(index) else { return };
+    /// Sends an event to the stream at `stream_index`. It arrives at `at`, plus the simulated
+    /// delay, and can be lost or duplicated.
+    pub fn deliver_event(&mut self, stream_index: usize, text: &str, at: Micros) {
+        let Some(stream) = self.streams.get(stream_index) else { return };
         let SimEventDelivery { delay, loss, duplication } = self.events;
         if loss > 0.0 && self.random.bernoulli(loss) {
             return;

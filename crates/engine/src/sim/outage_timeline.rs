@@ -36,7 +36,7 @@ impl OutageTimeline {
 
     /// Adds the elections. When the leader crashes or loses its majority, no node leads for a
     /// while. Then a random node of those that are up becomes the leader.
-    fn schedule_elections(&mut self, sim: &SimCluster, first: usize, seed: u64) {
+    fn schedule_elections(&mut self, sim: &SimCluster, first_leader: usize, seed: u64) {
         let nodes = self.outages.len();
         let mut random = RandomStream::new(seed, "sim election", 0);
         let mut changes: Vec<Micros> =
@@ -45,7 +45,7 @@ impl OutageTimeline {
         changes.sort_by(Ord::cmp);
         changes.dedup();
         changes.push(Micros::MAX);
-        let (mut leader, mut due) = (Some(first), None);
+        let (mut leader, mut due) = (Some(first_leader), None);
         for change in changes {
             // An election ends after its duration, unless a node changed its state before that.
             if let Some(at) = due.take_if(|at| *at <= change) {
@@ -107,7 +107,7 @@ fn merge_overlapping_outages(list: &mut Vec<(Micros, Micros)>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_plan::plan::{SimDelay, SimNode, SimOutage};
+    use fwit_plan::plan::{SimNode, SimOutage, SimRoundTrip};
 
     fn timeline_with_outages(outages: &[(&str, f64, Option<f64>)]) -> OutageTimeline {
         let outage = |(node, at_s, back_s): &(&str, f64, Option<f64>)| SimOutage {
@@ -118,7 +118,7 @@ mod tests {
         let sim = SimCluster {
             nodes: vec![SimNode::default(); 3],
             leader: "n2".into(),
-            election: SimDelay { mean_ms: 1_000.0, jitter_ms: 0.0 },
+            election: SimRoundTrip { mean_ms: 1_000.0, jitter_ms: 0.0 },
             outages: outages.iter().map(outage).collect(),
             ..SimCluster::default()
         };

@@ -3,7 +3,7 @@
 //! Logarithm, exponential and cosine come from the `libm` crate (also through [`RandomStream`]), so
 //! the results have the same bits natively and in wasm.
 
-use fwit_plan::plan::{DistributionShape, ServiceTime, ServiceTimeDrift, SimDelay};
+use fwit_plan::plan::{DistributionShape, ServiceTime, ServiceTimeDrift, SimRoundTrip};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
@@ -61,7 +61,7 @@ impl ServiceTimeDistribution {
 }
 
 /// Draws a round trip, and returns half of it.
-pub fn sample_one_way_delay(delay: SimDelay, random: &mut RandomStream) -> Micros {
+pub fn sample_one_way_delay(delay: SimRoundTrip, random: &mut RandomStream) -> Micros {
     let jitter = if delay.jitter_ms > 0.0 {
         (random.uniform_unit() * 2.0 - 1.0) * delay.jitter_ms
     } else {
@@ -149,7 +149,7 @@ mod tests {
     fn one_way_delay_is_half_the_rtt_with_half_the_jitter() {
         let mut random = RandomStream::new(1, "way", 0);
         let one_way_ms = |random: &mut RandomStream| {
-            sample_one_way_delay(SimDelay { mean_ms: 10.0, jitter_ms: 4.0 }, random).as_millis()
+            sample_one_way_delay(SimRoundTrip { mean_ms: 10.0, jitter_ms: 4.0 }, random).as_millis()
         };
         let drawn: Vec<f64> = (0..10_000).map(|_| one_way_ms(&mut random)).collect();
         assert!(drawn.iter().all(|d| (3.0..=7.0).contains(d)));

@@ -15,7 +15,7 @@ use super::cluster::{NO_LEADER_MESSAGE, RequestDisposition, SimClusterState, Sim
 use super::event_streams::SubscriberInbox;
 use super::request_parser::{self, SimRequest, substring_between};
 use crate::environment::{
-    Clock, ConcurrencyLimits, EventStream, StreamItem, TimingAvailability, Transport,
+    Clock, ConcurrencyLimits, EventStream, EventStreamItem, TimingAvailability, Transport,
     TransportError, TransportRequest, TransportResponse,
 };
 use fwit_plan::plan::{BaseUrl, SimCluster, sim_node_index, sim_node_url};
@@ -88,8 +88,8 @@ impl SimTransport {
         }
     }
 
-    fn sample_client_delay(&self, node: usize) -> Micros {
-        self.inner.borrow_mut().cluster.sample_client_delay(node)
+    fn sample_client_network_delay(&self, node: usize) -> Micros {
+        self.inner.borrow_mut().cluster.sample_client_network_delay(node)
     }
 
     async fn sleep_until(&self, at: Micros) {
@@ -111,8 +111,8 @@ impl SimTransport {
                 is_new: false,
             };
         }
-        let setup_time =
-            inner.cluster.sample_client_delay(node) + inner.cluster.sample_client_delay(node);
+        let setup_time = inner.cluster.sample_client_network_delay(node)
+            + inner.cluster.sample_client_network_delay(node);
         if let Some(entry) = inner.connections.get_mut(node) {
             *entry = Some(now + setup_time);
         }
@@ -124,7 +124,7 @@ impl SimTransport {
         if let Some(entry) = self.inner.borrow_mut().connections.get_mut(node) {
             *entry = None;
         }
-        let return_delay = self.sample_client_delay(node);
+        let return_delay = self.sample_client_network_delay(node);
         self.sleep_until(self.clock.now() + return_delay).await;
         TransportError("Failed to fetch".into())
     }
@@ -187,7 +187,7 @@ impl SimTransport {
         &self,
         call: &TransportRequest<'_>,
         node: usize,
-        first: usize,
+        first_node: usize,
         status: u16,
         body: SimResponseBody,
     ) -> TransportResponse {
@@ -222,7 +222,7 @@ impl SimTransport {
             reply.bytes = text.len() as u64;
             reply.text = (call.wants_text)(status).then_some(text);
         }
-        if node != first {
+        if node != first_node {
             reply.final_url = Some(format!("{}{}", sim_node_url(node), call.request.path));
             reply.served_by = Some(self.inner.borrow().cluster.node_name(node).to_string());
         }
@@ -247,23 +247,23 @@ impl Transport for SimTransport {
         let Some(first) = first else {
             return Err(TransportError("there is no such simulated node".into()));
         };
-        let (ask, operation) = request_parser::parse_request(call.request);
+        let (sim_request, operation) = request_parser::parse_request(call.request);
         let text = &*call.request.body;
         let mut node = first;
         for _ in 0..MAX_HOPS {
             let link = self.get_or_open_connection(node);
-            let outbound_delay = self.sample_client_delay(node);
+            let outbound_delay = self.sample_client_network_delay(node);
             self.sleep_until(link.ready_at + outbound_delay).await;
             let arrived = self.clock.now();
             if !self.is_node_up(node) {
                 return Err(self.refuse_connection(node).await);
             }
-            let mut disposition = self.deliver_request(node, ask, operation, text, false);
+            let mut disposition = self.deliver_request(node, sim_request, operation, text, false);
             if let RequestDisposition::Forward { at, to } = disposition {
                 self.sleep_until(at).await;
-                disposition = self.forward_to_leader(node, to, ask, operation, text).await;
+                disposition = self.forward_to_leader(node, to, sim_request, operation, text).await;
             }
-            let return_delay = self.sample_client_delay(node);
+            let return_delay = self.sample_client_network_delay(node);
             match disposition {
                 RequestDisposition::Respond { at, status, body } => {
                     let mut reply = self.build_response(call, node, first, status, body);
@@ -340,12 +340,12 @@ impl Drop for SimEventStream {
 }
 
 impl EventStream for SimEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         let clock = &self.transport.clock;
         let Some(since) = self.since else {
             // One round trip for the connection, and one for the upgrade.
             let setup_time = (0..4)
-                .map(|_| self.transport.sample_client_delay(self.node))
+                .map(|_| self.transport.sample_client_network_delay(self.node))
                 .fold(Micros::ZERO, |a, b| a + b);
             clock.sleep_until(clock.now() + setup_time).await;
             if !self.transport.is_node_up(self.node) {
@@ -353,13 +353,13 @@ impl EventStream for SimEventStream {
             }
             self.since = Some(clock.now());
             self.transport.inner.borrow_mut().cluster.event_streams.add_stream(&self.inbox);
-            return Ok(StreamItem::Open);
+            return Ok(EventStreamItem::Open);
         };
         let crashes_at =
             self.transport.inner.borrow().cluster.timeline.next_outage_after(self.node, since);
         loop {
             let next = match self.inbox.pop_arrived_event(clock.now()) {
-                Ok((at, text)) => return Ok(StreamItem::Message(text.to_string(), at)),
+                Ok((at, text)) => return Ok(EventStreamItem::Message(text.to_string(), at)),
                 Err(_) if clock.now() >= crashes_at => {
                     return Err(TransportError("the event stream broke off".into()));
                 }

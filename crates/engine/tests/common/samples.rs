@@ -2,7 +2,7 @@
 
 use fwit_engine::recorder::Recorder;
 use fwit_quantities::sample::{
-    BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
+    BodyByteCounts, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
 };
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
@@ -25,9 +25,9 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
         // 1 to 8.2 ms.
         let service = Micros(1_000 << (roll >> 60 & 3) | roll >> 32 & 0xfff);
         let issued = due + Micros(roll >> 20 & 0xff);
-        recorder.record_wait_start(due);
-        recorder.record_wait_end(issued);
-        recorder.record_issued(op, node, issued);
+        recorder.record_connection_wait_start(due);
+        recorder.record_connection_wait_end(issued);
+        recorder.record_request_issued(op, node, issued);
         let sample = RequestSample {
             client,
             op,
@@ -40,7 +40,7 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
             redirect: Micros::ZERO,
             done: issued + service,
             outcome: RequestOutcome::Ok,
-            bytes: BodyBytes { sent: 18, received: 120 },
+            bytes: BodyByteCounts { sent: 18, received: 120 },
         };
         recorder.record_ended(sample, Some(node), None, Some(n));
         let wire = NetworkTiming {

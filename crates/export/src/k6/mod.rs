@@ -103,8 +103,8 @@ fn is_js_line_terminator(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}')
 }
 
-fn script_file_name(plan: &str) -> String {
-    let name = fwit_view_model::library::run_file_name(plan, "");
+fn script_file_name(plan_name: &str) -> String {
+    let name = fwit_view_model::library::run_file_name(plan_name, "");
     let name = name.trim_end_matches(".fwit.json").trim_end_matches('-');
     format!("{}.k6.js", if name.is_empty() { "plan" } else { name })
 }

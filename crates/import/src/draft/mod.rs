@@ -19,7 +19,7 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSu
 use fwit_run_file::measurements::{Measurements, OperationNodeStats, RequestCounts, RunPhase};
 
 use self::slowest::SlowestByOperation;
-use crate::overrides::Interpretation;
+use crate::overrides::ValueInterpretation;
 pub use crate::request_classification::{
     classify_failure, kind_from_method, outcome_from_status, url_origin,
 };
@@ -86,7 +86,7 @@ pub struct RequestSample<'a> {
 
 /// The part of a sample that the per-second series needs.
 #[derive(Clone, Debug)]
-struct TimedSample {
+struct TimeSeriesSample {
     began: i64,
     ended: i64,
     op: usize,
@@ -147,7 +147,7 @@ pub struct RunDraft {
     /// What the file says about browser, machine and command: label and text.
     pub environment: Vec<(String, String)>,
     /// Alternative interpretations of what is ambiguous in the file.
-    pub alternatives: Vec<Interpretation>,
+    pub alternatives: Vec<ValueInterpretation>,
     /// Latencies for which the tool reports only mean, maximum and percentiles.
     pub reported_summaries: Vec<ReportedSummary>,
     /// The tool's thresholds.
@@ -164,7 +164,7 @@ pub struct RunDraft {
     pub(crate) base_us: Option<i64>,
     /// The first samples, kept until the start is fixed: many files are sorted by the end of the
     /// requests, so the first line may not be the request that began first.
-    early_samples: Vec<TimedSample>,
+    early_samples: Vec<TimeSeriesSample>,
     pub(crate) first_us: i64,
     pub(crate) last_us: i64,
     pub(crate) clients: Vec<(String, ClientStats)>,
@@ -306,12 +306,14 @@ impl RunDraft {
 
     /// Adds `n` requests with this outcome.
     pub fn add_requests(&mut self, op_node: OpNodeIndex, outcome: RequestOutcome, n: u64) {
-        self.counts_mut(op_node).add_outcomes(outcome, n);
+        self.counts_mut(op_node).add_requests_with_outcome(outcome, n);
     }
 
     /// Adds a warm-up request. Only its outcome is recorded.
     pub(crate) fn add_warmup_request(&mut self, op_node: OpNodeIndex, outcome: RequestOutcome) {
-        self.measurements_mut(op_node).counts_mut(RunPhase::Warmup).add_outcomes(outcome, 1);
+        self.measurements_mut(op_node)
+            .counts_mut(RunPhase::Warmup)
+            .add_requests_with_outcome(outcome, 1);
     }
 
     /// Records that `n` of the requests were redirected.
@@ -372,7 +374,7 @@ impl RunDraft {
         let took = s.latency_us.unwrap_or_default();
         let ended = s.began_us.map(|began| began.saturating_add_unsigned(took));
         if let (Some(began), Some(ended)) = (s.began_us, ended) {
-            let timed = TimedSample {
+            let timed = TimeSeriesSample {
                 began,
                 ended,
                 op: op_node.op,
@@ -384,7 +386,7 @@ impl RunDraft {
             } else {
                 self.early_samples.push(timed);
                 if self.early_samples.len() >= MAX_EARLY_SAMPLES {
-                    self.fix_start_time();
+                    self.finalize_start_time();
                 }
             }
         }
@@ -396,7 +398,7 @@ impl RunDraft {
     }
 
     /// Sets the start of the run to the earliest sample so far.
-    pub(crate) fn fix_start_time(&mut self) {
+    pub(crate) fn finalize_start_time(&mut self) {
         let early = std::mem::take(&mut self.early_samples);
         if let Some(first) = early.iter().min_by_key(|timed| timed.began) {
             self.extend_time_range(first.began, first.ended);
@@ -404,12 +406,12 @@ impl RunDraft {
         early.iter().for_each(|timed| self.add_to_series(timed));
     }
 
-    fn add_to_series(&mut self, timed: &TimedSample) {
+    fn add_to_series(&mut self, timed: &TimeSeriesSample) {
         self.extend_time_range(timed.began, timed.ended);
         let second = self.second_index(timed.ended);
         if let Some(cell) = self.second_bucket_mut(second) {
             let op = cell.ops.entry(timed.op).or_default();
-            op.answers = op.answers.saturating_add(timed.outcome.is_success().into());
+            op.successes = op.successes.saturating_add(timed.outcome.is_success().into());
             op.errors = op.errors.saturating_add(timed.outcome.is_error().into());
             if let Some(us) = timed.latency_us {
                 op.cluster.record(us);
@@ -419,8 +421,8 @@ impl RunDraft {
 
     /// The index and statistics of the client with this name, or `None` if there are too many
     /// clients.
-    fn client_entry(&mut self, name: &str) -> Option<(u32, &mut ClientStats)> {
-        let index = match self.client_indexes.get(name) {
+    fn client_entry(&mut self, client_name: &str) -> Option<(u32, &mut ClientStats)> {
+        let index = match self.client_indexes.get(client_name) {
             Some(index) => *index,
             None if self.clients.len() >= MAX_CLIENTS => {
                 self.warn(format!(
@@ -429,8 +431,9 @@ impl RunDraft {
                 return None;
             }
             None => {
-                self.clients.push((crate::error::truncate_to_line(name), ClientStats::default()));
-                self.client_indexes.insert(name.to_string(), self.clients.len() - 1);
+                self.clients
+                    .push((crate::error::truncate_to_line(client_name), ClientStats::default()));
+                self.client_indexes.insert(client_name.to_string(), self.clients.len() - 1);
                 self.clients.len() - 1
             }
         };
@@ -440,11 +443,11 @@ impl RunDraft {
 
     fn add_client_sample(
         &mut self,
-        name: &str,
+        client_name: &str,
         op_node: OpNodeIndex,
         s: &RequestSample<'_>,
     ) -> Option<u32> {
-        let (client_index, client) = self.client_entry(name)?;
+        let (client_index, client) = self.client_entry(client_name)?;
         client.errors += u64::from(s.outcome.is_error());
         if let (Some(us), true) = (s.latency_us, s.outcome.is_success()) {
             let op = client.ops.entry(op_node.op).or_default();
@@ -466,20 +469,20 @@ impl RunDraft {
     /// tools that report nothing more.
     pub fn add_client_summary(
         &mut self,
-        name: &str,
+        client_name: &str,
         op: (&str, OperationKind),
         count: u64,
         mean_us: f64,
     ) {
         let op = self.register_op(op.0, op.1);
-        if let Some((_, client)) = self.client_entry(name) {
+        if let Some((_, client)) = self.client_entry(client_name) {
             client.ops.insert(op, ClientOpStats { count, mean_us, m2: 0.0 });
         }
     }
 
-    pub fn add_client_errors(&mut self, name: &str, errors: u64) {
-        if let Some((_, client)) = self.client_entry(name) {
-            client.errors = client.errors.saturating_add(errors);
+    pub fn add_errors_for_client(&mut self, client_name: &str, error_count: u64) {
+        if let Some((_, client)) = self.client_entry(client_name) {
+            client.errors = client.errors.saturating_add(error_count);
         }
     }
 
@@ -514,11 +517,11 @@ impl RunDraft {
         &mut self,
         op_node: OpNodeIndex,
         outcome: RequestOutcome,
-        text: &str,
+        message: &str,
         count: u64,
         span_us: Option<(i64, i64)>,
     ) {
-        self.add_to_error_group(op_node, outcome, text, count, span_us, None);
+        self.add_to_error_group(op_node, outcome, message, count, span_us, None);
     }
 
     fn add_to_error_group(
@@ -581,7 +584,7 @@ impl RunDraft {
     }
 
     pub(crate) fn latency_count(&self) -> u64 {
-        self.measurements.success_histogram(Measure::Cluster, &|_, _| true).len()
+        self.measurements.success_latency_histogram(Measure::Cluster, &|_, _| true).len()
     }
 
     /// Number of latencies recorded for one operation on one node.

@@ -49,7 +49,7 @@ impl RunDraft {
             took_us: slow.took_us,
             client: slow.client,
             node: nodes.get(slow.node).cloned().unwrap_or_default(),
-            answered: String::new(),
+            responding_node: String::new(),
             key: String::new(),
             outcome: slow.outcome,
             id: String::new(),

@@ -159,13 +159,13 @@ fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         draft.extend_time_range(first * 1_000, last * 1_000);
         draft.duration_s = Some(((last - first) as f64 / 1e3).max(0.001));
     }
-    add_request_counts(&mut draft, all);
+    add_counts_by_endpoint(&mut draft, all);
     if let Some(times) = all.latency_summary("http.response_time") {
         times.to_reported_latency().add_for_whole_run(&mut draft);
     }
     let created = all.counter("vusers.created");
     draft.environment.push(("virtual users".into(), created.to_string()));
-    add_period_series(&mut draft, &file.intermediate, run_range);
+    spread_periods_over_seconds(&mut draft, &file.intermediate, run_range);
     draft.warn("Artillery does not say methods: all its requests count as reads.");
     Ok(vec![draft])
 }
@@ -178,7 +178,7 @@ fn parse_timestamp_ms(value: &Value) -> Option<i64> {
 }
 
 /// Counts requests by endpoint, and those that belong to no endpoint.
-fn add_request_counts(draft: &mut RunDraft, all: &PeriodMetrics) {
+fn add_counts_by_endpoint(draft: &mut RunDraft, all: &PeriodMetrics) {
     let mut rest = all.outcomes_by_endpoint("").remove("http.").unwrap_or_default();
     rest.errors = all.outcomes_by_endpoint("").remove("").unwrap_or_default().errors;
     let responses = rest.codes.values().sum::<u64>();
@@ -260,7 +260,7 @@ impl LatencySummary {
 
 /// Fills the seconds from the periods: spreads the counts of a period over the seconds in which it
 /// has metrics.
-fn add_period_series(
+fn spread_periods_over_seconds(
     draft: &mut RunDraft,
     periods: &[PeriodMetrics],
     run_range: Option<(i64, i64)>,
@@ -298,9 +298,9 @@ fn add_period_series(
                 let upto = |i: i64| i128::from(sum) * i128::from(i) / i128::from(seconds);
                 u64::try_from(upto(i + 1) - upto(i)).unwrap_or_default()
             };
-            draft.add_second_counts(began_us, op, part(sums[0]), part(sums[1]), None);
+            draft.add_counts_to_second(began_us, op, part(sums[0]), part(sums[1]), None);
             if let (Some(p50), Some(p99)) = (p50, p99) {
-                draft.set_second_percentiles(began_us, p50, p99.max(p50));
+                draft.set_percentiles_for_second(began_us, p50, p99.max(p50));
             }
         }
     }

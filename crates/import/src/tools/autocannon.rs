@@ -63,12 +63,12 @@ struct AutocannonResult {
     #[serde(rename = "statusCodeStats")]
     statuses: BTreeMap<String, Value>,
     latency: BTreeMap<String, Value>,
-    requests: RequestTotals,
+    requests: SentRequestCount,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct RequestTotals {
+struct SentRequestCount {
     sent: Value,
 }
 

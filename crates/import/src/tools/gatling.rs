@@ -245,8 +245,8 @@ fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
 
 /// The kind of an operation, from the method at the beginning of its name. Without a method, it
 /// counts as a read.
-fn kind_from_request_name(name: &str) -> OperationKind {
-    let word = name.rsplit(" / ").next().unwrap_or(name).split_whitespace().next();
+fn kind_from_request_name(request_name: &str) -> OperationKind {
+    let word = request_name.rsplit(" / ").next().unwrap_or(request_name).split_whitespace().next();
     let known = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
     word.filter(|w| known.contains(w)).map_or(OperationKind::Read, kind_from_method)
 }
@@ -419,7 +419,7 @@ mod tests {
             .remove(0);
         let run = draft.into_run_file("x").unwrap();
         assert_eq!(
-            (run.totals["request"].issued, run.given[1].op.as_deref()),
+            (run.totals["request"].issued, run.reported[1].op.as_deref()),
             (3, Some("request"))
         );
     }

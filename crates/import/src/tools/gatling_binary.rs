@@ -134,7 +134,7 @@ impl<R: BufRead> RecordReader<R> {
 
 /// What is known of the run apart from its requests.
 #[derive(Default)]
-struct RunState {
+struct RunStartAndUsers {
     /// ms since 1970.
     start_ms: i64,
     active_users: u32,
@@ -144,7 +144,7 @@ struct RunState {
 fn read_run_header<R: BufRead>(
     records: &mut RecordReader<R>,
     draft: &mut RunDraft,
-) -> Result<RunState, RecordError> {
+) -> Result<RunStartAndUsers, RecordError> {
     records.read_array::<1>()?;
     draft.version = Some(records.read_string()?);
     let class = records.read_string()?;
@@ -163,13 +163,13 @@ fn read_run_header<R: BufRead>(
         let length = u64::from(records.read_length(MAX_STRING_BYTES)?);
         std::io::copy(&mut (&mut records.inner).take(length), &mut std::io::sink())?;
     }
-    Ok(RunState { start_ms: start, ..RunState::default() })
+    Ok(RunStartAndUsers { start_ms: start, ..RunStartAndUsers::default() })
 }
 
 /// Reads a record. Returns `false` at the end of the file.
 fn read_record<R: BufRead>(
     records: &mut RecordReader<R>,
-    run: &mut RunState,
+    run: &mut RunStartAndUsers,
     draft: &mut RunDraft,
 ) -> Result<bool, RecordError> {
     if records.inner.fill_buf()?.is_empty() {
@@ -299,7 +299,7 @@ mod tests {
             &mut self,
             groups: &[&str],
             name: &str,
-            at: [i32; 2],
+            start_end_ms: [i32; 2],
             error: &str,
         ) -> &mut LogBuilder {
             self.0.push(1);
@@ -307,7 +307,7 @@ mod tests {
             for group in groups {
                 self.write_cached_string(group);
             }
-            self.write_cached_string(name).write_i32(at[0]).write_i32(at[1]);
+            self.write_cached_string(name).write_i32(start_end_ms[0]).write_i32(start_end_ms[1]);
             self.0.push(u8::from(error.is_empty()));
             self.write_cached_string(error)
         }

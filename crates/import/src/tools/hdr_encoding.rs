@@ -91,13 +91,13 @@ fn be_u64_at(bytes: &[u8], at: usize) -> Option<u64> {
 /// Reads the counts of V0 and V1: signed, with a fixed size.
 fn read_fixed_size_counts(
     bytes: &[u8],
-    size: usize,
+    bytes_per_count: usize,
     collector: &mut BucketCollector,
 ) -> Result<(), String> {
-    if !matches!(size, 2 | 4 | 8) {
-        return Err(format!("its counts have {size} bytes"));
+    if !matches!(bytes_per_count, 2 | 4 | 8) {
+        return Err(format!("its counts have {bytes_per_count} bytes"));
     }
-    for word in bytes.chunks_exact(size) {
+    for word in bytes.chunks_exact(bytes_per_count) {
         if word.first().is_some_and(|b| *b >= 0x80) {
             return Err("it has a negative count".into());
         }
@@ -192,8 +192,13 @@ mod tests {
         STANDARD.encode([&cookie.to_be_bytes()[..], &length, &packed].concat())
     }
 
-    fn encode_v1_histogram(digits: u32, lowest: u64, size: u32, counts: &[u8]) -> String {
-        let mut plain = (COOKIE_BASE | size << 4 | 1).to_be_bytes().to_vec();
+    fn encode_v1_histogram(
+        digits: u32,
+        lowest: u64,
+        bytes_per_count: u32,
+        counts: &[u8],
+    ) -> String {
+        let mut plain = (COOKIE_BASE | bytes_per_count << 4 | 1).to_be_bytes().to_vec();
         plain.extend((counts.len() as u32).to_be_bytes());
         plain.extend(0_u32.to_be_bytes());
         plain.extend(digits.to_be_bytes());
@@ -201,7 +206,7 @@ mod tests {
         plain.extend(3_600_000_000_u64.to_be_bytes());
         plain.extend(1_f64.to_be_bytes());
         plain.extend(counts);
-        compress_and_encode(COOKIE_BASE | size << 4 | 2, &plain)
+        compress_and_encode(COOKIE_BASE | bytes_per_count << 4 | 2, &plain)
     }
 
     proptest! {

@@ -9,7 +9,7 @@
 
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::response_csv::{self, ResponseColumns};
+use super::response_csv::{self, ResponseColumnNames};
 use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout, header_has_columns};
 use crate::draft::{RunDraft, SourceInfo};
@@ -41,7 +41,7 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
                   answered requests only",
     });
     let names =
-        ResponseColumns { began: "offset", latency: "response-time", status: "status-code" };
+        ResponseColumnNames { began: "offset", latency: "response-time", status: "status-code" };
     let mut skipped = SkippedRows::default();
     let on_skipped = |_: &mut RunDraft, line| skipped.record_line(line);
     let Some(stats) = response_csv::parse_response_rows(input, &mut draft, &names, on_skipped)?

@@ -20,7 +20,7 @@ use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
 use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::overrides::Interpretation;
+use crate::overrides::ValueInterpretation;
 use crate::units::{MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, TimeUnit};
 
 pub const PERCENTILES_IMPORTER: Importer = Importer {
@@ -42,9 +42,9 @@ fn is_percentile_distribution(head: &[u8]) -> bool {
 
 /// The unit of a table, and the reason for the choice. `stated`: the unit that a text in the file
 /// names.
-fn infer_unit(table: &PercentileTable, stated: Option<TimeUnit>) -> (TimeUnit, String) {
+fn infer_unit(table: &PercentileTable, stated_unit: Option<TimeUnit>) -> (TimeUnit, String) {
     let largest = table.rows.last().map_or(0.0, |row| row.value);
-    if let Some(unit) = stated {
+    if let Some(unit) = stated_unit {
         return (unit, format!("Values were taken as {}, as a text in the file says.", unit.0));
     }
     let smaller = match largest {
@@ -107,15 +107,15 @@ fn parse_percentile_tables(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>,
 
 fn build_draft(
     table: &PercentileTable,
-    stated: Option<TimeUnit>,
-    chosen: Option<TimeUnit>,
+    stated_unit: Option<TimeUnit>,
+    chosen_unit: Option<TimeUnit>,
 ) -> Option<RunDraft> {
     if table.is_empty() {
         return None;
     }
-    let (unit, reason) = match chosen.filter(|_| stated.is_none()) {
-        Some(unit) => (unit, super::chosen_unit_warning(unit)),
-        None => infer_unit(table, stated),
+    let (unit, reason) = match chosen_unit.filter(|_| stated_unit.is_none()) {
+        Some(unit) => (unit, super::unit_override_warning(unit)),
+        None => infer_unit(table, stated_unit),
     };
     let mut draft = RunDraft::new(SourceInfo {
         tool: "HdrHistogram",
@@ -128,8 +128,8 @@ fn build_draft(
     let op_node = draft.op_node_index("request", OperationKind::Read, "");
     draft.add_requests(op_node, RequestOutcome::Ok, table.total_count());
     draft.warn(reason);
-    if stated.is_none() {
-        draft.alternatives = Interpretation::TimeUnit(unit).alternatives();
+    if stated_unit.is_none() {
+        draft.alternatives = ValueInterpretation::TimeUnit(unit).alternatives();
     }
     draft.warn("The file does not say which requests failed: all count as successful.");
     draft.warn("The file does not say how long it took: there is no rate.");

@@ -24,7 +24,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::overrides::Interpretation;
+use crate::overrides::ValueInterpretation;
 use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, to_micros};
 
 pub const LOG_IMPORTER: Importer = Importer {
@@ -148,7 +148,7 @@ enum LatencyKind {
 }
 
 /// Splits `GET-st`, `get.servicetime` or `Intended-GET` into the operation and the kind of latency.
-fn split_tag(tag: &str) -> (&str, LatencyKind) {
+fn split_op_and_latency_kind(tag: &str) -> (&str, LatencyKind) {
     // YCSB's name for the response time; the service time has no name.
     if let Some(op) = tag.strip_prefix("Intended-") {
         return (op, LatencyKind::Response);
@@ -159,7 +159,7 @@ fn split_tag(tag: &str) -> (&str, LatencyKind) {
         "wt" | "wait" | "waittime" => LatencyKind::Wait,
         "rt" | "resp" | "response" | "responsetime" => LatencyKind::Response,
         // `get_service_time`
-        "time" if !op.is_empty() => return split_tag(op),
+        "time" if !op.is_empty() => return split_op_and_latency_kind(op),
         _ => return (tag, LatencyKind::Service),
     };
     (op, part)
@@ -170,7 +170,7 @@ fn split_tag(tag: &str) -> (&str, LatencyKind) {
 fn ops_with_several_latency_kinds(head: &[u8]) -> BTreeSet<String> {
     let text = String::from_utf8_lossy(head);
     let tags = text.lines().filter_map(|line| line.strip_prefix("Tag=")?.split(',').next());
-    let parts: Vec<(&str, LatencyKind)> = tags.map(split_tag).collect();
+    let parts: Vec<(&str, LatencyKind)> = tags.map(split_op_and_latency_kind).collect();
     let other =
         |op: &str| parts.iter().any(|(name, part)| *name == op && *part != LatencyKind::Response);
     let responses = parts.iter().filter(|(op, part)| *part == LatencyKind::Response && other(op));
@@ -186,7 +186,7 @@ struct LatencyTotals {
 }
 
 /// One run of a log, as far as it was read.
-struct LogRun {
+struct HistogramLogRun {
     draft: RunDraft,
     unit_us: f64,
     sums: BTreeMap<OpNodeIndex, LatencyTotals>,
@@ -195,8 +195,8 @@ struct LogRun {
     skipped: SkippedRows,
 }
 
-impl LogRun {
-    fn new(unit: &(&'static str, f64, String)) -> LogRun {
+impl HistogramLogRun {
+    fn new(unit: &(&'static str, f64, String)) -> HistogramLogRun {
         let mut draft = RunDraft::new(SourceInfo {
             tool: "HdrHistogram",
             format: "log",
@@ -206,9 +206,9 @@ impl LogRun {
             latency: "whatever was recorded: the file does not say what",
         });
         draft.warn(unit.2.clone());
-        draft.alternatives = Interpretation::TimeUnit((unit.0, unit.1)).alternatives();
+        draft.alternatives = ValueInterpretation::TimeUnit((unit.0, unit.1)).alternatives();
         draft.warn("The file does not say which requests failed: all count as successful.");
-        LogRun {
+        HistogramLogRun {
             draft,
             unit_us: unit.1,
             sums: BTreeMap::new(),
@@ -224,7 +224,7 @@ impl LogRun {
         let span = self.span_us.get_or_insert((began_us, ended_us));
         *span = (span.0.min(began_us), span.1.max(ended_us));
         self.draft.extend_time_range(began_us, ended_us);
-        let op = (if tag.is_empty() { "request" } else { tag }, kind_from_tag(tag));
+        let op = (if tag.is_empty() { "request" } else { tag }, operation_kind_from_tag(tag));
         let op_node = self.draft.op_node_index(op.0, op.1, "");
         let seconds = length_s.round().max(1.0);
         if seconds > MAX_SPREAD_INTERVAL_S {
@@ -262,12 +262,12 @@ impl LogRun {
                     *sum += share;
                 }
                 let saturated = u32::try_from(share).unwrap_or(u32::MAX);
-                self.draft.add_second_latencies(part_us(at), op, high, saturated);
+                self.draft.add_latencies_to_second(part_us(at), op, high, saturated);
             }
             first = if parts == 0 { 0 } else { (first + n % parts) % parts };
         }
         for (i, n) in (0..).zip(successes) {
-            self.draft.add_second_counts(part_us(i), op, n, 0, None);
+            self.draft.add_counts_to_second(part_us(i), op, n, 0, None);
         }
     }
 
@@ -287,7 +287,7 @@ impl LogRun {
 }
 
 /// Whether an operation reads or writes, from words in its tag.
-fn kind_from_tag(tag: &str) -> OperationKind {
+fn operation_kind_from_tag(tag: &str) -> OperationKind {
     let tag = tag.to_ascii_lowercase();
     let writes = ["set", "put", "post", "patch", "write", "insert", "update", "delete"];
     if writes.iter().any(|w| tag.contains(w)) { OperationKind::Write } else { OperationKind::Read }
@@ -296,12 +296,12 @@ fn kind_from_tag(tag: &str) -> OperationKind {
 fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let chosen = input.overrides().time_unit();
     let unit = match chosen {
-        Some(unit) => (unit.0, unit.1, super::chosen_unit_warning(unit)),
+        Some(unit) => (unit.0, unit.1, super::unit_override_warning(unit)),
         None => infer_unit(input.head()),
     };
     let several = ops_with_several_latency_kinds(input.head());
     let mut drafts = Vec::new();
-    let mut run = LogRun::new(&unit);
+    let mut run = HistogramLogRun::new(&unit);
     if !several.is_empty() {
         run.draft.warn(
             "It has each request several times. The latencies are response times; service times \
@@ -317,7 +317,8 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         if let Some(time) = parse_time_comment(&line, "StartTime") {
             if run.span_us.is_some() && start_s != Some(time) {
                 // The same file has the start of another log.
-                drafts.extend(std::mem::replace(&mut run, LogRun::new(&unit)).into_draft());
+                drafts
+                    .extend(std::mem::replace(&mut run, HistogramLogRun::new(&unit)).into_draft());
                 base_s = None;
                 if drafts.len() >= MAX_RUNS_PER_LOG {
                     break;
@@ -329,7 +330,7 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         if line.starts_with('#') {
             base_s = parse_time_comment(&line, "BaseTime").or(base_s);
             if let Some(name) = ycsb_operation_name(&line) {
-                op = split_tag(name).0.to_string();
+                op = split_op_and_latency_kind(name).0.to_string();
             }
             continue;
         }
@@ -338,7 +339,7 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         }
         let mut found = parse_interval_line(&line).ok_or("it is no interval".to_string());
         if let Ok(interval) = &mut found {
-            match split_tag(interval.tag) {
+            match split_op_and_latency_kind(interval.tag) {
                 (op, _) if !several.contains(op) => {}
                 (op, LatencyKind::Response) => interval.tag = op,
                 _ => continue,
@@ -444,7 +445,7 @@ mod tests {
         assert_eq!(run.started_at, "2015-09-09T15:24:39.500Z");
         assert_eq!(run.totals["request"].issued, 10);
         let successes: Vec<u32> =
-            run.series.seconds.iter().map(|s| s.ops["request"].answers).collect();
+            run.series.seconds.iter().map(|s| s.ops["request"].successes).collect();
         assert_eq!(successes, [4, 3, 3]);
     }
 

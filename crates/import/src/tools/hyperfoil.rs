@@ -219,7 +219,7 @@ fn parse_hyperfoil_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Im
             0 | 1 => entry.metric.clone(),
             _ => format!("{}: {}", entry.phase, entry.metric),
         };
-        add_metric(&mut draft, entry, &op, measured.len() == 1);
+        add_phase_metric(&mut draft, entry, &op, measured.len() == 1);
     }
     let starts = measured.iter().filter_map(|e| epoch_ms_to_us(e.total.start));
     let ends = measured.iter().filter_map(|e| epoch_ms_to_us(e.total.end));
@@ -243,7 +243,12 @@ fn parse_hyperfoil_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Im
     Ok(vec![draft])
 }
 
-fn add_metric(draft: &mut RunDraft, entry: &PhaseMetricStats, op: &str, is_only_metric: bool) {
+fn add_phase_metric(
+    draft: &mut RunDraft,
+    entry: &PhaseMetricStats,
+    op: &str,
+    is_only_metric: bool,
+) {
     let summary = &entry.total.summary;
     let Some(counts) = summary.outcome_counts() else {
         draft.warn("Metrics whose counts can't be right were left out.");
@@ -270,7 +275,7 @@ fn add_metric(draft: &mut RunDraft, entry: &PhaseMetricStats, op: &str, is_only_
             draft.warn("Seconds without a time or with impossible counts were left out.");
             continue;
         };
-        draft.add_second_counts(
+        draft.add_counts_to_second(
             at,
             (op, OperationKind::Read),
             counts.ok,
@@ -280,7 +285,7 @@ fn add_metric(draft: &mut RunDraft, entry: &PhaseMetricStats, op: &str, is_only_
         if let (true, Some(p50), Some(p99)) =
             (is_only_metric, second.percentile_us("50.0"), second.percentile_us("99.0"))
         {
-            draft.set_second_percentiles(at, p50, p99);
+            draft.set_percentiles_for_second(at, p50, p99);
         }
     }
 }

@@ -23,27 +23,27 @@ use super::jmeter_profile::JtlFileProfile;
 use super::jmeter_sample::{JtlSample, default_columns, parse_header_row};
 use super::jmeter_sub_samples::SubSampleStatus;
 use super::jmeter_transactions::transaction_sample_count;
-use super::timestamps::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
+use super::timestamps::{self, DayMonthOrder, TimestampQuality, TimestampUnwrapper};
 use super::{Importer, MAX_RUNS_PER_FILE, RecordLayout, kind_from_op_name};
 use crate::csv_rows::{CsvRowReader, SkippedLineCounter};
 use crate::draft::{MAX_CLIENTS, RequestSample, RunDraft, SourceInfo, classify_failure};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::overrides::Interpretation;
+use crate::overrides::ValueInterpretation;
 use crate::units::MILLISECONDS;
 
 pub const CSV_IMPORTER: Importer = Importer {
     tool: "JMeter",
     format: "CSV",
     layout: RecordLayout::Table,
-    recognizes: |head| detect_jtl_header(head).is_some(),
+    recognizes: |head| jtl_has_header_row(head).is_some(),
     read: parse_jtl_csv,
 };
 
 /// Whether a JTL file starts with a header row. Returns `None` if it is not a JTL file.
-fn detect_jtl_header(head: &[u8]) -> Option<bool> {
+fn jtl_has_header_row(head: &[u8]) -> Option<bool> {
     let mut rows = CsvRowReader::new(head, b',');
-    if !rows.next_row().ok()? {
+    if !rows.advance_row().ok()? {
         return None;
     }
     if parse_header_row(&rows).is_some() {
@@ -138,7 +138,7 @@ impl JmeterRun {
         let span = began.map(|began| (began, began.saturating_add_unsigned(latency)));
         if profile.transactions.is_transaction(row) {
             if transaction_sample_count(row) == Some(0)
-                || self.has_transaction_samples(row, span, profile)
+                || self.file_has_transaction_children(row, span, profile)
             {
                 self.skipped_transactions += 1;
                 return;
@@ -189,17 +189,17 @@ impl JmeterRun {
         if let Ok(threads) = row.active_threads.parse::<f64>() {
             draft.set_users_at_time(ended, threads);
         }
-        self.track_thread_sample(row, (began, ended), profile.resolution_us);
+        self.track_thread_overlap(row, (began, ended), profile.resolution_us);
     }
 
     /// Whether the file has the samples of a transaction. JMeter writes them before it.
-    fn has_transaction_samples(
+    fn file_has_transaction_children(
         &self,
         row: &JtlSample,
         span: Option<(i64, i64)>,
         profile: &JtlFileProfile,
     ) -> bool {
-        if let Some(known) = profile.transactions.has_samples_in_file(&row.label) {
+        if let Some(known) = profile.transactions.has_child_samples_in_file(&row.label) {
             return known;
         }
         let Some((began, _)) = span else { return !self.draft.is_empty() };
@@ -226,7 +226,7 @@ impl JmeterRun {
     }
 
     /// Remembers a thread's last sample, and counts overlaps: a thread sends one request at a time.
-    fn track_thread_sample(&mut self, row: &JtlSample, (began, ended): (i64, i64), step_us: i64) {
+    fn track_thread_overlap(&mut self, row: &JtlSample, (began, ended): (i64, i64), step_us: i64) {
         if let Some((label, from, until)) = self.last_by_thread.get_mut(&row.thread) {
             // Both times are rounded.
             self.overlaps += u64::from(began < until.saturating_sub(2 * step_us));
@@ -318,7 +318,7 @@ pub(super) fn start_next_run(runs: &mut Vec<JmeterRun>, format: &'static str) ->
 
 fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     const FORMAT_NAME: &str = "JMeter CSV";
-    let Some(has_header) = detect_jtl_header(input.head()) else {
+    let Some(has_header) = jtl_has_header_row(input.head()) else {
         return Err(ImportError::malformed_at_line(
             FORMAT_NAME,
             1,
@@ -326,7 +326,8 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         ));
     };
     let chosen = input.overrides().day_first();
-    let order = chosen.map(|day| if day { DateOrder::DayFirst } else { DateOrder::MonthFirst });
+    let order =
+        chosen.map(|day| if day { DayMonthOrder::DayFirst } else { DayMonthOrder::MonthFirst });
     let mut profile = JtlFileProfile::from_head(input.head(), order, input.overrides().time_unit());
     let mut rows = CsvRowReader::new(input.reader_mut(), b',');
     let mut runs = vec![JmeterRun::new("CSV")];
@@ -334,7 +335,7 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     let (mut short_rows, mut last) = (SkippedLineCounter::default(), 1);
     let mut row = JtlSample::default();
     let (mut samples, mut has_aggregated_rows) = (None, false);
-    while rows.next_row()? {
+    while rows.advance_row()? {
         last = rows.line_number();
         if has_header
             && rows.cell_text(Some(0)).parse::<f64>().is_err()
@@ -372,13 +373,13 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     });
     let read = chosen
         .filter(|_| !profile.is_order_detected)
-        .or(is_ambiguous.then_some(profile.order == Some(DateOrder::DayFirst)));
+        .or(is_ambiguous.then_some(profile.order == Some(DayMonthOrder::DayFirst)));
     let is_other_unit = profile.has_fractional_latencies || profile.unit != MILLISECONDS;
-    let unit = is_other_unit.then_some(Interpretation::TimeUnit(profile.unit));
+    let unit = is_other_unit.then_some(ValueInterpretation::TimeUnit(profile.unit));
     let mut drafts = runs_into_drafts(FORMAT_NAME, runs)?;
     for draft in &mut drafts {
-        let read = read.map(Interpretation::DayFirst).into_iter().chain(unit);
-        draft.alternatives.extend(read.flat_map(Interpretation::alternatives));
+        let read = read.map(ValueInterpretation::DayFirst).into_iter().chain(unit);
+        draft.alternatives.extend(read.flat_map(ValueInterpretation::alternatives));
         draft.source_info.unit = profile.unit.0;
         if has_aggregated_rows {
             draft.warn(
@@ -387,7 +388,7 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             );
         }
         if profile.unit != MILLISECONDS {
-            draft.warn(super::chosen_unit_warning(profile.unit));
+            draft.warn(super::unit_override_warning(profile.unit));
         } else if profile.has_fractional_latencies {
             draft.warn(
                 "Its latencies were read as ms, though they have fractions, which JMeter does not \
@@ -526,8 +527,8 @@ mod tests {
             1795814721990,5,a,T 1,true\n";
         let run = parse_csv_drafts(text).remove(0).into_run_file("x").unwrap();
         assert_eq!(run.started_at, "2026-11-27T21:25:21.000Z");
-        let answers: Vec<u32> = run.series.seconds.iter().map(|s| s.ops["a"].answers).collect();
-        assert_eq!(answers, [3]);
+        let successes: Vec<u32> = run.series.seconds.iter().map(|s| s.ops["a"].successes).collect();
+        assert_eq!(successes, [3]);
     }
 
     #[test]

@@ -2,9 +2,9 @@
 //! inferred from the start of the file.
 
 use super::jmeter_sample::{JtlSample, default_columns, parse_header_row};
-use super::jmeter_sub_samples::{HeadSample, SubSampleDetector};
+use super::jmeter_sub_samples::{FileHeadSample, SubSampleDetector};
 use super::jmeter_transactions::{TransactionDetector, transaction_sample_count};
-use super::timestamps::{self, DateOrder, TimestampQuality, TimestampUnwrapper};
+use super::timestamps::{self, DayMonthOrder, TimestampQuality, TimestampUnwrapper};
 use crate::csv_cells::strip_thousands_separators;
 use crate::csv_rows::CsvRowReader;
 use crate::units::{MILLISECONDS, TimeUnit, to_micros};
@@ -12,7 +12,7 @@ use crate::units::{MILLISECONDS, TimeUnit, to_micros};
 /// What all rows of a JTL file have in common.
 pub(super) struct JtlFileProfile {
     /// Which part of a date comes first, if that is known.
-    pub(super) order: Option<DateOrder>,
+    pub(super) order: Option<DayMonthOrder>,
     /// Whether the order was detected from the file rather than chosen by the user.
     pub(super) is_order_detected: bool,
     pub(super) sub_samples: SubSampleDetector,
@@ -46,14 +46,14 @@ impl JtlFileProfile {
     /// Inspects the start of a file. `order` and `unit` are the user's choices.
     pub(super) fn from_head(
         head: &[u8],
-        order: Option<DateOrder>,
+        order: Option<DayMonthOrder>,
         unit: Option<TimeUnit>,
     ) -> JtlFileProfile {
         let mut rows = CsvRowReader::new(head, b',');
         let mut names = None;
         let (mut head_rows, mut bytes) = (Vec::new(), Vec::new());
         // The last row may be cut off.
-        while rows.next_row().unwrap_or(false) {
+        while rows.advance_row().unwrap_or(false) {
             if let Some(header) = parse_header_row(&rows) {
                 names = Some(header);
             } else {
@@ -68,7 +68,7 @@ impl JtlFileProfile {
         let detected_order = head_rows
             .iter()
             .find_map(|row| timestamps::detect_date_order(&row.started))
-            .or_else(|| date_order_with_shorter_range(&head_rows));
+            .or_else(|| infer_date_order_from_range(&head_rows));
         let fractional = |row: &JtlSample| {
             strip_thousands_separators(&row.elapsed).is_none()
                 && row.elapsed.parse::<f64>().is_ok_and(|ms| ms.fract() != 0.0)
@@ -98,7 +98,7 @@ impl JtlFileProfile {
             );
         }
         let early =
-            |(row, time): (JtlSample, Option<(Option<i64>, TimestampQuality)>)| HeadSample {
+            |(row, time): (JtlSample, Option<(Option<i64>, TimestampQuality)>)| FileHeadSample {
                 at_us: time.and_then(|(at, _)| at),
                 took_us: profile.parse_latency_us(&row.elapsed).unwrap_or(0).cast_signed(),
                 idle_us: profile.parse_latency_us(&row.idle).unwrap_or(0).cast_signed(),
@@ -107,11 +107,11 @@ impl JtlFileProfile {
                 thread: row.thread,
                 label: row.label,
             };
-        let mut early: Vec<HeadSample> = head_rows.into_iter().zip(times).map(early).collect();
+        let mut early: Vec<FileHeadSample> = head_rows.into_iter().zip(times).map(early).collect();
         if early.iter().all(|sample| sample.at_us.is_none_or(|us| us % 1_000_000 == 0)) {
             profile.resolution_us = 1_000_000;
         }
-        profile.transactions.detect_samples_in_file(&early, profile.resolution_us);
+        profile.transactions.detect_child_samples(&early, profile.resolution_us);
         early.retain(|sample| !sample.is_transaction);
         profile.sub_samples = SubSampleDetector::from_head_samples(&early, profile.resolution_us);
         profile
@@ -124,8 +124,8 @@ impl JtlFileProfile {
             return Some((None, TimestampQuality::Exact));
         }
         let other = || match self.order {
-            Some(DateOrder::DayFirst) => DateOrder::MonthFirst,
-            _ => DateOrder::DayFirst,
+            Some(DayMonthOrder::DayFirst) => DayMonthOrder::MonthFirst,
+            _ => DayMonthOrder::DayFirst,
         };
         timestamps::parse_timestamp(text, self.order).or_else(|| {
             timestamps::parse_timestamp(text, Some(other()))
@@ -145,7 +145,7 @@ impl JtlFileProfile {
 
 /// The date order under which the rows cover a much shorter time. `03/04` and `04/04` are
 /// consecutive days, not a month apart.
-fn date_order_with_shorter_range(rows: &[JtlSample]) -> Option<DateOrder> {
+fn infer_date_order_from_range(rows: &[JtlSample]) -> Option<DayMonthOrder> {
     let length = |order| {
         let times = rows
             .iter()
@@ -153,10 +153,10 @@ fn date_order_with_shorter_range(rows: &[JtlSample]) -> Option<DateOrder> {
         let times = times.collect::<Option<Vec<i64>>>()?;
         Some(times.iter().max()? - times.iter().min()?)
     };
-    let (day, month) = (length(DateOrder::DayFirst)?, length(DateOrder::MonthFirst)?);
+    let (day, month) = (length(DayMonthOrder::DayFirst)?, length(DayMonthOrder::MonthFirst)?);
     match () {
-        () if day < month / 2 => Some(DateOrder::DayFirst),
-        () if month < day / 2 => Some(DateOrder::MonthFirst),
+        () if day < month / 2 => Some(DayMonthOrder::DayFirst),
+        () if month < day / 2 => Some(DayMonthOrder::MonthFirst),
         () => None,
     }
 }

@@ -10,7 +10,7 @@ use std::collections::HashSet;
 const MAX_LABELS: usize = 10_000;
 
 /// A sample at the beginning of the file.
-pub(super) struct HeadSample {
+pub(super) struct FileHeadSample {
     pub(super) thread: String,
     pub(super) label: String,
     /// `timeStamp`, µs; `None` if it is not exact.
@@ -47,8 +47,8 @@ impl Default for SubSampleDetector {
 impl SubSampleDetector {
     /// `step_us`: the precision of the times.
     pub(super) fn from_head_samples(
-        head_samples: &[HeadSample],
-        step_us: i64,
+        head_samples: &[FileHeadSample],
+        resolution_us: i64,
     ) -> SubSampleDetector {
         let mut detector = SubSampleDetector::default();
         head_samples.iter().for_each(|sample| detector.record_label(&sample.label));
@@ -65,7 +65,7 @@ impl SubSampleDetector {
                 let Some(other_at) = other.at_us else { return false };
                 // `timeStamp` is the start or the end, depending on JMeter's settings.
                 let late = at - other_at;
-                let slack_us = other.took_us - sample.took_us + 2 * step_us;
+                let slack_us = other.took_us - sample.took_us + 2 * resolution_us;
                 (0..=slack_us).contains(&late) || (0..=slack_us).contains(&-late)
             });
             if within { inside += 1 } else { outside += 1 }
@@ -105,8 +105,8 @@ fn parent_labels(label: &str) -> impl Iterator<Item = &str> {
 mod tests {
     use super::*;
 
-    fn build_head_samples(rows: &[(&str, &str, i64, i64)]) -> Vec<HeadSample> {
-        let sample = |&(thread, label, at, took): &(&str, &str, i64, i64)| HeadSample {
+    fn build_head_samples(rows: &[(&str, &str, i64, i64)]) -> Vec<FileHeadSample> {
+        let sample = |&(thread, label, at, took): &(&str, &str, i64, i64)| FileHeadSample {
             thread: thread.into(),
             label: label.into(),
             at_us: (at >= 0).then_some(at * 1_000),

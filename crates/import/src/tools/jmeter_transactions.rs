@@ -9,7 +9,7 @@
 use std::collections::{HashMap, HashSet};
 
 use super::jmeter_sample::JtlSample;
-use super::jmeter_sub_samples::HeadSample;
+use super::jmeter_sub_samples::FileHeadSample;
 
 const TRANSACTION_MESSAGE_PREFIX: &str = "Number of samples in transaction";
 
@@ -39,7 +39,7 @@ impl TransactionDetector {
     /// `bytes` has the size of each row's response, 0 if unknown.
     pub(super) fn from_byte_counts(rows: &[JtlSample], bytes: &[u64]) -> TransactionDetector {
         TransactionDetector {
-            labels: labels_with_summed_bytes(rows, bytes),
+            labels: infer_transactions_from_bytes(rows, bytes),
             has_samples_by_label: HashMap::new(),
         }
     }
@@ -50,18 +50,18 @@ impl TransactionDetector {
 
     /// Whether the file has the samples of transactions with this label; `None` if that is not
     /// known.
-    pub(super) fn has_samples_in_file(&self, label: &str) -> Option<bool> {
+    pub(super) fn has_child_samples_in_file(&self, label: &str) -> Option<bool> {
         self.has_samples_by_label.get(label).copied()
     }
 
     /// Determines which transactions have their samples in the file, in any row order.
     /// `resolution_us` is the resolution of the timestamps.
-    pub(super) fn detect_samples_in_file(
+    pub(super) fn detect_child_samples(
         &mut self,
-        head_samples: &[HeadSample],
+        head_samples: &[FileHeadSample],
         resolution_us: i64,
     ) {
-        let mut threads: HashMap<&str, Vec<&HeadSample>> = HashMap::new();
+        let mut threads: HashMap<&str, Vec<&FileHeadSample>> = HashMap::new();
         for row in head_samples.iter().filter(|row| row.at_us.is_some()) {
             threads.entry(&row.thread).or_default().push(row);
         }
@@ -87,20 +87,20 @@ impl TransactionDetector {
 struct SampleSpan<'r> {
     from: i64,
     to: i64,
-    row: &'r HeadSample,
+    row: &'r FileHeadSample,
 }
 
 /// The rows of a thread, sorted by their start. `timeStamp` is the start or the end, depending on
 /// JMeter's settings: with the right one, requests don't overlap.
-fn sorted_spans(mut rows: Vec<&HeadSample>, resolution_us: i64) -> Vec<SampleSpan<'_>> {
+fn sorted_spans(mut rows: Vec<&FileHeadSample>, resolution_us: i64) -> Vec<SampleSpan<'_>> {
     rows.sort_by_key(|row| row.at_us);
-    let requests: Vec<&HeadSample> =
+    let requests: Vec<&FileHeadSample> =
         rows.iter().copied().filter(|row| !row.is_transaction).collect();
-    let (as_starts, as_ends) = match count_overlaps(&requests, resolution_us) {
-        (0, 0) => count_overlaps(&rows, resolution_us),
+    let (as_starts, as_ends) = match count_start_and_end_overlaps(&requests, resolution_us) {
+        (0, 0) => count_start_and_end_overlaps(&rows, resolution_us),
         counts => counts,
     };
-    let span = |row: &'_ HeadSample| {
+    let span = |row: &'_ FileHeadSample| {
         let length = row.took_us.saturating_add(row.idle_us);
         let at = row.at_us.unwrap_or_default();
         let from = if as_starts > as_ends { at.saturating_sub(length) } else { at };
@@ -118,11 +118,11 @@ fn sorted_spans(mut rows: Vec<&HeadSample>, resolution_us: i64) -> Vec<SampleSpa
 }
 
 /// Number of overlapping rows if the timestamps are start times, and if they are end times.
-fn count_overlaps(rows: &[&HeadSample], resolution_us: i64) -> (usize, usize) {
+fn count_start_and_end_overlaps(rows: &[&FileHeadSample], resolution_us: i64) -> (usize, usize) {
     rows.windows(2).fold((0, 0), |(as_starts, as_ends), pair| {
         let [before, after] = [pair[0], pair[1]].map(|row| row.at_us.unwrap_or_default());
         let gap_us = after.saturating_sub(before).saturating_add(2 * resolution_us);
-        let is_over = |row: &HeadSample| usize::from(gap_us < row.took_us);
+        let is_over = |row: &FileHeadSample| usize::from(gap_us < row.took_us);
         (as_starts + is_over(pair[0]), as_ends + is_over(pair[1]))
     })
 }
@@ -160,7 +160,7 @@ fn contains_other_row(
 
 /// The labels of rows whose byte count always equals the sum of two or more preceding rows of their
 /// thread. `bytes` has the count of each row, 0 if unknown.
-fn labels_with_summed_bytes(rows: &[JtlSample], bytes: &[u64]) -> HashSet<String> {
+fn infer_transactions_from_bytes(rows: &[JtlSample], bytes: &[u64]) -> HashSet<String> {
     let mut found: HashMap<&str, bool> = HashMap::new();
     let mut threads: HashMap<&str, Vec<u64>> = HashMap::new();
     for row in rows.iter().filter(|row| row.message.is_empty() && row.data_type.is_empty()) {

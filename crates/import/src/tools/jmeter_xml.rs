@@ -70,7 +70,7 @@ fn is_sample_element(name: &[u8]) -> bool {
 const MAX_TRANSACTION_DEPTH: usize = 50;
 
 /// A sample element whose end tag has not been read.
-struct OpenSample {
+struct UnclosedSampleElement {
     row: JtlSample,
     number: u64,
     depth: usize,
@@ -84,14 +84,14 @@ struct OpenSample {
 #[derive(Default)]
 struct XmlParserState {
     depth: usize,
-    samples: Vec<OpenSample>,
+    samples: Vec<UnclosedSampleElement>,
     /// Depth of the sub-sample that is being read. Only whether it is a redirect is used.
     sub_sample_depth: Option<usize>,
-    text_field: Option<TextField>,
+    text_field: Option<SampleTextField>,
 }
 
 #[derive(Clone, Copy)]
-enum TextField {
+enum SampleTextField {
     Url,
     Failure,
 }
@@ -185,12 +185,18 @@ impl XmlParserState {
             };
             if is_request {
                 let depth = self.depth;
-                self.samples.push(OpenSample { row, number, depth, is_http, has_requests: false });
+                self.samples.push(UnclosedSampleElement {
+                    row,
+                    number,
+                    depth,
+                    is_http,
+                    has_requests: false,
+                });
             }
         }
         self.text_field = match name.as_ref() {
-            b"java.net.URL" if self.sub_sample_depth.is_none() => Some(TextField::Url),
-            b"failureMessage" if self.sub_sample_depth.is_none() => Some(TextField::Failure),
+            b"java.net.URL" if self.sub_sample_depth.is_none() => Some(SampleTextField::Url),
+            b"failureMessage" if self.sub_sample_depth.is_none() => Some(SampleTextField::Failure),
             _ => None,
         };
     }
@@ -218,8 +224,8 @@ impl XmlParserState {
             return;
         };
         let target = match field {
-            TextField::Url => &mut sample.row.url,
-            TextField::Failure => &mut sample.row.failure,
+            SampleTextField::Url => &mut sample.row.url,
+            SampleTextField::Failure => &mut sample.row.failure,
         };
         if target.len() < 2_000 {
             target.extend(text.chars().take(2_000));

@@ -224,18 +224,23 @@ pub(super) fn add_status_counts(
 }
 
 /// Counts `n` requests with this status.
-pub(super) fn add_status_count(draft: &mut RunDraft, op_node: OpNodeIndex, status: u16, n: u64) {
-    if n == 0 {
+pub(super) fn add_status_count(
+    draft: &mut RunDraft,
+    op_node: OpNodeIndex,
+    status: u16,
+    count: u64,
+) {
+    if count == 0 {
         return;
     }
     let outcome = crate::draft::outcome_from_status(status);
-    draft.add_requests(op_node, outcome, n);
+    draft.add_requests(op_node, outcome, count);
     if (300..400).contains(&status) {
-        draft.add_redirects(op_node, n);
+        draft.add_redirects(op_node, count);
     }
     if outcome.is_error() {
         let text = if status == 0 { "no answer".to_string() } else { format!("HTTP {status}") };
-        draft.add_errors(op_node, outcome, &text, n, None);
+        draft.add_errors(op_node, outcome, &text, count, None);
     }
 }
 
@@ -243,13 +248,13 @@ pub(super) fn add_status_count(draft: &mut RunDraft, op_node: OpNodeIndex, statu
 pub(super) fn add_transport_failures(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,
-    text: &str,
-    n: u64,
+    error_message: &str,
+    count: u64,
 ) {
-    if n > 0 {
-        let outcome = crate::draft::classify_failure(0, text);
-        draft.add_requests(op_node, outcome, n);
-        draft.add_errors(op_node, outcome, text, n, None);
+    if count > 0 {
+        let outcome = crate::draft::classify_failure(0, error_message);
+        draft.add_requests(op_node, outcome, count);
+        draft.add_errors(op_node, outcome, error_message, count, None);
     }
 }
 

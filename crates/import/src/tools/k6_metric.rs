@@ -39,13 +39,13 @@ impl K6Metric {
         }
     }
 
-    pub fn first_value(&self, names: &[&str]) -> Option<f64> {
+    pub fn first_value_named(&self, names: &[&str]) -> Option<f64> {
         names.iter().find_map(|name| self.values.get(*name)).copied()
     }
 
     /// The first of these values, if it is a valid count.
-    pub fn first_count(&self, names: &[&str]) -> Option<u64> {
-        let n = self.first_value(names)?;
+    pub fn first_count_named(&self, names: &[&str]) -> Option<u64> {
+        let n = self.first_value_named(names)?;
         (0.0..=MAX_COUNT).contains(&n).then_some(n as u64)
     }
 }
@@ -79,13 +79,13 @@ pub(super) fn trend_to_summary(
         }
     }
     rising.truncate(1_000);
-    let max_us = trend.first_value(&["max"]).and_then(millis_to_micros);
+    let max_us = trend.first_value_named(&["max"]).and_then(millis_to_micros);
     ReportedSummary {
         op,
         node: None,
-        count: trend.first_count(&["count"]).unwrap_or(requests),
+        count: trend.first_count_named(&["count"]).unwrap_or(requests),
         mean_us: trend
-            .first_value(&["avg"])
+            .first_value_named(&["avg"])
             .filter(|ms| millis_to_micros(*ms).is_some())
             .map(|ms| ms * 1e3),
         max_us: max_us.filter(|max| rising.last().is_none_or(|last| last.1 <= *max)),

@@ -104,7 +104,7 @@ impl RequestPoint<'_> {
 
 /// A request whose tags do not say whether it failed. It waits for the next point of
 /// `http_req_failed`.
-struct PendingRequest {
+struct RequestAwaitingOutcome {
     method: String,
     name: String,
     url: String,
@@ -211,7 +211,7 @@ struct K6RunCollector {
     dropped_iterations: f64,
     /// The latest time in the current run.
     last_us: Option<i64>,
-    pending: Option<PendingRequest>,
+    pending: Option<RequestAwaitingOutcome>,
     format: &'static str,
 }
 
@@ -236,7 +236,7 @@ impl K6RunCollector {
         if millis_to_micros(point.ms).is_none() || point.ended_us.is_none() {
             return false;
         }
-        self.pending = Some(PendingRequest {
+        self.pending = Some(RequestAwaitingOutcome {
             method: truncate_name(point.method).into(),
             name: truncate_name(point.name).into(),
             url: truncate_name(point.url).into(),
@@ -249,8 +249,10 @@ impl K6RunCollector {
 
     /// Adds the pending request. `expected` is `true` or `false`, like k6's tag
     /// `expected_response`, or empty if unknown.
-    fn resolve_pending_request(&mut self, expected: &str) {
-        if let Some(PendingRequest { method, name, url, vu, ended_us, ms }) = self.pending.take() {
+    fn resolve_pending_request(&mut self, expected_response: &str) {
+        if let Some(RequestAwaitingOutcome { method, name, url, vu, ended_us, ms }) =
+            self.pending.take()
+        {
             let (method, name, url, vu) = (&*method, &*name, &*url, &*vu);
             let point = RequestPoint {
                 method,
@@ -259,7 +261,7 @@ impl K6RunCollector {
                 vu,
                 ended_us,
                 ms,
-                expected,
+                expected: expected_response,
                 ..RequestPoint::default()
             };
             add_request_to_draft(&mut self.current, &point);
@@ -267,7 +269,7 @@ impl K6RunCollector {
     }
 
     /// Handles a point of `http_req_failed`.
-    fn add_failed_point(&mut self, value: f64) {
+    fn apply_http_req_failed(&mut self, value: f64) {
         self.resolve_pending_request(if value > 0.0 { "false" } else { "true" });
     }
 
@@ -307,11 +309,11 @@ struct JsonLine<'a> {
     #[serde(borrow)]
     metric: Cow<'a, str>,
     #[serde(borrow)]
-    data: LineData<'a>,
+    data: MetricOrPointPayload<'a>,
 }
 
 #[derive(Deserialize)]
-struct LineData<'a> {
+struct MetricOrPointPayload<'a> {
     #[serde(borrow, default)]
     time: Cow<'a, str>,
     value: Option<f64>,
@@ -359,7 +361,8 @@ struct PointTags<'a> {
     #[serde(borrow)]
     redirected: Cow<'a, str>,
     #[serde(borrow)]
-    why: Cow<'a, str>,
+    #[serde(rename = "why")]
+    error_message: Cow<'a, str>,
     #[serde(borrow)]
     fwit_hop: Cow<'a, str>,
 }
@@ -372,7 +375,7 @@ impl PointTags<'_> {
             node: &self.node,
             phase: &self.phase,
             redirected: &self.redirected,
-            error_message: &self.why,
+            error_message: &self.error_message,
             hop: &self.fwit_hop,
         }
     }
@@ -450,7 +453,7 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             continue;
         }
         if line.metric == "http_req_failed" {
-            runs.add_failed_point(value);
+            runs.apply_http_req_failed(value);
             continue;
         }
         if line.metric != "http_req_duration" {
@@ -464,7 +467,7 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             continue;
         }
         if !tags.fwit_hop.is_empty() {
-            k6_script::count_hop(&mut runs.current, &tags.to_script_tags());
+            k6_script::count_hop_or_leader_probe(&mut runs.current, &tags.to_script_tags());
             continue;
         }
         let vu = Some(metadata.vu).filter(|vu| !vu.is_empty());
@@ -495,7 +498,7 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
     const FORMAT_NAME: &str = "k6 CSV";
     let mut rows = CsvRowReader::new(input.reader_mut(), b',');
     let mut runs = K6RunCollector::new("CSV");
-    if !rows.next_row()? {
+    if !rows.advance_row()? {
         return Err(ImportError::malformed_at_line(FORMAT_NAME, 1, "there is no first row"));
     }
     let mut header = rows.all_cells();
@@ -503,7 +506,7 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
     let (mut short_rows, mut invalid) =
         (SkippedLineCounter::default(), SkippedLineCounter::default());
     let mut last = 1;
-    while rows.next_row()? {
+    while rows.advance_row()? {
         last = rows.line_number();
         let [metric, time, value] = columns.common.map(|at| rows.cell_text(at));
         if is_same_column_name(&metric, "metric_name") {
@@ -521,7 +524,7 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
         let (ended_us, is_whole_seconds) = parse_csv_timestamp(&time);
         let value = value.parse().unwrap_or(f64::NAN);
         if metric == "http_req_failed" {
-            runs.add_failed_point(value);
+            runs.apply_http_req_failed(value);
             continue;
         }
         if metric != "http_req_duration" {

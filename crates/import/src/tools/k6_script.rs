@@ -40,7 +40,7 @@ pub(super) struct ScriptTags<'a> {
 
 /// The data that the script's `handleSummary` adds to that of k6.
 #[derive(Debug, Deserialize)]
-pub(super) struct ScriptSummaryData {
+pub(super) struct ScriptSummaryExtras {
     plan: Option<Value>,
     /// ms since 1970.
     started: Option<f64>,
@@ -51,14 +51,14 @@ pub(super) fn is_script_metric(metric: &str) -> bool {
 }
 
 /// Begins a run. `plan`: the plan's text, if the point has it.
-pub(super) fn start_script_run(draft: &mut RunDraft, plan: &str, at_us: Option<i64>) {
-    let file = fwit_plan::json::parse_json::<PlanFile>(plan.as_bytes()).ok();
+pub(super) fn start_script_run(draft: &mut RunDraft, plan_json: &str, at_us: Option<i64>) {
+    let file = fwit_plan::json::parse_json::<PlanFile>(plan_json.as_bytes()).ok();
     apply_plan(draft, file, true);
     draft.started_us = at_us;
 }
 
 /// `has_nodes` says whether the file records the node of each request.
-fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_nodes: bool) {
+fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_tags: bool) {
     draft.source_info.latency = LATENCY_DESCRIPTION;
     let results = ExportedScriptResults::new(file);
     if let Some(plan) = results.plan() {
@@ -71,7 +71,7 @@ fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_nodes: bool) {
         // Operations and nodes are listed in the plan's order, even if they received no requests.
         let mix = plan.mix.iter().filter(|(_, weight)| *weight > 0);
         for (op, kind) in mix.filter_map(|(op, _)| Some((op, results.operation_kind(op)?))) {
-            for node in plan.cluster.nodes.iter().filter(|_| has_nodes) {
+            for node in plan.cluster.nodes.iter().filter(|_| has_node_tags) {
                 draft.op_node_index(op, kind, &results.node_key(&node.name));
             }
         }
@@ -82,7 +82,7 @@ fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_nodes: bool) {
 }
 
 /// Counts a hop of a request, or a leader status request.
-pub(super) fn count_hop(draft: &mut RunDraft, tags: &ScriptTags<'_>) {
+pub(super) fn count_hop_or_leader_probe(draft: &mut RunDraft, tags: &ScriptTags<'_>) {
     let results = draft.script_results.get_or_insert_default();
     let node = results.node_key(tags.node);
     if tags.hop == "0" {
@@ -170,7 +170,7 @@ pub(super) fn finish_script_run(draft: &mut RunDraft, last_us: Option<i64>) {
 pub(super) fn add_script_summary(
     draft: &mut RunDraft,
     metrics: &K6MetricMap,
-    data: ScriptSummaryData,
+    data: ScriptSummaryExtras,
 ) {
     let file = data.plan.and_then(|plan| fwit_plan::json::from_value::<PlanFile>(&plan).ok());
     apply_plan(draft, file, false);
@@ -191,8 +191,10 @@ pub(super) fn add_script_summary(
         let op_node = draft.op_node_index(&op, kind.unwrap_or_else(|| kind_from_op_name(&op)), "");
         for outcome in RequestOutcome::ALL {
             let name = format!("fwit_requests{tags},outcome:{}}}", outcome.name());
-            let count =
-                metrics.get(&name).and_then(|m| m.first_count(&["count"])).unwrap_or_default();
+            let count = metrics
+                .get(&name)
+                .and_then(|m| m.first_count_named(&["count"]))
+                .unwrap_or_default();
             if count == 0 {
                 continue;
             }

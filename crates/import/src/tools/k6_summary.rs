@@ -61,7 +61,7 @@ struct K6Summary {
     config: Option<SummaryConfig>,
     metadata: Option<SummaryMetadata>,
     /// Only in results of a script exported by fwit.
-    fwit: Option<k6_script::ScriptSummaryData>,
+    fwit: Option<k6_script::ScriptSummaryExtras>,
 }
 
 #[derive(Deserialize)]
@@ -118,7 +118,7 @@ fn parse_k6_summary(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
             }
         }
     }
-    let Some(total) = metrics.get("http_reqs").and_then(|m| m.first_count(&["count"])) else {
+    let Some(total) = metrics.get("http_reqs").and_then(|m| m.first_count_named(&["count"])) else {
         return Err(ImportError::no_requests(
             FORMAT_NAME,
             "it has no “http_reqs”; only HTTP requests are read",
@@ -140,15 +140,15 @@ fn parse_k6_summary(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
         let length_us = (draft.duration_s.unwrap_or_default().clamp(0.0, 1e9) * 1e6) as i64;
         draft.started_us = end.map(|end| end.saturating_sub(length_us));
     }
-    let users = metrics.get("vus_max").and_then(|m| m.first_value(&["max", "value"]));
+    let users = metrics.get("vus_max").and_then(|m| m.first_value_named(&["max", "value"]));
     draft.clients_planned = users.filter(|n| (0.0..=1e9).contains(n)).map(|n| n as u32);
     match document.fwit {
         Some(data) => k6_script::add_script_summary(&mut draft, &metrics, data),
         None => add_request_metrics(&mut draft, &metrics, total),
     }
     add_thresholds(&mut draft, &metrics);
-    add_checks_entry(&mut draft, &metrics, &checks);
-    let dropped = metrics.get("dropped_iterations").and_then(|m| m.first_value(&["count"]));
+    add_checks_summary(&mut draft, &metrics, &checks);
+    let dropped = metrics.get("dropped_iterations").and_then(|m| m.first_value_named(&["count"]));
     k6_points::warn_about_dropped_iterations(
         &mut draft,
         dropped.filter(|n| *n < MAX_COUNT).unwrap_or_default(),
@@ -166,8 +166,8 @@ fn run_duration_s(
     let reported_s = reported_s.or_else(|| config.and_then(|c| c.duration));
     let by_rate = || {
         let requests = metrics.get("http_reqs")?;
-        let rate = requests.first_value(&["rate"]).filter(|rate| *rate > 0.0)?;
-        Some(requests.first_value(&["count"])? / rate)
+        let rate = requests.first_value_named(&["rate"]).filter(|rate| *rate > 0.0)?;
+        Some(requests.first_value_named(&["count"])? / rate)
     };
     reported_s.filter(|s| s.is_finite() && *s > 0.0).or_else(by_rate)
 }
@@ -182,8 +182,9 @@ fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) 
     };
     let failed_of = |tag: &str, count: u64| -> Option<u64> {
         let metric = metric_of("http_req_failed", tag)?;
-        let share = || metric.first_value(&["rate", "value"]).map(|share| share * count as f64);
-        let known = metric.first_count(&["passes", "matches"]);
+        let share =
+            || metric.first_value_named(&["rate", "value"]).map(|share| share * count as f64);
+        let known = metric.first_count_named(&["passes", "matches"]);
         let by_share =
             || share().filter(|n| (0.0..=MAX_COUNT).contains(n)).map(|n| n.round() as u64);
         known.or_else(by_share).map(|n| n.min(count))
@@ -201,7 +202,7 @@ fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) 
         else {
             continue;
         };
-        let Some(count) = metric.first_count(&["count"]) else { continue };
+        let Some(count) = metric.first_count_named(&["count"]) else { continue };
         let op = crate::error::truncate_to_line(&match key {
             "name" => value.to_string(),
             key => format!("{key}:{value}"),
@@ -217,7 +218,7 @@ fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) 
         };
         (rest, rest_failed) = (after, after_failed);
         named = true;
-        add_request_counts(draft, &op, count, bad);
+        add_ok_and_failed_counts(draft, &op, count, bad);
         if let Some(trend) = metric_of("http_req_duration", tag) {
             let summary = trend_to_summary(draft, trend, Some(op), count);
             draft.reported_summaries.push(summary);
@@ -237,7 +238,7 @@ fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) 
         ));
     }
     if rest > 0 {
-        add_request_counts(
+        add_ok_and_failed_counts(
             draft,
             if named { "other requests" } else { "request" },
             rest,
@@ -264,7 +265,7 @@ fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) 
     draft.warn("k6 counts each hop of a redirect as a request of its own.");
 }
 
-fn add_request_counts(draft: &mut RunDraft, op: &str, count: u64, failed: u64) {
+fn add_ok_and_failed_counts(draft: &mut RunDraft, op: &str, count: u64, failed: u64) {
     let op_node = draft.op_node_index(op, kind_from_op_name(op), "");
     draft.add_requests(
         op_node,
@@ -295,7 +296,7 @@ fn choose_grouping_tag(metrics: &K6MetricMap, total: u64) -> Option<&str> {
     let mut sums: BTreeMap<&str, u64> = BTreeMap::new();
     for (tag, metric) in submetrics(metrics, "http_reqs") {
         if let (Some((key, _)), Some(count)) =
-            (parse_single_tag(tag), metric.first_count(&["count"]))
+            (parse_single_tag(tag), metric.first_count_named(&["count"]))
         {
             let sum = sums.entry(key).or_default();
             *sum = sum.saturating_add(count);
@@ -350,23 +351,24 @@ fn threshold_observed_value<'a>(metric: &K6Metric, expression: &'a str) -> Optio
     let name = expression.split(['<', '>', '=', '!']).next()?.trim();
     let value = match name {
         // The older shape calls a rate's value `value`.
-        "rate" => metric.first_value(&["rate", "value"]),
-        _ => metric.first_value(&[name]),
+        "rate" => metric.first_value_named(&["rate", "value"]),
+        _ => metric.first_value_named(&[name]),
     };
     value.filter(|v| v.is_finite()).map(|v| (name, v))
 }
 
-fn add_checks_entry(draft: &mut RunDraft, metrics: &K6MetricMap, machine: &[Value]) {
+fn add_checks_summary(draft: &mut RunDraft, metrics: &K6MetricMap, check_metrics: &[Value]) {
     let count = |name: &str| {
-        let of_name = machine.iter().find(|m| m.get("name").and_then(Value::as_str) == Some(name));
-        K6Metric::from_json(of_name?).first_count(&["count", "matches"])
+        let of_name =
+            check_metrics.iter().find(|m| m.get("name").and_then(Value::as_str) == Some(name));
+        K6Metric::from_json(of_name?).first_count_named(&["count", "matches"])
     };
     let listed = metrics.get("checks").and_then(|checks| {
-        let good = checks.first_count(&["passes"])?;
-        Some((good, good.saturating_add(checks.first_count(&["fails"])?)))
+        let good = checks.first_count_named(&["passes"])?;
+        Some((good, good.saturating_add(checks.first_count_named(&["fails"])?)))
     });
-    let machine = || Some((count("checks_succeeded")?, count("checks_total")?));
-    if let Some((good, all)) = listed.or_else(machine) {
+    let check_metrics = || Some((count("checks_succeeded")?, count("checks_total")?));
+    if let Some((good, all)) = listed.or_else(check_metrics) {
         draft.environment.push(("checks".into(), format!("{good} of {all} succeeded")));
     }
 }
@@ -420,8 +422,8 @@ mod tests {
             "http_req_failed{gateway:slow}":{"passes":2,"fails":98},"#;
         let run = parse_first_draft(&text(failed)).into_run_file("x").unwrap();
         assert_eq!(run.totals["gateway:fast"].issued, 200);
-        assert_eq!(run.totals["gateway:slow"].outcomes().iter().sum::<u64>(), 100);
-        let slow = run.given.iter().find(|g| g.op.as_deref() == Some("gateway:slow")).unwrap();
+        assert_eq!(run.totals["gateway:slow"].counts_by_outcome().iter().sum::<u64>(), 100);
+        let slow = run.reported.iter().find(|g| g.op.as_deref() == Some("gateway:slow")).unwrap();
         assert_eq!(slow.percentile_us(0.95), Some(150_000));
     }
 

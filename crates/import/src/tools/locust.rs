@@ -89,7 +89,7 @@ pub(super) fn op_name(method: &str, name: &str) -> String {
 }
 
 /// Counts `requests` requests, of which `failures` failed.
-pub(super) fn add_request_counts(
+pub(super) fn add_ok_and_failed_counts(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,
     requests: u64,
@@ -149,7 +149,7 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     }
     let mut means = BTreeMap::<OpNodeIndex, (f64, u64)>::new();
     for entry in entries {
-        add_entry(&mut draft, entry, span, &mut means);
+        add_stats_entry(&mut draft, entry, span, &mut means);
     }
     for (op_node, (mean_us, max_us)) in means {
         draft.set_exact_mean_and_max(op_node, Some(mean_us), Some(max_us));
@@ -157,7 +157,7 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     Ok(vec![draft])
 }
 
-fn add_entry(
+fn add_stats_entry(
     draft: &mut RunDraft,
     entry: &LocustStatsEntry,
     span: Option<(i64, i64)>,
@@ -171,7 +171,7 @@ fn add_entry(
         return;
     };
     let op_node = draft.op_node_index(&name, kind, "");
-    add_request_counts(draft, op_node, requests, failures);
+    add_ok_and_failed_counts(draft, op_node, requests, failures);
     let mut latency_count = 0_u64;
     for (ms, n) in &entry.response_times {
         let us = ms.parse().ok().and_then(millis_to_micros);
@@ -216,7 +216,7 @@ fn add_per_second_counts(
             draft.warn("Seconds that can't be were left out.");
             continue;
         };
-        draft.add_second_counts(at, op, n.saturating_sub(failed), failed, None);
+        draft.add_counts_to_second(at, op, n.saturating_sub(failed), failed, None);
     }
 }
 

@@ -19,7 +19,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::locust::{
-    LATENCY_DESCRIPTION, MAX_COUNT, NO_FAILURE_REASONS_WARNING, add_request_counts, op_name,
+    LATENCY_DESCRIPTION, MAX_COUNT, NO_FAILURE_REASONS_WARNING, add_ok_and_failed_counts, op_name,
 };
 use super::locust_history::{
     AGGREGATE_NAME, HistorySeries, LocustRowStats, TEN_SECOND_WINDOW_WARNING,
@@ -75,8 +75,8 @@ pub(super) const ROUTINE_WARNINGS: [&str; 7] = [
 pub(super) const NO_START_TIME_WARNING: &str =
     "It does not say when the run was; how long it took follows from its rate.";
 
-fn has_either_column(head: &[u8], name: &str, old: &str) -> bool {
-    [name, old].iter().any(|name| header_has_columns(head, &[name]))
+fn has_either_column(head: &[u8], name: &str, legacy_name: &str) -> bool {
+    [name, legacy_name].iter().any(|name| header_has_columns(head, &[name]))
 }
 
 fn is_stats_csv(head: &[u8]) -> bool {
@@ -271,12 +271,12 @@ fn add_totals_to_draft(
     }
     if let (Some(all), true) = (&all, by_op.is_empty()) {
         let op_node = draft.op_node_index(AGGREGATE_NAME, OperationKind::Read, "");
-        add_request_counts(draft, op_node, all.requests, all.failures);
+        add_ok_and_failed_counts(draft, op_node, all.requests, all.failures);
         draft.reported_summaries.push(all.clone().into_summary(Some(AGGREGATE_NAME.into())));
     }
     for (i, (op, kind, stats)) in by_op.into_iter().enumerate() {
         let op_node = draft.op_node_index(&op, kind, "");
-        add_request_counts(draft, op_node, stats.requests, stats.failures);
+        add_ok_and_failed_counts(draft, op_node, stats.requests, stats.failures);
         // Names beyond the limit become one operation, which has no percentiles, because they can't
         // be added.
         if i < MAX_OPERATIONS {
@@ -317,7 +317,7 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
 }
 
 /// The latest statistics of one request name.
-struct OperationHistory {
+struct LatestOperationStats {
     kind: OperationKind,
     stats: LocustRowStats,
 }
@@ -327,7 +327,7 @@ fn is_newest_first(head: &[u8]) -> bool {
     let mut rows = CsvRowReader::new(head, b',');
     let mut times = Vec::new();
     let mut column = None;
-    while rows.next_row().unwrap_or(false) {
+    while rows.advance_row().unwrap_or(false) {
         if column.is_none() {
             column =
                 rows.all_cells().iter().position(|name| is_same_column_name(name, "Timestamp"));
@@ -365,7 +365,7 @@ fn parse_history_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
 fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut draft = new_locust_csv_draft("history CSV");
     let mut skipped = SkippedRows::default();
-    let mut names = BTreeMap::<String, OperationHistory>::new();
+    let mut names = BTreeMap::<String, LatestOperationStats>::new();
     let mut all = None::<LocustRowStats>;
     let mut seconds = HistorySeries::default();
     let is_truncated = for_each_row(input, "Locust history CSV", &mut skipped, |columns, row| {
@@ -384,7 +384,7 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
                 seconds.is_full_history = true;
                 let name = names
                     .entry(op.clone())
-                    .or_insert(OperationHistory { kind, stats: LocustRowStats::default() });
+                    .or_insert(LatestOperationStats { kind, stats: LocustRowStats::default() });
                 let before = std::mem::replace(&mut name.stats, stats);
                 seconds.add_operation_row(&mut draft, at, (&op, kind), (&before, &name.stats));
             }

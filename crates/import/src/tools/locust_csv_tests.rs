@@ -33,14 +33,16 @@ fn row_differences_become_per_second_counts() {
         .series
         .seconds
         .iter()
-        .map(|s| (s.t_s, s.ops[AGGREGATE_NAME].answers, s.ops[AGGREGATE_NAME].errors, s.given_us))
+        .map(|s| {
+            (s.t_s, s.ops[AGGREGATE_NAME].successes, s.ops[AGGREGATE_NAME].errors, s.reported_us)
+        })
         .collect();
     assert_eq!(seconds, [(0, 9, 1, None), (1, 20, 0, None), (2, 4, 0, None)]);
     assert_eq!(
         (run.totals[AGGREGATE_NAME].issued, run.started_at),
         (4, "2026-11-27T21:26:28.000Z".into())
     );
-    assert_eq!(run.given[0].percentiles, [(0.5, 6_000), (0.99, 8_000), (1.0, 9_000)]);
+    assert_eq!(run.reported[0].percentiles, [(0.5, 6_000), (0.99, 8_000), (1.0, 9_000)]);
 }
 
 /// With names listed separately, percentiles are those of the last ten seconds.
@@ -53,10 +55,10 @@ fn a_full_history_has_percentiles_by_second() {
         "1795814790,7,,Aggregated,0,0,7,8,9,30,0,5,7.5,1,9,0",
     ]);
     let run = draft.into_run_file("x").unwrap();
-    let given: Vec<_> = run.series.seconds.iter().map(|s| s.given_us).collect();
-    assert_eq!(given, [None, Some([7_000, 8_000])]);
+    let reported: Vec<_> = run.series.seconds.iter().map(|s| s.reported_us).collect();
+    assert_eq!(reported, [None, Some([7_000, 8_000])]);
     assert_eq!((run.series.seconds[1].in_flight, run.concurrency.clients), (7.0, 7));
-    assert_eq!(run.given.last().unwrap().percentiles, [(0.5, 5_000)]);
+    assert_eq!(run.reported.last().unwrap().percentiles, [(0.5, 5_000)]);
     assert_eq!(run.totals["GET /a"].issued, 30);
 }
 
@@ -76,11 +78,11 @@ fn old_history_is_not_mistaken_for_stats() {
         parse_history_csv(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
     let run = draft.into_run_file("x").unwrap();
     assert_eq!((run.totals[AGGREGATE_NAME].issued, run.totals[AGGREGATE_NAME].ok), (60, 58));
-    let answers: Vec<u32> =
-        run.series.seconds.iter().map(|s| s.ops[AGGREGATE_NAME].answers).collect();
-    assert_eq!(answers, [9, 20, 29]);
-    assert_eq!(run.series.seconds[1].given_us, Some([7_000, 20_000]));
-    assert_eq!(run.given[0].percentiles, [(0.5, 8_000)]);
+    let successes: Vec<u32> =
+        run.series.seconds.iter().map(|s| s.ops[AGGREGATE_NAME].successes).collect();
+    assert_eq!(successes, [9, 20, 29]);
+    assert_eq!(run.series.seconds[1].reported_us, Some([7_000, 20_000]));
+    assert_eq!(run.reported[0].percentiles, [(0.5, 8_000)]);
 }
 
 /// Imports a stats table with these rows. Returns the requests per operation, and their total.
@@ -92,7 +94,13 @@ fn request_counts_from_stats_rows(rows: &[&str]) -> (Vec<(String, u64)>, u64) {
         parse_stats_csv(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap().remove(0);
     let run = draft.into_run_file("x").unwrap();
     let issued = run.totals.iter().map(|(op, counts)| (op.clone(), counts.issued)).collect();
-    (issued, run.given.iter().find(|given| given.op.is_none()).map_or(0, |given| given.count))
+    (
+        issued,
+        run.reported
+            .iter()
+            .find(|reported| reported.op.is_none())
+            .map_or(0, |reported| reported.count),
+    )
 }
 
 #[test]

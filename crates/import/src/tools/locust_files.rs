@@ -21,7 +21,7 @@ type NamedDrafts = Vec<(String, RunDraft)>;
 
 /// Joins the files of one run. A file whose counts do not match remains a separate run.
 pub(crate) fn join_run_files(
-    run: &str,
+    run_name: &str,
     mut parts: NamedDrafts,
 ) -> Vec<(String, Result<RunDraft, ImportError>)> {
     let mut take = |format: &str| {
@@ -58,7 +58,7 @@ pub(crate) fn join_run_files(
         }
     }
     if names.len() > 1 {
-        first.name = format!("Locust: {}", file_stem(run));
+        first.name = format!("Locust: {}", file_stem(run_name));
     }
     separate.insert(0, (names.join(", "), Ok(first)));
     separate
@@ -91,10 +91,10 @@ fn merge_history(run: &mut RunDraft, history: &RunDraft) {
         let began_us = base_us.saturating_add(at.saturating_mul(1_000_000));
         for (op, sums) in second.ops.iter().filter(|_| needs_counts) {
             if let Some((name, kind)) = history.ops.get(*op) {
-                run.add_second_counts(
+                run.add_counts_to_second(
                     began_us,
                     (name, *kind),
-                    sums.answers.into(),
+                    sums.successes.into(),
                     sums.errors.into(),
                     None,
                 );
@@ -103,9 +103,9 @@ fn merge_history(run: &mut RunDraft, history: &RunDraft) {
         if !run.seconds.contains_key(&run.second_index(began_us)) {
             continue;
         }
-        run.set_second_users(began_us, second.in_flight.map(f64::from));
+        run.set_users_for_second(began_us, second.in_flight.map(f64::from));
         if let Some([p50, p99]) = second.reported_us {
-            run.set_second_percentiles(began_us, p50.into(), p99.into());
+            run.set_percentiles_for_second(began_us, p50.into(), p99.into());
             has_percentiles = true;
         }
     }

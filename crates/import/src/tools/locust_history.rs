@@ -106,7 +106,7 @@ impl HistorySeries {
         let second = self.row_second_start_us(at, now.requests > 0);
         let failures = counter_increase(before.failures, now.failures);
         let requests = counter_increase(before.requests, now.requests);
-        draft.add_second_counts(second, op, requests.saturating_sub(failures), failures, None);
+        draft.add_counts_to_second(second, op, requests.saturating_sub(failures), failures, None);
     }
 
     /// The second that a row belongs to.
@@ -133,8 +133,8 @@ impl HistorySeries {
             let successes = requests.saturating_sub(*failures);
             let users = self.users.get(second).copied();
             match self.is_full_history {
-                true => draft.set_second_users(*second, users),
-                false => draft.add_second_counts(
+                true => draft.set_users_for_second(*second, users),
+                false => draft.add_counts_to_second(
                     *second,
                     (AGGREGATE_NAME, OperationKind::Read),
                     successes,
@@ -145,7 +145,7 @@ impl HistorySeries {
         }
         if is_recent {
             for (second, (p50, p99)) in &self.percentiles {
-                draft.set_second_percentiles(*second, *p50, *p99);
+                draft.set_percentiles_for_second(*second, *p50, *p99);
             }
         }
         draft.clients_planned = (self.peak_users > 0.0).then_some(self.peak_users as u32);

@@ -19,7 +19,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
-use super::response_csv::{self, ResponseColumns};
+use super::response_csv::{self, ResponseColumnNames};
 use super::{Importer, RecordLayout, header_has_columns};
 use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
@@ -127,8 +127,11 @@ fn is_oha_csv(head: &[u8]) -> bool {
 
 fn parse_oha_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut draft = RunDraft::new(oha_source_info("CSV", LatencyDetail::Samples));
-    let names =
-        ResponseColumns { began: "request-start", latency: "request-duration", status: "status" };
+    let names = ResponseColumnNames {
+        began: "request-start",
+        latency: "request-duration",
+        status: "status",
+    };
     let mut first_bad = None;
     let on_skipped = |draft: &mut RunDraft, line| {
         let first = *first_bad.get_or_insert(line);

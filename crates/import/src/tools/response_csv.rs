@@ -12,7 +12,7 @@ use crate::input::ImportInput;
 use crate::units::secs_to_micros;
 
 /// Names of the columns that are read.
-pub(super) struct ResponseColumns {
+pub(super) struct ResponseColumnNames {
     /// Time since the start of the test; may be missing.
     pub began: &'static str,
     pub latency: &'static str,
@@ -20,7 +20,7 @@ pub(super) struct ResponseColumns {
 }
 
 /// Result of [`parse_response_rows`].
-pub(super) struct ResponseCsvStats {
+pub(super) struct ParsedRowsSummary {
     /// Number of requests.
     pub rows: u64,
     /// Whether the last line lacks columns.
@@ -32,9 +32,9 @@ pub(super) struct ResponseCsvStats {
 pub(super) fn parse_response_rows(
     input: &mut ImportInput<'_>,
     draft: &mut RunDraft,
-    names: &ResponseColumns,
+    names: &ResponseColumnNames,
     mut on_skipped: impl FnMut(&mut RunDraft, u64),
-) -> Result<Option<ResponseCsvStats>, ImportError> {
+) -> Result<Option<ParsedRowsSummary>, ImportError> {
     let header = input.next_line()?.unwrap_or_default().into_owned();
     let titles: Vec<String> = header.split(',').map(ToString::to_string).collect();
     let columns = titles.len();
@@ -44,7 +44,7 @@ pub(super) fn parse_response_rows(
         return Ok(None);
     };
     let start = find_column(&titles, names.began);
-    let mut stats = ResponseCsvStats { rows: 0, is_truncated: false };
+    let mut stats = ParsedRowsSummary { rows: 0, is_truncated: false };
     loop {
         let line = input.line_number() + 1;
         let Some(text) = input.next_line()? else { break };

@@ -5,7 +5,7 @@ use crate::units::parse_rfc3339;
 
 /// Which part of `03/04/2026` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DateOrder {
+pub(super) enum DayMonthOrder {
     DayFirst,
     MonthFirst,
 }
@@ -82,7 +82,7 @@ impl TimestampQuality {
 /// Returns `None` if the text is not a timestamp.
 pub(super) fn parse_timestamp(
     text: &str,
-    order: Option<DateOrder>,
+    order: Option<DayMonthOrder>,
 ) -> Option<(Option<i64>, TimestampQuality)> {
     if text.is_empty() {
         return Some((None, TimestampQuality::Missing));
@@ -104,7 +104,7 @@ pub(super) fn parse_timestamp(
         None if text.contains(':') => ("", text),
         None => (text, "0:00"),
     };
-    let (time, zone) = split_zone(time);
+    let (time, zone) = split_time_and_zone(time);
     let minutes = date.is_empty() && time.matches(':').count() == 1 && time.contains(['.', ',']);
     let (date, quality) = match date {
         "" if minutes => ("1970-01-01".to_string(), TimestampQuality::MinutesAndSeconds),
@@ -176,11 +176,11 @@ impl TimestampUnwrapper {
 }
 
 /// The order of day and month, if a date shows it.
-pub(super) fn detect_date_order(text: &str) -> Option<DateOrder> {
+pub(super) fn detect_date_order(text: &str) -> Option<DayMonthOrder> {
     let [first, second, _] = split_date_numbers(text.split([' ', 'T']).next()?)?;
     match (first, second) {
-        (13..=31, _) => Some(DateOrder::DayFirst),
-        (1..=12, 13..=31) => Some(DateOrder::MonthFirst),
+        (13..=31, _) => Some(DayMonthOrder::DayFirst),
+        (1..=12, 13..=31) => Some(DayMonthOrder::MonthFirst),
         _ => None,
     }
 }
@@ -199,7 +199,7 @@ fn split_date_numbers(date: &str) -> Option<[u32; 3]> {
 }
 
 /// Converts a date to `2026-11-20`.
-fn normalize_date(date: &str, order: Option<DateOrder>) -> Option<(String, TimestampQuality)> {
+fn normalize_date(date: &str, order: Option<DayMonthOrder>) -> Option<(String, TimestampQuality)> {
     let [first, second, third] = split_date_numbers(date)?;
     let (year, month, day, quality) = match order {
         _ if first > 31 => (first, second, third, TimestampQuality::NoTimeZone),
@@ -207,8 +207,8 @@ fn normalize_date(date: &str, order: Option<DateOrder>) -> Option<(String, Times
         _ if date.contains(|c: char| c == '.' || c.is_alphabetic()) => {
             (third, second, first, TimestampQuality::NoTimeZone)
         }
-        Some(DateOrder::DayFirst) => (third, second, first, TimestampQuality::NoTimeZone),
-        Some(DateOrder::MonthFirst) => (third, first, second, TimestampQuality::NoTimeZone),
+        Some(DayMonthOrder::DayFirst) => (third, second, first, TimestampQuality::NoTimeZone),
+        Some(DayMonthOrder::MonthFirst) => (third, first, second, TimestampQuality::NoTimeZone),
         None => (third, first, second, TimestampQuality::AmbiguousDateOrder),
     };
     let year = if year < 100 { year + 2000 } else { year };
@@ -216,7 +216,7 @@ fn normalize_date(date: &str, order: Option<DateOrder>) -> Option<(String, Times
 }
 
 /// Splits a time from its zone, which becomes `+01:00`.
-fn split_zone(text: &str) -> (&str, Option<String>) {
+fn split_time_and_zone(text: &str) -> (&str, Option<String>) {
     if let Some(time) = ["Z", "z", "UTC", "GMT"].iter().find_map(|zone| text.strip_suffix(zone)) {
         return (time.trim_end(), Some("Z".into()));
     }
@@ -274,8 +274,12 @@ mod tests {
             ("1795814721.5", None, TimestampQuality::Exact),
             ("1795814721500000", None, TimestampQuality::Exact),
             ("1795814721500000000", None, TimestampQuality::Exact),
-            ("27/11/26 21:25:21.500", Some(DateOrder::DayFirst), TimestampQuality::NoTimeZone),
-            ("11/27/26 9:25:21.500 PM", Some(DateOrder::MonthFirst), TimestampQuality::NoTimeZone),
+            ("27/11/26 21:25:21.500", Some(DayMonthOrder::DayFirst), TimestampQuality::NoTimeZone),
+            (
+                "11/27/26 9:25:21.500 PM",
+                Some(DayMonthOrder::MonthFirst),
+                TimestampQuality::NoTimeZone,
+            ),
         ] {
             assert_eq!(parse_timestamp(text, order), Some((us, quality)), "{text}");
         }
@@ -312,8 +316,8 @@ mod tests {
 
     #[test]
     fn day_above_twelve_determines_date_order() {
-        assert_eq!(detect_date_order("20/11/2026 10:00"), Some(DateOrder::DayFirst));
-        assert_eq!(detect_date_order("11/20/26"), Some(DateOrder::MonthFirst));
+        assert_eq!(detect_date_order("20/11/2026 10:00"), Some(DayMonthOrder::DayFirst));
+        assert_eq!(detect_date_order("11/20/26"), Some(DayMonthOrder::MonthFirst));
         assert_eq!(
             (
                 detect_date_order("03/04/2026"),

@@ -86,7 +86,7 @@ pub(super) fn strip_url_from_error(error: &str) -> &str {
     quoted.and_then(|(_, rest)| rest.split_once("\": ")).map_or(error, |(_, reason)| reason)
 }
 
-struct ResultCollector {
+struct VegetaResultCollector {
     draft: RunDraft,
     attack: Option<String>,
     has_several_attacks: bool,
@@ -95,9 +95,9 @@ struct ResultCollector {
     op: String,
 }
 
-impl ResultCollector {
-    fn new(format: &'static str) -> ResultCollector {
-        ResultCollector {
+impl VegetaResultCollector {
+    fn new(format: &'static str) -> VegetaResultCollector {
+        VegetaResultCollector {
             draft: RunDraft::new(vegeta_source_info(format, LatencyDetail::Samples)),
             attack: None,
             has_several_attacks: false,
@@ -173,7 +173,7 @@ fn is_vegeta_json_lines(head: &[u8]) -> bool {
 }
 
 fn parse_vegeta_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let mut collector = ResultCollector::new("JSON lines");
+    let mut collector = VegetaResultCollector::new("JSON lines");
     let mut is_truncated = false;
     loop {
         let line_number = input.line_number() + 1;
@@ -207,7 +207,7 @@ fn is_vegeta_csv(head: &[u8]) -> bool {
 }
 
 fn parse_vegeta_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let mut collector = ResultCollector::new("CSV");
+    let mut collector = VegetaResultCollector::new("CSV");
     let mut is_truncated = false;
     let mut row = String::new();
     loop {
@@ -254,7 +254,7 @@ fn has_unclosed_quote(row: &str) -> bool {
 
 /// Adds a row. Returns `false` if it is not valid.
 fn add_csv_row<'r>(
-    collector: &mut ResultCollector,
+    collector: &mut VegetaResultCollector,
     field: &dyn Fn(usize) -> Option<&'r str>,
     line_number: u64,
 ) -> bool {

@@ -46,7 +46,7 @@ struct LatencyDistribution {
 
 impl LatencyDistribution {
     /// The spectrum, with the percentiles that are printed above it.
-    fn merged_spectrum(&self) -> PercentileTable {
+    fn spectrum_with_percentiles(&self) -> PercentileTable {
         let mut spectrum = self.spectrum.clone();
         self.percentiles
             .iter()
@@ -178,9 +178,9 @@ impl WrkTestOutput {
         }
         let op = crate::error::truncate_to_line(url_path(&self.url));
         let op_node = draft.op_node_index(&op, OperationKind::Read, &self.url);
-        let latency_count = self.add_request_counts(&mut draft, op_node, &block.spectrum);
+        let latency_count = self.add_outcome_counts(&mut draft, op_node, &block.spectrum);
         if carries == LatencyDetail::Histogram {
-            block.merged_spectrum().add_to_draft(&mut draft, op_node, 1e3);
+            block.spectrum_with_percentiles().add_to_draft(&mut draft, op_node, 1e3);
         } else {
             let summary = ReportedSummary {
                 op: None,
@@ -209,7 +209,7 @@ impl WrkTestOutput {
     }
 
     /// Counts the requests. Returns the number of requests that the latencies cover.
-    fn add_request_counts(
+    fn add_outcome_counts(
         &self,
         draft: &mut RunDraft,
         op_node: OpNodeIndex,
@@ -274,8 +274,8 @@ fn is_wrk2_command(line: &str) -> bool {
     })
 }
 
-fn is_command_line_option(word: &str) -> bool {
-    word.starts_with('-')
+fn is_command_line_option(arg: &str) -> bool {
+    arg.starts_with('-')
 }
 
 /// The address in `Running 30s test @ http://…`.

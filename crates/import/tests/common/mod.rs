@@ -220,26 +220,26 @@ impl Fuzzer {
         Fuzzer(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
     }
 
-    pub fn next_below(&mut self, n: usize) -> usize {
+    pub fn random_index(&mut self, len: usize) -> usize {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
         self.0 ^= self.0 >> 27;
-        (self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 11) as usize % n.max(1)
+        (self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 11) as usize % len.max(1)
     }
 
     /// Returns a corrupted copy.
     pub fn corrupt(&mut self, bytes: &[u8]) -> Vec<u8> {
         let mut out = bytes.to_vec();
-        for _ in 0..=self.next_below(4) {
-            let at = self.next_below(out.len());
-            match self.next_below(6) {
+        for _ in 0..=self.random_index(4) {
+            let at = self.random_index(out.len());
+            match self.random_index(6) {
                 0 => out.iter_mut().skip(at).take(1).for_each(|b| *b ^= 1 << (at % 8)),
                 1 => out = self.replace_random_number(&out),
                 2 => out = self.mutate_lines(&out),
                 3 => out.truncate(at),
                 4 => out.splice(at..at, *b"\xff\x00\"").for_each(drop),
                 _ => {
-                    let end = (at + self.next_below(200)).min(out.len());
+                    let end = (at + self.random_index(200)).min(out.len());
                     out.drain(at..end);
                 }
             }
@@ -261,13 +261,13 @@ impl Fuzzer {
             "1e-320",
             "99999999999999999999999999",
         ];
-        let from = self.next_below(bytes.len());
+        let from = self.random_index(bytes.len());
         let digit = |b: &u8| b.is_ascii_digit();
         let Some(at) = bytes.iter().skip(from).position(digit).map(|at| from + at) else {
             return bytes.to_vec();
         };
         let end = at + bytes[at..].iter().take_while(|b| digit(b) || **b == b'.').count();
-        let new = EXTREME_NUMBERS[self.next_below(EXTREME_NUMBERS.len())].as_bytes();
+        let new = EXTREME_NUMBERS[self.random_index(EXTREME_NUMBERS.len())].as_bytes();
         [&bytes[..at], new, &bytes[end..]].concat()
     }
 
@@ -277,8 +277,8 @@ impl Fuzzer {
         if lines.is_empty() {
             return Vec::new();
         }
-        let (a, b) = (self.next_below(lines.len()), self.next_below(lines.len()));
-        match self.next_below(3) {
+        let (a, b) = (self.random_index(lines.len()), self.random_index(lines.len()));
+        match self.random_index(3) {
             0 => lines.swap(a, b),
             1 => lines.insert(a, lines[b]),
             _ => {

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use crate::protocol::encode_query;
+use crate::protocol::encode_query_value;
 
 /// Scheme, host, optional port and optional base path of a node, without credentials, query,
 /// fragment, or a slash at the end. The host is in lower case and the scheme's default port is left
@@ -46,7 +46,7 @@ impl BaseUrl {
                 "holds credentials: put the key into the API key field; it is never saved".into()
             );
         }
-        let (host, port) = split_port(authority)?;
+        let (host, port) = split_host_and_port(authority)?;
         let host = parse_host(host)?;
         let port = port.map_or(Ok(default_port(secure)), parse_port)?;
         Ok(BaseUrl { secure, host, port, path: parse_base_path(path)? })
@@ -64,7 +64,7 @@ impl BaseUrl {
     }
 
     /// Whether it equals `base`, or has the same origin and a path below that of `base`.
-    pub fn is_under(&self, base: &BaseUrl) -> bool {
+    pub fn is_same_or_subpath_of(&self, base: &BaseUrl) -> bool {
         let rest = self.path.strip_prefix(base.path.as_str());
         self.without_path() == base.without_path()
             && rest.is_some_and(|r| r.is_empty() || r.starts_with('/'))
@@ -144,7 +144,7 @@ fn default_port(secure: bool) -> u16 {
     if secure { 443 } else { 80 }
 }
 
-fn split_port(authority: &str) -> Result<(&str, Option<&str>), String> {
+fn split_host_and_port(authority: &str) -> Result<(&str, Option<&str>), String> {
     if let Some(end) = authority.find(']') {
         let (host, rest) = authority.split_at(end + 1);
         return match rest.strip_prefix(':') {
@@ -221,7 +221,7 @@ fn parse_base_path(path: &str) -> Result<String, String> {
     }
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "/-._~!$&'()*+,;=:@%".contains(c);
     if let Some(c) = path.chars().find(|c| !is_allowed(*c)) {
-        let encoded = encode_query(c.encode_utf8(&mut [0; 4]));
+        let encoded = encode_query_value(c.encode_utf8(&mut [0; 4]));
         return Err(format!("has “{c}” in its path: write “{encoded}” for it"));
     }
     for part in path.split('/').skip(1) {
@@ -342,8 +342,9 @@ mod tests {
 
     #[test]
     fn is_under_compares_whole_path_segments() {
-        let under =
-            |a: &str, b: &str| BaseUrl::parse(a).unwrap().is_under(&BaseUrl::parse(b).unwrap());
+        let under = |a: &str, b: &str| {
+            BaseUrl::parse(a).unwrap().is_same_or_subpath_of(&BaseUrl::parse(b).unwrap())
+        };
         assert!(under("http://a/x/y", "http://a/x") && under("http://a/x", "http://a"));
         assert!(under("http://a/x", "http://a/x"));
         assert!(!under("http://a/xy", "http://a/x") && !under("http://a/x", "http://a/x/y"));

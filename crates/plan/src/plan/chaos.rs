@@ -201,7 +201,7 @@ impl Plan {
     /// `external_undo` returns whether it can be undone, or `None` if no command injects it.
     pub fn unsupported_fault_problems(
         &self,
-        external_undo: impl Fn(&str) -> Option<bool>,
+        can_undo_external_fault: impl Fn(&str) -> Option<bool>,
     ) -> Vec<ValidationProblem> {
         let mut found = Vec::new();
         for (i, ChaosRule { text, action, .. }) in self.chaos.iter().enumerate() {
@@ -210,7 +210,7 @@ impl Plan {
             };
             let flag = |flag: &str| format!(" --{flag} '{name}=COMMAND ${{node}}'");
             let undo = if duration.is_some() { flag("undo") } else { String::new() };
-            let message = match external_undo(name) {
+            let message = match can_undo_external_fault(name) {
                 Some(has_undo) if has_undo || duration.is_none() => continue,
                 Some(_) => format!("“{name}” can't be undone: leave “for …” out, or add{undo}"),
                 None if self.cluster.sim.is_some() => {

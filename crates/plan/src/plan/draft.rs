@@ -81,7 +81,7 @@ impl PlanDraft {
             stages: stages::format_stages(&plan.load.stages),
             thresholds: file.thresholds.join("\n"),
             chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
-            texts: text_map_fields()
+            texts: scalar_fields_except_name()
                 .map(|field| {
                     let value = values.pointer(&to_json_pointer(&field.path));
                     let text = value.map_or_else(|| field.default.into(), value_to_form_text);
@@ -243,7 +243,9 @@ impl PlanDraft {
             ..PlanFile::default()
         };
         let mut values = serde_json::to_value(&file).unwrap_or_default();
-        for field in text_map_fields().filter(|field| field.applies_to_model(self.load_model())) {
+        for field in
+            scalar_fields_except_name().filter(|field| field.applies_to_model(self.load_model()))
+        {
             let text = self.texts.get(&*field.path).map_or(field.default, String::as_str);
             if let Some(value) = parser.parse_field(&field.path, text) {
                 let (section, name) = field.path.rsplit_once('.').unwrap_or(("", &field.path));
@@ -262,7 +264,7 @@ impl PlanDraft {
 }
 
 /// The fields whose texts are in [`PlanDraft::texts`].
-fn text_map_fields() -> impl Iterator<Item = &'static PlanField> {
+fn scalar_fields_except_name() -> impl Iterator<Item = &'static PlanField> {
     scalar_fields().filter(|field| field.path != "name")
 }
 
@@ -330,7 +332,7 @@ impl From<StoredDraft> for PlanDraft {
             (field.path.to_string(), known.unwrap_or_else(|| field.default.into()))
         };
         PlanDraft {
-            texts: text_map_fields().map(text).collect(),
+            texts: scalar_fields_except_name().map(text).collect(),
             name: stored.name,
             protocol: stored.dialect,
             nodes: stored.nodes,
@@ -361,9 +363,9 @@ impl DraftFieldParser<'_> {
         read.map_err(|message| self.problems.push(ValidationProblem::new(path, message))).ok()
     }
 
-    fn parse_stages(&mut self, text: &str, open: bool) -> Vec<StageEntry> {
+    fn parse_stages(&mut self, text: &str, is_open_model: bool) -> Vec<StageEntry> {
         match stages::parse_stages(text) {
-            Ok(list) => list.iter().map(|s| StageEntry::from_stage(s, open)).collect(),
+            Ok(list) => list.iter().map(|s| StageEntry::from_stage(s, is_open_model)).collect(),
             Err(message) => {
                 self.problems.push(ValidationProblem::new("load.stages", message));
                 Vec::new()

@@ -271,8 +271,11 @@ pub(super) fn scalar_fields() -> impl Iterator<Item = &'static PlanField> {
 }
 
 /// The fields of a section of the form, for a load of this model.
-pub fn fields_in_section(group: &str, model: &str) -> impl Iterator<Item = &'static PlanField> {
-    let has = move |field: &&PlanField| field.group == group && field.applies_to_model(model);
+pub fn fields_in_section(
+    group: &str,
+    load_model: &str,
+) -> impl Iterator<Item = &'static PlanField> {
+    let has = move |field: &&PlanField| field.group == group && field.applies_to_model(load_model);
     FIELDS.iter().filter(has)
 }
 
@@ -296,7 +299,7 @@ pub static NODES_FIELD: PlanField = define_field(
 );
 
 /// The field for the weight of an operation.
-fn weight_field(operation: &str) -> PlanField {
+fn mix_weight_field(operation: &str) -> PlanField {
     PlanField {
         path: Cow::Owned(format!("mix.{operation}")),
         group: SECTION_MIX,
@@ -315,13 +318,13 @@ pub fn comparable_plan_fields<'a>(operations: impl IntoIterator<Item = &'a str>)
     let in_form = |field: &&PlanField| !field.group.is_empty() && field.kind != Switch;
     let (after, before): (Vec<PlanField>, Vec<PlanField>) =
         FIELDS.iter().filter(in_form).cloned().partition(|field| field.group == SECTION_KEYS);
-    before.into_iter().chain(operations.into_iter().map(weight_field)).chain(after).collect()
+    before.into_iter().chain(operations.into_iter().map(mix_weight_field)).chain(after).collect()
 }
 
 /// The field with this path.
 pub fn find_plan_field(path: &str) -> Option<PlanField> {
     match path.strip_prefix("mix.") {
-        Some(operation) => Some(weight_field(operation)),
+        Some(operation) => Some(mix_weight_field(operation)),
         None if path == NODES_FIELD.path => Some(NODES_FIELD.clone()),
         None => FIELDS.iter().find(|f| f.path == path).cloned(),
     }
@@ -334,8 +337,8 @@ impl PlanField {
     }
 
     /// Whether the field applies to this load model.
-    pub fn applies_to_model(&self, model: &str) -> bool {
-        self.model.is_empty() || self.model == model
+    pub fn applies_to_model(&self, load_model: &str) -> bool {
+        self.model.is_empty() || self.model == load_model
     }
 
     /// Parses a text to the field's value in the plan file.

@@ -33,7 +33,7 @@ pub struct PlanFile {
     #[serde(default)]
     pub mix: BTreeMap<String, u32>,
     #[serde(default)]
-    pub keys: KeyConfig,
+    pub keys: KeyValueConfig,
     #[serde(default)]
     pub disable_leader_stickiness: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -52,7 +52,7 @@ pub struct PlanFile {
 impl PlanFile {
     /// The lowest version of the format that has everything in this plan. Version 2 adds the
     /// threshold `events.lost`.
-    pub fn required_version(&self) -> u32 {
+    pub fn min_format_version(&self) -> u32 {
         let is_about_events = |text: &String| {
             threshold::parse_threshold(text, &[]).is_ok_and(|t| t.metric.is_event_metric())
         };
@@ -71,7 +71,7 @@ impl Default for PlanFile {
             cluster: ClusterSection::default(),
             load: LoadSection::default(),
             mix: BTreeMap::new(),
-            keys: KeyConfig::default(),
+            keys: KeyValueConfig::default(),
             disable_leader_stickiness: false,
             send_to_leader: false,
             subscribers: 0,
@@ -186,7 +186,7 @@ impl Default for LoadSection {
 /// Keys and values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct KeyConfig {
+pub struct KeyValueConfig {
     /// Number of distinct keys: `stress-key-0` and up.
     pub space: u32,
     /// Number of the first key. It is not 0 if several browsers share a plan that checks its
@@ -199,10 +199,10 @@ pub struct KeyConfig {
     pub value_bytes: u32,
 }
 
-impl Default for KeyConfig {
+impl Default for KeyValueConfig {
     fn default() -> Self {
         let whole = |path| numeric_field_default(path) as u32;
-        KeyConfig {
+        KeyValueConfig {
             space: whole("keys.space"),
             first: 0,
             known: whole("keys.known"),

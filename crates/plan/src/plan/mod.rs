@@ -33,15 +33,15 @@ pub use fields::{
     CLOSED_MODEL, NODES_FIELD, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
     SECTION_LOAD_MODEL, comparable_plan_fields, fields_in_section, find_plan_field,
 };
-pub use file::KeyConfig;
+pub use file::KeyValueConfig;
 pub use link::{decode_plan_link, encode_plan_link};
 pub use nodes::MAX_NODES;
 pub use presets::{PLAN_PRESETS, PlanPreset, default_nodes, preset_plan};
 pub use problem::ValidationProblem;
 pub use sim::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, ServiceTime,
-    ServiceTimeDrift, SimCluster, SimDelay, SimEventDelivery, SimNode, SimNodeLink, SimOutage,
-    SimPreset, SimRateLimit, preset_sim_cluster, sim_node_index, sim_node_url,
+    ServiceTimeDrift, SimCluster, SimEventDelivery, SimNode, SimNodeLink, SimOutage, SimPreset,
+    SimRateLimit, SimRoundTrip, preset_sim_cluster, sim_node_index, sim_node_url,
 };
 pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
@@ -69,7 +69,7 @@ pub struct Plan {
     /// Weight of each operation, in the protocol's order; at least one is above zero.
     pub mix: Vec<(String, u32)>,
     /// Keys and values.
-    pub keys: KeyConfig,
+    pub keys: KeyValueConfig,
     /// Clients keep sending requests to their own node, and follow each redirect, instead of going
     /// to the leader directly.
     pub disable_leader_stickiness: bool,
@@ -126,7 +126,7 @@ pub struct NodeConfig {
 impl NodeConfig {
     /// All addresses to send requests to: the extra addresses if there are any, otherwise the
     /// node's own.
-    pub fn address_urls(&self) -> impl Iterator<Item = &BaseUrl> {
+    pub fn request_target_urls(&self) -> impl Iterator<Item = &BaseUrl> {
         let url = if self.extra_addresses.is_empty() { Some(&self.url) } else { None };
         url.into_iter().chain(&self.extra_addresses)
     }
@@ -168,9 +168,9 @@ impl LoadConfig {
 
     /// The planned number of clients (closed model) or of arrivals per second (open model) at a
     /// moment after the start.
-    pub fn target_level_at(&self, at: Micros) -> f64 {
+    pub fn target_load_at(&self, at: Micros) -> f64 {
         match self.model {
-            _ if !self.stages.is_empty() => stages::level_at(&self.stages, at),
+            _ if !self.stages.is_empty() => stages::load_level_at(&self.stages, at),
             LoadModel::Closed { .. } => f64::from(self.clients),
             LoadModel::Open { rate_per_s, .. } => rate_per_s,
         }

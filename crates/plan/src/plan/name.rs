@@ -8,7 +8,7 @@ pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
 
 /// The parts of an automatic name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PlanNameParts {
+pub struct GeneratedNameParts {
     /// Scenario of a simulated cluster; `None` for a real one.
     pub scenario: Option<String>,
     /// Number of clients or rate: `50 clients`, `200/s`.
@@ -19,16 +19,16 @@ pub struct PlanNameParts {
     pub nodes: usize,
 }
 
-impl PlanNameParts {
-    pub fn from_plan(plan: &Plan) -> PlanNameParts {
+impl GeneratedNameParts {
+    pub fn from_plan(plan: &Plan) -> GeneratedNameParts {
         let load = &plan.load;
         let level = match load.model {
             LoadModel::Closed { .. } => load.clients.to_string(),
             LoadModel::Open { rate_per_s, .. } => rate_per_s.to_string(),
         };
         let open = matches!(load.model, LoadModel::Open { .. });
-        PlanNameParts {
-            scenario: plan.cluster.sim.as_ref().map(scenario_name),
+        GeneratedNameParts {
+            scenario: plan.cluster.sim.as_ref().map(sim_scenario_name),
             load_label: format_load_label(open, &level, &load.stages),
             sticky: !plan.disable_leader_stickiness,
             nodes: plan.cluster.nodes.len(),
@@ -36,7 +36,7 @@ impl PlanNameParts {
     }
 
     /// The name: `three regions, 50 clients, sticky`, `200/s, not sticky, 3 nodes`.
-    pub fn full_name(&self) -> String {
+    pub fn name_with_stickiness(&self) -> String {
         self.format_name(true)
     }
 
@@ -55,11 +55,11 @@ impl PlanNameParts {
 }
 
 /// The number of clients, or of requests per second; with stages, the largest one.
-pub fn format_load_label(open: bool, level: &str, stages: &[LoadStage]) -> String {
+pub fn format_load_label(is_open_model: bool, level: &str, stages: &[LoadStage]) -> String {
     let highest = stages.iter().map(|stage| stage.target).fold(0.0, f64::max).to_string();
     let (at_most, level) =
         if stages.is_empty() { ("", level) } else { ("up to ", highest.as_str()) };
-    match (open, level) {
+    match (is_open_model, level) {
         (true, _) => format!("{at_most}{level}/s"),
         (false, "1") => format!("{at_most}1 client"),
         (false, _) => format!("{at_most}{level} clients"),
@@ -67,7 +67,7 @@ pub fn format_load_label(open: bool, level: &str, stages: &[LoadStage]) -> Strin
 }
 
 /// The simulated scenario: a preset's name, or [`CUSTOM_SCENARIO_NAME`].
-pub fn scenario_name(sim: &SimCluster) -> String {
+pub fn sim_scenario_name(sim: &SimCluster) -> String {
     SIM_PRESETS
         .iter()
         .find(|p| preset_sim_cluster(p.name).as_ref() == Some(sim))
@@ -88,7 +88,7 @@ impl Plan {
     /// The plan, with an automatic name if the user has not chosen one.
     pub fn with_generated_name(mut self) -> Plan {
         if is_default_name(&self.name) {
-            self.name = PlanNameParts::from_plan(&self).full_name();
+            self.name = GeneratedNameParts::from_plan(&self).name_with_stickiness();
         }
         self
     }

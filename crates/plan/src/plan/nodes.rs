@@ -22,7 +22,7 @@ impl UsedAddresses {
         &mut self,
         field: &str,
         text: &str,
-        node: &str,
+        node_name: &str,
         problems: &mut ProblemCollector,
     ) -> Option<BaseUrl> {
         let url = match BaseUrl::parse(text) {
@@ -35,35 +35,35 @@ impl UsedAddresses {
         let same = self.taken.entry(url.with_localhost_name()).or_default();
         if let Some((_, owner)) = same.iter().find(|(other, _)| *other == url) {
             problems.add(field, format!("is {url}, which is an address of {owner} already"));
-        } else if let Some((other, owner)) = same.iter().find(|(_, owner)| owner != node) {
+        } else if let Some((other, owner)) = same.iter().find(|(_, owner)| owner != node_name) {
             problems.add(
                 field,
                 format!(
                     "is another name of this machine for {other}, an address of {owner}: make it \
-                     an extra address of {owner}, or give {node} a port of its own"
+                     an extra address of {owner}, or give {node_name} a port of its own"
                 ),
             );
         }
-        same.push((url.clone(), node.to_string()));
+        same.push((url.clone(), node_name.to_string()));
         Some(url)
     }
 }
 
 pub(super) fn validate_nodes(
-    files: &[NodeEntry],
+    entries: &[NodeEntry],
     problems: &mut ProblemCollector,
 ) -> Vec<NodeConfig> {
-    if files.is_empty() {
+    if entries.is_empty() {
         problems.add("cluster.nodes", "there is no node: add at least one address");
     }
-    if files.len() > MAX_NODES {
-        let text = format!("{} nodes are too many: up to {MAX_NODES}", files.len());
+    if entries.len() > MAX_NODES {
+        let text = format!("{} nodes are too many: up to {MAX_NODES}", entries.len());
         problems.add("cluster.nodes", text);
     }
     let mut names = BTreeSet::new();
     let mut addresses = UsedAddresses::default();
     let mut nodes = Vec::new();
-    for (i, file) in files.iter().enumerate() {
+    for (i, file) in entries.iter().enumerate() {
         let path = format!("cluster.nodes.{i}");
         let name = if file.name.trim().is_empty() {
             format!("n{}", i + 1)

@@ -2,7 +2,8 @@
 
 use super::sim::LOSES_VALUES_PRESET;
 use super::{
-    BaseUrl, ClusterConfig, KeyConfig, LoadConfig, LoadModel, NodeConfig, Plan, preset_sim_cluster,
+    BaseUrl, ClusterConfig, KeyValueConfig, LoadConfig, LoadModel, NodeConfig, Plan,
+    preset_sim_cluster,
 };
 use crate::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_quantities::units::Micros;
@@ -97,7 +98,7 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
             stages: Vec::new(),
         },
         mix: FWIT_T_OPERATIONS.iter().map(|op| ((*op).to_string(), weight(op))).collect(),
-        keys: KeyConfig { space, first: 0, known: 100, value_bytes: 18 },
+        keys: KeyValueConfig { space, first: 0, known: 100, value_bytes: 18 },
         disable_leader_stickiness: false,
         send_to_leader: false,
         subscribers: 2,

@@ -120,7 +120,7 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
             .then(|| plan.chaos.iter().map(|c| c.text.clone()).collect()),
         thresholds: plan.thresholds.iter().map(|t| t.text.clone()).collect(),
     };
-    PlanFile { version: file.required_version(), ..file }
+    PlanFile { version: file.min_format_version(), ..file }
 }
 
 /// The plan as indented JSON text.
@@ -138,11 +138,11 @@ impl PlanFile {
 }
 
 impl StageEntry {
-    pub fn from_stage(stage: &LoadStage, open: bool) -> StageEntry {
+    pub fn from_stage(stage: &LoadStage, is_open_model: bool) -> StageEntry {
         StageEntry {
             duration_s: stage.duration.as_secs(),
-            clients: (!open).then_some(stage.target),
-            rate_per_s: open.then_some(stage.target),
+            clients: (!is_open_model).then_some(stage.target),
+            rate_per_s: is_open_model.then_some(stage.target),
             ramp: if stage.ramp == StageRamp::Linear { "linear" } else { "step" }.into(),
         }
     }

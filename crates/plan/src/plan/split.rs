@@ -72,35 +72,35 @@ pub fn split_plan(plan: &Plan, browsers: u32) -> Result<PlanSplit, PlanSplitErro
     if plan.verify {
         require_enough("keys", plan.keys.space)?;
     }
-    let parts = (0..browsers).map(|part_index| build_part(plan, part_index, browsers)).collect();
+    let parts = (0..browsers).map(|part_index| plan_for_part(plan, part_index, browsers)).collect();
     Ok(PlanSplit { parts, notes: describe_split_caveats(plan) })
 }
 
-fn build_part(plan: &Plan, part_index: u32, parts: u32) -> Plan {
+fn plan_for_part(plan: &Plan, part_index: u32, part_count: u32) -> Plan {
     let mut part = plan.clone();
-    let tail = format!(", browser {} of {parts}", part_index + 1);
+    let tail = format!(", browser {} of {part_count}", part_index + 1);
     part.name =
         plan.name.chars().take(MAX_NAME_CHARS - tail.chars().count()).chain(tail.chars()).collect();
     part.seed = (plan.seed ^ (u64::from(part_index) << PART_INDEX_SHIFT)) & ((1 << SEED_BITS) - 1);
-    part.load.clients = even_share(plan.load.clients, part_index, parts);
+    part.load.clients = even_share(plan.load.clients, part_index, part_count);
     if let LoadModel::Open { rate_per_s, .. } = &mut part.load.model {
-        *rate_per_s = share_of_load_level(*rate_per_s, part_index, parts);
-        part.load.queue_max = even_share(plan.load.queue_max, part_index, parts).max(1);
+        *rate_per_s = share_of_load_level(*rate_per_s, part_index, part_count);
+        part.load.queue_max = even_share(plan.load.queue_max, part_index, part_count).max(1);
     }
     for LoadStage { target, .. } in &mut part.load.stages {
-        *target = share_of_load_level(*target, part_index, parts);
+        *target = share_of_load_level(*target, part_index, part_count);
     }
-    part.subscribers = even_share(plan.subscribers, part_index, parts);
+    part.subscribers = even_share(plan.subscribers, part_index, part_count);
     if part.subscribers > 0 {
         // Subscribers are assigned to nodes in turn. Each part continues where the one before
         // ended.
-        let first = sum_of_earlier_shares(plan.subscribers, part_index, parts) as usize
+        let first = sum_of_earlier_shares(plan.subscribers, part_index, part_count) as usize
             % plan.cluster.nodes.len().max(1);
         part.cluster.nodes.rotate_left(first);
     }
     if plan.verify {
-        part.keys.space = even_share(plan.keys.space, part_index, parts);
-        part.keys.first += sum_of_earlier_shares(plan.keys.space, part_index, parts);
+        part.keys.space = even_share(plan.keys.space, part_index, part_count);
+        part.keys.first += sum_of_earlier_shares(plan.keys.space, part_index, part_count);
     }
     if part_index > 0 {
         part.chaos.clear();
@@ -110,20 +110,20 @@ fn build_part(plan: &Plan, part_index: u32, parts: u32) -> Plan {
 }
 
 /// A part's share of a number. If it can't be divided evenly, the first parts get one more.
-fn even_share(total: u32, part_index: u32, parts: u32) -> u32 {
-    total / parts + u32::from(part_index < total % parts)
+fn even_share(total: u32, part_index: u32, part_count: u32) -> u32 {
+    total / part_count + u32::from(part_index < total % part_count)
 }
 
 /// The sum of the shares of all parts before this one.
-fn sum_of_earlier_shares(total: u32, part_index: u32, parts: u32) -> u32 {
-    total / parts * part_index + part_index.min(total % parts)
+fn sum_of_earlier_shares(total: u32, part_index: u32, part_count: u32) -> u32 {
+    total / part_count * part_index + part_index.min(total % part_count)
 }
 
 /// A part's share of a level, in whole clients or arrivals per second. The first part also gets the
 /// fraction. The sum of all parts is exactly the level.
-fn share_of_load_level(level: f64, part_index: u32, parts: u32) -> f64 {
+fn share_of_load_level(level: f64, part_index: u32, part_count: u32) -> f64 {
     let rest = if part_index == 0 { level.fract() } else { 0.0 };
-    f64::from(even_share(level as u32, part_index, parts)) + rest
+    f64::from(even_share(level as u32, part_index, part_count)) + rest
 }
 
 fn describe_split_caveats(plan: &Plan) -> Vec<String> {
@@ -200,7 +200,7 @@ mod tests {
             if rate.is_some() {
                 prop_assert_eq!(parts.iter().map(|p| p.load.queue_max).sum::<u32>(), plan.load.queue_max);
             }
-            let target = |plan: &Plan| plan.load.target_level_at(fwit_quantities::units::Micros(0));
+            let target = |plan: &Plan| plan.load.target_load_at(fwit_quantities::units::Micros(0));
             // The sum must be exact.
             prop_assert_eq!(parts.iter().map(target).sum::<f64>(), target(&plan));
             let shares: Vec<f64> = (0..browsers).map(|n| share_of_load_level(level, n, browsers)).collect();

@@ -35,7 +35,9 @@ pub struct LoadStage {
 }
 
 /// Yields `(start time, start level, stage)` for each stage.
-fn stages_with_start(stages: &[LoadStage]) -> impl Iterator<Item = (Micros, f64, &LoadStage)> {
+fn stage_start_times_and_levels(
+    stages: &[LoadStage],
+) -> impl Iterator<Item = (Micros, f64, &LoadStage)> {
     let (mut at, mut level) = (Micros::ZERO, 0.0);
     stages.iter().map(move |stage| {
         let from = if stage.ramp == StageRamp::Step { stage.target } else { level };
@@ -47,9 +49,9 @@ fn stages_with_start(stages: &[LoadStage]) -> impl Iterator<Item = (Micros, f64,
 }
 
 /// The level at a moment after the start. After the last stage, it is that stage's target.
-pub fn level_at(stages: &[LoadStage], at: Micros) -> f64 {
+pub fn load_level_at(stages: &[LoadStage], at: Micros) -> f64 {
     let mut current_level = 0.0;
-    for (start, from, stage) in stages_with_start(stages) {
+    for (start, from, stage) in stage_start_times_and_levels(stages) {
         if at < start {
             break;
         }
@@ -65,9 +67,9 @@ pub fn total_duration(stages: &[LoadStage]) -> Micros {
 
 /// When the `count`-th arrival is due, seconds after the start, for stages of rates. `count` may
 /// have a fraction. This is the inverse of the rate's integral. `None` if there are fewer arrivals.
-pub fn arrival_time_s(stages: &[LoadStage], count: f64) -> Option<f64> {
+pub fn nth_arrival_time_s(stages: &[LoadStage], count: f64) -> Option<f64> {
     let mut left = count;
-    for (start, from, stage) in stages_with_start(stages) {
+    for (start, from, stage) in stage_start_times_and_levels(stages) {
         let length = stage.duration.as_secs();
         let area = (from + stage.target) / 2.0 * length;
         if left <= area && length > 0.0 && area > 0.0 {
@@ -134,7 +136,7 @@ pub fn format_stages(stages: &[LoadStage]) -> String {
             StageRamp::Step => format!("{} for {length}", stage.target),
         }
     };
-    stages_with_start(stages).map(part).collect::<Vec<_>>().join(", ")
+    stage_start_times_and_levels(stages).map(part).collect::<Vec<_>>().join(", ")
 }
 
 struct StageDurationDisplay(Micros);
@@ -153,17 +155,17 @@ impl fmt::Display for StageDurationDisplay {
 /// Validates the stages of a plan file. Problems refer to `load.stages` and name the stage's
 /// number.
 pub(super) fn validate_stages(
-    file: &LoadSection,
+    load: &LoadSection,
     problems: &mut ProblemCollector,
 ) -> Vec<LoadStage> {
-    let open = file.model == "open";
+    let open = load.model == "open";
     let mut stages = Vec::new();
     let mut report = |text: String| problems.add("load.stages", text);
-    if file.stages.len() > MAX_STAGES {
-        report(format!("{} stages are too many: up to {MAX_STAGES}", file.stages.len()));
+    if load.stages.len() > MAX_STAGES {
+        report(format!("{} stages are too many: up to {MAX_STAGES}", load.stages.len()));
     }
     let max_level = if open { 100_000.0 } else { 10_000.0 };
-    for (i, stage) in file.stages.iter().enumerate() {
+    for (i, stage) in load.stages.iter().enumerate() {
         let n = i + 1;
         let (provided, other, name) = if open {
             (stage.rate_per_s, stage.clients, "rate_per_s")
@@ -195,11 +197,11 @@ pub(super) fn validate_stages(
     }
     if !stages.is_empty() {
         let total = total_duration(&stages).as_secs();
-        if !(file.warmup_s + 1.0..=86_400.0).contains(&total) {
+        if !(load.warmup_s + 1.0..=86_400.0).contains(&total) {
             report(format!(
                 "all together take {total} s: at least the warm-up ({} s) and one second more, at \
                  most a day",
-                file.warmup_s
+                load.warmup_s
             ));
         }
         if stages.iter().all(|s| s.target <= 0.0) {
@@ -232,10 +234,13 @@ mod tests {
             (165.0, 10.0),
             (999.0, 0.0),
         ] {
-            assert!((level_at(&s, Micros::from_secs(at)) - expected).abs() < 1e-9, "{at}");
+            assert!((load_level_at(&s, Micros::from_secs(at)) - expected).abs() < 1e-9, "{at}");
         }
         assert_eq!(format_stages(&s), "0→50 in 30s, 50 for 2m, 20 for 10s, 20→0 in 10s");
-        assert_eq!(level_at(&parse_or_panic("10 for 0s, 10→20 in 10s"), Micros(5_000_000)), 15.0);
+        assert_eq!(
+            load_level_at(&parse_or_panic("10 for 0s, 10→20 in 10s"), Micros(5_000_000)),
+            15.0
+        );
     }
 
     #[test]
@@ -262,10 +267,10 @@ mod tests {
         // From 0 to 10 per second in 10 s: 50 arrivals, the n-th of them at sqrt(2 n).
         let s = parse_or_panic("0→10 in 10s, 10 for 1s");
         for n in [1.0, 8.0, 50.0] {
-            assert!((arrival_time_s(&s, n).unwrap() - libm::sqrt(2.0 * n)).abs() < 1e-9);
+            assert!((nth_arrival_time_s(&s, n).unwrap() - libm::sqrt(2.0 * n)).abs() < 1e-9);
         }
-        assert!((arrival_time_s(&s, 55.0).unwrap() - 10.5).abs() < 1e-9);
-        assert_eq!(arrival_time_s(&s, 60.5), None);
+        assert!((nth_arrival_time_s(&s, 55.0).unwrap() - 10.5).abs() < 1e-9);
+        assert_eq!(nth_arrival_time_s(&s, 60.5), None);
     }
 
     proptest! {
@@ -282,12 +287,12 @@ mod tests {
                     ramp: if *step { StageRamp::Step } else { StageRamp::Linear },
                 })
                 .collect();
-            let whole: f64 = stages_with_start(&stages).map(|(_, from, s)| (from + s.target) / 2.0 * s.duration.as_secs()).sum();
+            let whole: f64 = stage_start_times_and_levels(&stages).map(|(_, from, s)| (from + s.target) / 2.0 * s.duration.as_secs()).sum();
             let count = whole * share;
             if count > 1e-6 {
-                let due = arrival_time_s(&stages, count).unwrap();
+                let due = nth_arrival_time_s(&stages, count).unwrap();
                 let mut area = 0.0;
-                for (start, from, s) in stages_with_start(&stages) {
+                for (start, from, s) in stage_start_times_and_levels(&stages) {
                     let t = (due - start.as_secs()).clamp(0.0, s.duration.as_secs());
                     let to = from + (s.target - from) * t / s.duration.as_secs().max(1e-9);
                     area += (from + to) / 2.0 * t;

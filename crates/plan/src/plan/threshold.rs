@@ -111,7 +111,7 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
         Some(rest) => (true, rest.trim_start()),
         None => (false, text),
     };
-    let signs = [
+    let operators = [
         ("<=", ComparisonOperator::AtMost),
         (">=", ComparisonOperator::AtLeast),
         ("<", ComparisonOperator::Less),
@@ -125,7 +125,7 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
         ));
     };
     let (left, right) = (rest[..at].trim(), &rest[at..]);
-    let (mark, sign) = signs
+    let (mark, sign) = operators
         .into_iter()
         .find(|(m, _)| right.starts_with(m))
         .unwrap_or(("=", ComparisonOperator::Equal));

@@ -12,7 +12,7 @@ const FIELD_PATH: &str = "cluster.trusted_origins";
 
 impl ClusterConfig {
     /// All origins to which an API key may be sent.
-    pub fn api_key_origins(&self) -> BTreeSet<BaseUrl> {
+    pub fn allowed_api_key_origins(&self) -> BTreeSet<BaseUrl> {
         let nodes =
             self.nodes.iter().flat_map(|n| std::iter::once(&n.url).chain(&n.extra_addresses));
         nodes.chain(&self.trusted_origins).map(BaseUrl::without_path).collect()
@@ -89,7 +89,8 @@ mod tests {
         let origins: Vec<_> =
             plan.cluster.trusted_origins.iter().map(ToString::to_string).collect();
         assert_eq!(origins, ["http://c", "https://c", "http://10.0.0.9:7101"]);
-        let all: Vec<_> = plan.cluster.api_key_origins().iter().map(ToString::to_string).collect();
+        let all: Vec<_> =
+            plan.cluster.allowed_api_key_origins().iter().map(ToString::to_string).collect();
         assert_eq!(
             all,
             ["http://10.0.0.9:7101", "http://a:1", "http://b:1", "http://c", "https://c"]

@@ -96,7 +96,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
 /// requests. Addresses with the same origin share its six connections.
 fn max_subscribers(nodes: &[NodeConfig]) -> u32 {
     let extra_addresses: Vec<Vec<&BaseUrl>> =
-        nodes.iter().map(|n| n.address_urls().collect()).collect();
+        nodes.iter().map(|n| n.request_target_urls().collect()).collect();
     let sharing = |extra_address: &BaseUrl| {
         extra_addresses
             .iter()
@@ -311,7 +311,7 @@ fn validate_mix(
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::{KeyConfig, preset_plan, serialization};
+    use super::super::{KeyValueConfig, preset_plan, serialization};
     use super::*;
 
     fn problem_field_paths(problems: &[ValidationProblem]) -> Vec<&str> {
@@ -377,8 +377,8 @@ mod tests {
             );
             assert_eq!(
                 (
-                    plan.load.target_level_at(Micros(5_000_000)),
-                    plan.load.target_level_at(Micros(15_000_000))
+                    plan.load.target_load_at(Micros(5_000_000)),
+                    plan.load.target_load_at(Micros(15_000_000))
                 ),
                 (40.0, 20.0)
             );
@@ -492,7 +492,7 @@ mod tests {
             };
             plan.mix.iter_mut().zip(&weights).for_each(|(m, w)| m.1 = *w);
             plan.mix[0].1 += 1;
-            plan.keys = KeyConfig { space, first: known, known, value_bytes };
+            plan.keys = KeyValueConfig { space, first: known, known, value_bytes };
             (plan.disable_leader_stickiness, plan.verify, plan.subscribers) = (!sticky, verify, subscribers);
             prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));
             prop_assert_eq!(super::super::decode_plan_link(&super::super::encode_plan_link(&plan)), Ok(plan.clone()));

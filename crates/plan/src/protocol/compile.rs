@@ -12,9 +12,11 @@ use super::file::{
 use super::headers::header_problems;
 use super::response_rules::{BodyCondition, ResponseRule, ValueExtractor};
 use super::template::{
-    PlaceholderEncoding, TemplateVariable, TextTemplate, encode_query, is_url_safe_char,
+    PlaceholderEncoding, TemplateVariable, TextTemplate, encode_query_value, is_url_safe_char,
 };
-use super::types::{HeaderSet, HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind};
+use super::types::{
+    HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders,
+};
 use super::{LeaderDiscovery, Operation, Protocol, RequestTemplate};
 
 /// An operation's index must fit into a byte, and tables must stay readable.
@@ -43,7 +45,7 @@ pub fn parse_protocol(name: &str, json: &str) -> Result<Protocol, Vec<(String, S
 /// All problems, each as a field path and a message.
 pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<(String, String)>> {
     let mut compiler = ProtocolCompiler::default();
-    let protocol = compiler.compile_file(name, file);
+    let protocol = compiler.compile_protocol_file(name, file);
     match protocol {
         Some(protocol) if compiler.problems.is_empty() => Ok(protocol),
         _ => Err(compiler.problems),
@@ -54,7 +56,7 @@ pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<
 pub(super) struct ProtocolCompiler {
     problems: Vec<(String, String)>,
     /// Distinct sets of headers.
-    headers: Vec<HeaderSet>,
+    headers: Vec<RequestHeaders>,
     /// Headers that every request has.
     common: BTreeMap<String, String>,
 }
@@ -69,7 +71,7 @@ impl ProtocolCompiler {
         result.map_err(|message| self.add_problem(field, message)).ok()
     }
 
-    fn compile_file(&mut self, name: &str, file: ProtocolFile) -> Option<Protocol> {
+    fn compile_protocol_file(&mut self, name: &str, file: ProtocolFile) -> Option<Protocol> {
         if file.format != protocol_format_name() {
             self.add_problem(
                 "format",
@@ -86,7 +88,7 @@ impl ProtocolCompiler {
         if file.title.trim().is_empty() || file.title.chars().count() > MAX_NAME_CHARS {
             self.add_problem("title", format!("needs 1 to {MAX_NAME_CHARS} characters"));
         }
-        self.headers.push(HeaderSet::new(0, Vec::new()));
+        self.headers.push(RequestHeaders::new(0, Vec::new()));
         self.check_headers("headers", &file.headers);
         self.common.clone_from(&file.headers);
         if let Some(auth) = &file.auth {
@@ -95,7 +97,7 @@ impl ProtocolCompiler {
                 self.add_problem("auth.prefix", "has no effect beside “basic”: leave it out");
             }
         }
-        let shared = self.compile_rules("answers", &file.answers);
+        let shared = self.compile_response_rules("answers", &file.response_rules);
         if file.operations.is_empty() || file.operations.len() > MAX_OPERATIONS {
             self.add_problem("operations", format!("needs 1 to {MAX_OPERATIONS} operations"));
         }
@@ -127,7 +129,7 @@ impl ProtocolCompiler {
         }
         let leader = match &file.leader {
             Some(leader) => self.compile_leader_discovery(leader)?,
-            None => self.leaderless_discovery()?,
+            None => self.default_root_path_probe()?,
         };
         let events = file.events.as_ref().and_then(|events| self.compile_event_stream(events));
         let publishes = operations.iter().any(|o| o.kind == OperationKind::Publish);
@@ -155,34 +157,34 @@ impl ProtocolCompiler {
     fn compile_operation(
         &mut self,
         field_path: &str,
-        file: &OperationSpec,
-        shared: &[ResponseRule],
+        spec: &OperationSpec,
+        shared_rules: &[ResponseRule],
     ) -> Option<Operation> {
         let is_name_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
-        let length = file.name.chars().count();
+        let length = spec.name.chars().count();
         if !(1..=MAX_NAME_CHARS).contains(&length)
-            || !file.name.chars().all(is_name_char)
-            || !file.name.starts_with(|c: char| c.is_ascii_lowercase())
+            || !spec.name.chars().all(is_name_char)
+            || !spec.name.starts_with(|c: char| c.is_ascii_lowercase())
         {
             let text = format!(
                 "“{}” is no name: up to {MAX_NAME_CHARS} of a-z, 0-9 and _, a letter first",
-                file.name
+                spec.name
             );
             self.add_problem(&format!("{field_path}.name"), text);
         }
-        let key = match file.key {
-            KeySelectionSpec::Any => KeySelection::Any(file.pool),
-            KeySelectionSpec::Known => KeySelection::Known(file.pool),
-            KeySelectionSpec::Forget => KeySelection::Forget(file.pool),
-            KeySelectionSpec::Fresh => KeySelection::Fresh(file.pool),
+        let key = match spec.key {
+            KeySelectionSpec::Any => KeySelection::Any(spec.pool),
+            KeySelectionSpec::Known => KeySelection::Known(spec.pool),
+            KeySelectionSpec::Forget => KeySelection::Forget(spec.pool),
+            KeySelectionSpec::Fresh => KeySelection::Fresh(spec.pool),
             KeySelectionSpec::Counter => KeySelection::Counter,
             KeySelectionSpec::Topic => KeySelection::Topic,
         };
-        if (file.kind == OperationKind::Publish) != (file.key == KeySelectionSpec::Topic) {
+        if (spec.kind == OperationKind::Publish) != (spec.key == KeySelectionSpec::Topic) {
             let text = "an operation publishes exactly where its key is “topic”";
             self.add_problem(&format!("{field_path}.key"), text);
         }
-        match (file.key, file.pool) {
+        match (spec.key, spec.pool) {
             (KeySelectionSpec::Fresh, KeyPool::Values) => self.add_problem(
                 &format!("{field_path}.pool"),
                 "fresh keys have names of their own: say “blobs”, or “none” where nothing reads them",
@@ -194,14 +196,14 @@ impl ProtocolCompiler {
             _ => {}
         }
         let rules_at = format!("{field_path}.answers");
-        let mut rules = self.compile_rules(&rules_at, &file.answers);
-        rules.extend_from_slice(shared);
-        let request = self.compile_request(&format!("{field_path}.request"), &file.request);
-        let value = file
+        let mut rules = self.compile_response_rules(&rules_at, &spec.response_rules);
+        rules.extend_from_slice(shared_rules);
+        let request = self.compile_request(&format!("{field_path}.request"), &spec.request);
+        let value = spec
             .value
             .as_ref()
             .and_then(|v| self.compile_extractor(&format!("{field_path}.value"), v));
-        let version = file.version_at.as_deref().and_then(|v| {
+        let version = spec.version_at.as_deref().and_then(|v| {
             self.ok_or_report(&format!("{field_path}.version_at"), ValueExtractor::from_pointer(v))
         });
         let request = request?;
@@ -219,13 +221,13 @@ impl ProtocolCompiler {
             }
         }
         Some(Operation {
-            name: file.name.clone(),
-            kind: file.kind,
+            name: spec.name.clone(),
+            kind: spec.kind,
             key,
             takes_value: uses(TemplateVariable::Value),
             has_version: version.is_some() || uses(TemplateVariable::Version),
             sends_version: uses(TemplateVariable::Version),
-            linearizable: file.linearizable,
+            linearizable: spec.linearizable,
             request,
             rules,
             statuses_needing_body: texts,
@@ -234,16 +236,20 @@ impl ProtocolCompiler {
         })
     }
 
-    fn compile_rules(&mut self, field_path: &str, files: &[ResponseRuleSpec]) -> Vec<ResponseRule> {
-        if files.len() > MAX_RULES {
+    fn compile_response_rules(
+        &mut self,
+        field_path: &str,
+        specs: &[ResponseRuleSpec],
+    ) -> Vec<ResponseRule> {
+        if specs.len() > MAX_RULES {
             self.add_problem(
                 field_path,
-                format!("{} rules are too many: up to {MAX_RULES}", files.len()),
+                format!("{} rules are too many: up to {MAX_RULES}", specs.len()),
             );
         }
         let mut rules = Vec::new();
-        for (i, file) in files.iter().enumerate().take(MAX_RULES) {
-            match ResponseRule::compile(file) {
+        for (i, spec) in specs.iter().enumerate().take(MAX_RULES) {
+            match ResponseRule::compile(spec) {
                 Ok(rule) => rules.push(rule),
                 Err((field, message)) => {
                     self.add_problem(&format!("{field_path}.{i}.{field}"), message);
@@ -253,20 +259,20 @@ impl ProtocolCompiler {
         rules
     }
 
-    fn compile_condition(
+    fn compile_body_condition(
         &mut self,
         field_path: &str,
-        file: Option<&BodyConditionSpec>,
+        spec: Option<&BodyConditionSpec>,
     ) -> Option<BodyCondition> {
-        file.and_then(|file| self.ok_or_report(field_path, BodyCondition::compile(file)))
+        spec.and_then(|spec| self.ok_or_report(field_path, BodyCondition::compile(spec)))
     }
 
     fn compile_extractor(
         &mut self,
         field_path: &str,
-        file: &ValueExtractorSpec,
+        spec: &ValueExtractorSpec,
     ) -> Option<ValueExtractor> {
-        self.ok_or_report(&format!("{field_path}.pointer"), ValueExtractor::compile(file))
+        self.ok_or_report(&format!("{field_path}.pointer"), ValueExtractor::compile(spec))
     }
 
     pub(super) fn compile_pointer_extractor(
@@ -279,19 +285,19 @@ impl ProtocolCompiler {
         })
     }
 
-    fn compile_leader_discovery(&mut self, file: &LeaderDiscoverySpec) -> Option<LeaderDiscovery> {
-        let request = self.compile_request("leader.request", &file.request);
-        let redirected = file.redirected.as_ref();
+    fn compile_leader_discovery(&mut self, spec: &LeaderDiscoverySpec) -> Option<LeaderDiscovery> {
+        let request = self.compile_request("leader.request", &spec.request);
+        let redirected = spec.redirected.as_ref();
         let redirected = redirected.map(|r| self.compile_request("leader.redirected", r));
         let leader = LeaderDiscovery {
             request: request?,
-            recognized: self.compile_condition("leader.recognized", file.recognized.as_ref()),
-            name: self.compile_pointer_extractor("leader.name_at", file.name_at.as_ref()),
-            is_leader: self.compile_condition("leader.leads", file.leads.as_ref()),
-            url: self.compile_pointer_extractor("leader.url_at", file.url_at.as_ref()),
-            host: self.compile_pointer_extractor("leader.host_at", file.host_at.as_ref()),
-            term: self.compile_pointer_extractor("leader.term_at", file.term_at.as_ref()),
-            id: self.compile_pointer_extractor("leader.id_at", file.id_at.as_ref()),
+            recognized: self.compile_body_condition("leader.recognized", spec.recognized.as_ref()),
+            name: self.compile_pointer_extractor("leader.name_at", spec.name_at.as_ref()),
+            is_leader: self.compile_body_condition("leader.leads", spec.leads.as_ref()),
+            url: self.compile_pointer_extractor("leader.url_at", spec.url_at.as_ref()),
+            host: self.compile_pointer_extractor("leader.host_at", spec.host_at.as_ref()),
+            term: self.compile_pointer_extractor("leader.term_at", spec.term_at.as_ref()),
+            id: self.compile_pointer_extractor("leader.id_at", spec.id_at.as_ref()),
             redirect_probe: redirected.flatten(),
         };
         let requests = [&leader.request].into_iter().chain(&leader.redirect_probe);
@@ -302,7 +308,7 @@ impl ProtocolCompiler {
     }
 
     /// For a protocol without a leader, a request for `/` shows whether a node responds.
-    fn leaderless_discovery(&mut self) -> Option<LeaderDiscovery> {
+    fn default_root_path_probe(&mut self) -> Option<LeaderDiscovery> {
         let root = RequestSpec {
             method: HttpMethod::Get,
             path: "/".into(),
@@ -324,7 +330,7 @@ impl ProtocolCompiler {
     }
 
     /// The headers that all requests share.
-    pub(super) fn common_headers(&mut self) -> HeaderSet {
+    pub(super) fn common_headers(&mut self) -> RequestHeaders {
         self.intern_header_set(self.common.clone().into_iter().collect())
     }
 
@@ -344,7 +350,7 @@ impl ProtocolCompiler {
         if let Some(c) =
             template.literal_segments().flat_map(str::chars).find(|c| !is_url_safe_char(*c))
         {
-            let encoded = encode_query(c.encode_utf8(&mut [0; 4]));
+            let encoded = encode_query_value(c.encode_utf8(&mut [0; 4]));
             self.add_problem(
                 field_path,
                 format!("holds “{}”: write {encoded}", c.escape_default()),
@@ -362,8 +368,8 @@ impl ProtocolCompiler {
                 "the API key goes into no address: say its header in “auth”",
             );
         }
-        self.check_target_placeholder(field_path, &template);
-        self.check_position_placeholder(field_path, &template);
+        self.reject_misplaced_target_placeholder(field_path, &template);
+        self.reject_misplaced_position_placeholder(field_path, &template);
         Some(template)
     }
 
@@ -386,8 +392,8 @@ impl ProtocolCompiler {
             self.add_problem(field_path, "the API key goes into no body: say its header in “auth”");
         }
         if let Some(template) = &template {
-            self.check_target_placeholder(field_path, template);
-            self.check_position_placeholder(field_path, template);
+            self.reject_misplaced_target_placeholder(field_path, template);
+            self.reject_misplaced_position_placeholder(field_path, template);
         }
         (template, encoder == PlaceholderEncoding::Json)
     }
@@ -395,39 +401,39 @@ impl ProtocolCompiler {
     pub(super) fn compile_request(
         &mut self,
         field_path: &str,
-        file: &RequestSpec,
+        spec: &RequestSpec,
     ) -> Option<RequestTemplate> {
-        let path = self.compile_path(&format!("{field_path}.path"), &file.path);
-        let form = file.content_type.as_deref() == Some("application/x-www-form-urlencoded");
-        let body = if let (true, Some(Value::String(text))) = (form, &file.body) {
+        let path = self.compile_path(&format!("{field_path}.path"), &spec.path);
+        let form = spec.content_type.as_deref() == Some("application/x-www-form-urlencoded");
+        let body = if let (true, Some(Value::String(text))) = (form, &spec.body) {
             let template = TextTemplate::parse(text, PlaceholderEncoding::Form);
             self.ok_or_report(&format!("{field_path}.body"), template)
         } else {
-            self.compile_body(&format!("{field_path}.body"), file.body.as_ref()).0
+            self.compile_body(&format!("{field_path}.body"), spec.body.as_ref()).0
         };
-        if file.body.is_some() && !file.method.has_body() {
-            let text = format!("a browser sends no body with {}", file.method.name());
+        if spec.body.is_some() && !spec.method.has_body() {
+            let text = format!("a browser sends no body with {}", spec.method.name());
             self.add_problem(&format!("{field_path}.body"), text);
         }
-        self.check_headers(&format!("{field_path}.headers"), &file.headers);
+        self.check_headers(&format!("{field_path}.headers"), &spec.headers);
         let mut headers = self.common.clone();
-        headers.extend(file.headers.clone());
-        if let Some(content_type) = &file.content_type {
+        headers.extend(spec.headers.clone());
+        if let Some(content_type) = &spec.content_type {
             self.check_header(&format!("{field_path}.type"), "Content-Type", content_type);
-            if file.body.is_none() {
+            if spec.body.is_none() {
                 self.add_problem(&format!("{field_path}.type"), "there is no body: leave it out");
             }
             headers.insert("Content-Type".into(), content_type.clone());
         }
         let headers = self.intern_header_set(headers.into_iter().collect());
-        Some(RequestTemplate { method: file.method, path: path?, body: body?, headers })
+        Some(RequestTemplate { method: spec.method, path: path?, body: body?, headers })
     }
 
-    fn intern_header_set(&mut self, list: Vec<(String, String)>) -> HeaderSet {
+    fn intern_header_set(&mut self, list: Vec<(String, String)>) -> RequestHeaders {
         if let Some(known) = self.headers.iter().find(|set| set.list == list) {
             return known.clone();
         }
-        let set = HeaderSet::new(self.headers.len() as u16, list);
+        let set = RequestHeaders::new(self.headers.len() as u16, list);
         self.headers.push(set.clone());
         set
     }
@@ -473,8 +479,8 @@ mod tests {
 
     #[test]
     fn reports_each_error_with_its_field_path() {
-        type FileMutation = fn(&mut Value);
-        let cases: [(FileMutation, &str); 14] = [
+        type ProtocolJsonMutation = fn(&mut Value);
+        let cases: [(ProtocolJsonMutation, &str); 14] = [
             (|f| f["title"] = json!(""), "title: needs 1 to 60"),
             (|f| f["version"] = json!(2), "version: 2 is not known"),
             (|f| f["operations"] = json!([]), "operations: needs 1 to 64"),

@@ -1,7 +1,7 @@
 //! Compiles the event stream section of a protocol file.
 
 use super::compile::ProtocolCompiler;
-use super::events::{EventStreamConfig, ResumeConfig};
+use super::events::{EventStreamConfig, StreamResumeConfig};
 use super::file::{EventStreamSpec, StreamResumeSpec, ValueEncoding, ValueExtractorSpec};
 use super::response_rules::{JsonPointer, ValueExtractor};
 use super::template::{PlaceholderEncoding, TemplateVariable, TextTemplate};
@@ -10,41 +10,41 @@ use super::types::EventStreamKind;
 impl ProtocolCompiler {
     pub(super) fn compile_event_stream(
         &mut self,
-        file: &EventStreamSpec,
+        spec: &EventStreamSpec,
     ) -> Option<EventStreamConfig> {
-        let path = self.compile_path("events.path", &file.path);
-        let with_key = TextTemplate::parse(&file.path_with_key, PlaceholderEncoding::Url);
+        let path = self.compile_path("events.path", &spec.path);
+        let with_key = TextTemplate::parse(&spec.path_with_key, PlaceholderEncoding::Url);
         let path_with_key = self.ok_or_report("events.path_with_key", with_key);
-        let (send, _) = self.compile_body("events.send", file.send.as_ref());
-        if file.stream == EventStreamKind::Sse && file.send.is_some() {
+        let (send, _) = self.compile_body("events.send", spec.send.as_ref());
+        if spec.stream == EventStreamKind::Sse && spec.send.is_some() {
             self.add_problem(
                 "events.send",
                 "server-sent events are asked for by GET: leave it out",
             );
         }
         let pointer =
-            self.ok_or_report("events.event.pointer", JsonPointer::parse(&file.event.pointer));
+            self.ok_or_report("events.event.pointer", JsonPointer::parse(&spec.event.pointer));
         let headers = self.common_headers();
-        let resume = file.resume.as_ref().map(|resume| self.compile_resume(file, resume));
+        let resume = spec.resume.as_ref().map(|resume| self.compile_stream_resume(spec, resume));
         Some(EventStreamConfig {
             resume,
-            kind: file.stream,
+            kind: spec.stream,
             headers,
             path: path?,
             path_with_key: path_with_key?,
             send: send?,
-            event: pointer.and_then(|_| ValueExtractor::compile(&file.event).ok())?,
+            event: pointer.and_then(|_| ValueExtractor::compile(&spec.event).ok())?,
         })
     }
 
-    fn compile_resume(
+    fn compile_stream_resume(
         &mut self,
-        file: &EventStreamSpec,
+        stream_spec: &EventStreamSpec,
         resume: &StreamResumeSpec,
-    ) -> ResumeConfig {
-        let kind = file.stream;
+    ) -> StreamResumeConfig {
+        let kind = stream_spec.stream;
         let poll = kind == EventStreamKind::Poll;
-        if resume.send.is_some() && file.send.is_none() {
+        if resume.send.is_some() && stream_spec.send.is_none() {
             self.add_problem("events.resume.send", "is sent instead of “send”: write that too");
         }
         if resume.send.is_none() && resume.path.is_none() && kind != EventStreamKind::Sse {
@@ -84,11 +84,15 @@ impl ProtocolCompiler {
         let send = send.and_then(|send| self.compile_body("events.resume.send", Some(send)).0);
         let path = resume.path.as_ref();
         let path = path.and_then(|path| self.compile_path("events.resume.path", path));
-        ResumeConfig { position, header, initial_position: begins, send, path }
+        StreamResumeConfig { position, header, initial_position: begins, send, path }
     }
 
     /// Only `events.resume` may use `${position}`.
-    pub(super) fn check_position_placeholder(&mut self, field_path: &str, template: &TextTemplate) {
+    pub(super) fn reject_misplaced_position_placeholder(
+        &mut self,
+        field_path: &str,
+        template: &TextTemplate,
+    ) {
         if template.uses_variable(TemplateVariable::Position)
             && !field_path.starts_with("events.resume.")
         {

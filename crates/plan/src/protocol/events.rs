@@ -2,23 +2,23 @@
 
 use super::response_rules::{ResponseBody, ValueExtractor};
 use super::template::{TemplateValues, TextTemplate};
-use super::types::{EventStreamKind, EventSubscription, HeaderSet, PublishedEvent};
+use super::types::{EventStreamKind, EventSubscription, PublishedEvent, RequestHeaders};
 
 /// The compiled definition of a protocol's event stream.
 #[derive(Clone, Debug)]
 pub(super) struct EventStreamConfig {
     pub(super) kind: EventStreamKind,
-    pub(super) headers: HeaderSet,
+    pub(super) headers: RequestHeaders,
     pub(super) path: TextTemplate,
     pub(super) path_with_key: TextTemplate,
     pub(super) send: TextTemplate,
     pub(super) event: ValueExtractor,
-    pub(super) resume: Option<ResumeConfig>,
+    pub(super) resume: Option<StreamResumeConfig>,
 }
 
 /// How to resume a subscription.
 #[derive(Clone, Debug)]
-pub(super) struct ResumeConfig {
+pub(super) struct StreamResumeConfig {
     /// Where messages have the position. `None` if the stream has it outside its messages.
     pub(super) position: Option<ValueExtractor>,
     pub(super) header: String,
@@ -44,7 +44,7 @@ impl StreamPosition {
     }
 
     /// The position after this one, if it is a whole number. Otherwise empty.
-    fn successor_text(&self) -> String {
+    fn next_position_text(&self) -> String {
         self.as_number().map(|n| n.saturating_add(1).to_string()).unwrap_or_default()
     }
 }
@@ -93,21 +93,21 @@ impl EventStreamConfig {
     pub(super) fn resumed_subscription(
         &self,
         topic: &str,
-        key: Option<&str>,
+        api_key: Option<&str>,
         position: &StreamPosition,
     ) -> EventSubscription {
-        let mut stream = self.subscription(topic, key);
+        let mut stream = self.subscription(topic, api_key);
         let Some(resume) = self.resume.as_ref() else { return stream };
-        let next = position.successor_text();
+        let next = position.next_position_text();
         let values = TemplateValues {
             key: topic,
             version: &next,
             position: &position.0,
-            api_key: key.unwrap_or_default(),
+            api_key: api_key.unwrap_or_default(),
             ..TemplateValues::default()
         };
         if let Some(path) = &resume.path {
-            stream.path = self.render_path_with_api_key(path, &values, key);
+            stream.path = self.render_path_with_api_key(path, &values, api_key);
         } else if self.kind == EventStreamKind::Sse {
             stream.last_event_id.clone_from(&position.0);
         }
@@ -118,15 +118,15 @@ impl EventStreamConfig {
     }
 
     /// The subscription to a topic.
-    pub(super) fn subscription(&self, topic: &str, key: Option<&str>) -> EventSubscription {
+    pub(super) fn subscription(&self, topic: &str, api_key: Option<&str>) -> EventSubscription {
         let values = TemplateValues {
             key: topic,
-            api_key: key.unwrap_or_default(),
+            api_key: api_key.unwrap_or_default(),
             ..TemplateValues::default()
         };
         EventSubscription {
             kind: self.kind,
-            path: self.render_path_with_api_key(&self.path, &values, key),
+            path: self.render_path_with_api_key(&self.path, &values, api_key),
             headers: self.headers.clone(),
             send: self.send.render(&values).into_owned(),
             position_header: self.resume.as_ref().map(|r| r.header.clone()).unwrap_or_default(),
@@ -145,10 +145,10 @@ impl EventStreamConfig {
         &self,
         path: &TextTemplate,
         values: &TemplateValues,
-        key: Option<&str>,
+        api_key: Option<&str>,
     ) -> String {
         let mut path = path.render(values).into_owned();
-        if key.is_some() {
+        if api_key.is_some() {
             path.push_str(&self.path_with_key.render(values));
         }
         path

@@ -40,7 +40,7 @@ impl ProtocolFault {
     }
 
     /// Whether its request names another node.
-    pub fn needs_target(&self) -> bool {
+    pub fn needs_second_node(&self) -> bool {
         [&self.request.path, &self.request.body]
             .iter()
             .any(|t| t.uses_variable(TemplateVariable::Target))
@@ -51,14 +51,14 @@ impl ProtocolCompiler {
     /// Compiles the faults. `has_ids`: whether nodes report their IDs.
     pub(super) fn compile_faults(
         &mut self,
-        files: &[FaultSpec],
-        has_ids: bool,
+        specs: &[FaultSpec],
+        has_node_ids: bool,
     ) -> Vec<ProtocolFault> {
-        if files.len() > MAX_FAULTS {
+        if specs.len() > MAX_FAULTS {
             self.add_problem("faults", format!("has more than {MAX_FAULTS}"));
         }
         let mut list: Vec<ProtocolFault> = Vec::new();
-        for (i, file) in files.iter().enumerate().take(MAX_FAULTS) {
+        for (i, file) in specs.iter().enumerate().take(MAX_FAULTS) {
             let field_path = format!("faults.{i}");
             if let Err(text) = validate_fault_name(&file.name) {
                 self.add_problem(&format!("{field_path}.name"), text);
@@ -80,7 +80,7 @@ impl ProtocolCompiler {
                 request,
                 undo: undo.flatten(),
             };
-            if fault.needs_target() && !has_ids {
+            if fault.needs_second_node() && !has_node_ids {
                 self.add_problem(
                     &format!("{field_path}.request"),
                     "${target} needs “id_at” in “leader”",
@@ -104,7 +104,11 @@ impl ProtocolCompiler {
     }
 
     /// Only faults may use `${target}`.
-    pub(super) fn check_target_placeholder(&mut self, field_path: &str, template: &TextTemplate) {
+    pub(super) fn reject_misplaced_target_placeholder(
+        &mut self,
+        field_path: &str,
+        template: &TextTemplate,
+    ) {
         if template.uses_variable(TemplateVariable::Target) && !field_path.starts_with("faults.") {
             self.add_problem(field_path, "${target} is for a fault's request only");
         }
@@ -145,7 +149,7 @@ mod tests {
         let request = etcd.fault_request(0, "8689540491507038461").unwrap();
         assert_eq!(request.path, "/v3/maintenance/transfer-leadership");
         assert_eq!(request.body, r#"{"targetID":"8689540491507038461"}"#);
-        assert!(etcd.undo_fault_request(0).is_none() && etcd.faults()[0].needs_target());
+        assert!(etcd.undo_fault_request(0).is_none() && etcd.faults()[0].needs_second_node());
         let insi = built_in_protocol("insi").unwrap();
         assert_eq!(insi.undo_fault_request(0).unwrap().path, "/fault/resume");
         // An operation must not refer to another node.

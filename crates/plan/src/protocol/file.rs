@@ -39,7 +39,8 @@ pub struct ProtocolFile {
     pub operations: Vec<OperationSpec>,
     /// Rules that apply to all operations, after their own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub answers: Vec<ResponseRuleSpec>,
+    #[serde(rename = "answers")]
+    pub response_rules: Vec<ResponseRuleSpec>,
     /// Where a `not_leader` response has the leader's address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hint: Option<LeaderHintSpec>,
@@ -124,7 +125,8 @@ pub struct OperationSpec {
     pub pool: KeyPool,
     pub request: RequestSpec,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub answers: Vec<ResponseRuleSpec>,
+    #[serde(rename = "answers")]
+    pub response_rules: Vec<ResponseRuleSpec>,
     /// Where a successful response has the value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<ValueExtractorSpec>,

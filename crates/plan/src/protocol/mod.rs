@@ -33,12 +33,12 @@ use file::{AuthSpec, ProtocolFile};
 pub use response_rules::ValueExtractor;
 use response_rules::{BodyCondition, ResponseBody, ResponseRule};
 pub use server_metrics::DEFAULT_SERVER_METRIC_NAMES;
-pub use template::encode_query;
+pub use template::encode_query_value;
 use template::{TemplateValues, TextTemplate};
 pub use types::{
-    EventStreamKind, EventSubscription, HeaderSet, HttpMethod, HttpStatusSet, KeyPool,
-    KeySelection, NodeStatus, OperationArgs, OperationKind, ProtocolRequest, ProtocolResponse,
-    PublishedEvent,
+    EventStreamKind, EventSubscription, HttpMethod, HttpStatusSet, KeyPool, KeySelection,
+    NodeStatus, OperationArgs, OperationKind, ProtocolRequest, ProtocolResponse, PublishedEvent,
+    RequestHeaders,
 };
 
 /// The protocol name in files for a plan that embeds its own protocol.
@@ -89,7 +89,7 @@ struct RequestTemplate {
     method: HttpMethod,
     path: TextTemplate,
     body: TextTemplate,
-    headers: HeaderSet,
+    headers: RequestHeaders,
 }
 
 #[derive(Clone, Debug)]
@@ -151,11 +151,11 @@ impl Operation {
 }
 
 impl RequestTemplate {
-    fn render(&self, filling: &TemplateValues) -> ProtocolRequest<'_> {
+    fn render(&self, values: &TemplateValues) -> ProtocolRequest<'_> {
         ProtocolRequest {
             method: self.method,
-            path: self.path.render(filling),
-            body: self.body.render(filling),
+            path: self.path.render(values),
+            body: self.body.render(values),
             headers: &self.headers,
             safe: false,
         }
@@ -185,24 +185,25 @@ impl Protocol {
 
     /// The request of an operation. For an invalid index it is the status request, which changes
     /// nothing.
-    pub fn build_request(&self, op: usize, choice: &OperationArgs) -> ProtocolRequest<'_> {
+    pub fn build_request(&self, op: usize, args: &OperationArgs) -> ProtocolRequest<'_> {
         let Some(operation) = self.operations.get(op) else { return self.status_request() };
-        let filling = TemplateValues {
-            key: choice.key,
-            value: choice.value,
-            version: choice.version,
+        let values = TemplateValues {
+            key: args.key,
+            value: args.value,
+            version: args.version,
             ..TemplateValues::default()
         };
         ProtocolRequest {
             safe: operation.kind == OperationKind::Read,
-            ..operation.request.render(&filling)
+            ..operation.request.render(&values)
         }
     }
 
     /// Whether the body text is needed to classify a response with this status.
     pub fn needs_body_text(&self, op: usize, status: u16) -> bool {
         let Some(operation) = self.operations.get(op) else { return status >= 400 };
-        let checks_markup = (200..300).contains(&status) && self.forbids_markup_response(operation);
+        let checks_markup =
+            (200..300).contains(&status) && self.forbids_html_or_xml_response(operation);
         status >= 400 || checks_markup || operation.statuses_needing_body.contains(status)
     }
 
@@ -239,13 +240,15 @@ impl Protocol {
         let Some(text) = body.text() else { return false };
         match &operation.value {
             Some(value) => value.extract(body).is_none(),
-            None => self.forbids_markup_response(operation) && text.trim_start().starts_with('<'),
+            None => {
+                self.forbids_html_or_xml_response(operation) && text.trim_start().starts_with('<')
+            }
         }
     }
 
     /// Whether a response must not be HTML or XML. Built-in protocols respond to writes with JSON
     /// or plain text.
-    fn forbids_markup_response(&self, operation: &Operation) -> bool {
+    fn forbids_html_or_xml_response(&self, operation: &Operation) -> bool {
         self.name != CUSTOM_PROTOCOL && operation.kind != OperationKind::Read
     }
 
@@ -337,18 +340,18 @@ impl Protocol {
 
     /// The request that injects a fault. `target` is the ID of another node. `None` if there is no
     /// such fault.
-    pub fn fault_request(&self, fault: usize, target: &str) -> Option<ProtocolRequest<'_>> {
+    pub fn fault_request(&self, fault_index: usize, target: &str) -> Option<ProtocolRequest<'_>> {
         Some(
             self.faults
-                .get(fault)?
+                .get(fault_index)?
                 .request
                 .render(&TemplateValues { target, ..TemplateValues::default() }),
         )
     }
 
     /// The request that undoes a fault, if it can be undone.
-    pub fn undo_fault_request(&self, fault: usize) -> Option<ProtocolRequest<'_>> {
-        Some(self.faults.get(fault)?.undo.as_ref()?.render(&TemplateValues::default()))
+    pub fn undo_fault_request(&self, fault_index: usize) -> Option<ProtocolRequest<'_>> {
+        Some(self.faults.get(fault_index)?.undo.as_ref()?.render(&TemplateValues::default()))
     }
 
     /// A query parameter that nodes ignore, if there is one. It makes the URLs of simultaneous
@@ -359,17 +362,17 @@ impl Protocol {
     }
 
     /// Name and value of the header with the API key. `None` if the protocol has none.
-    pub fn auth_header(&self, key: &str) -> Option<(&str, String)> {
+    pub fn auth_header(&self, api_key: &str) -> Option<(&str, String)> {
         let AuthSpec { header, prefix, basic } = self.file.auth.as_ref()?;
         let value = if *basic {
             let credentials =
                 TextTemplate::parse("Basic ${api_key|base64}", template::PlaceholderEncoding::Raw);
             credentials
                 .ok()?
-                .render(&TemplateValues { api_key: key, ..TemplateValues::default() })
+                .render(&TemplateValues { api_key, ..TemplateValues::default() })
                 .into_owned()
         } else {
-            format!("{prefix}{key}")
+            format!("{prefix}{api_key}")
         };
         Some((header, value))
     }

@@ -44,7 +44,7 @@ impl JsonPointer {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-enum ConditionTest {
+enum BodyPredicate {
     Present(bool),
     Is(Value),
     SameAs(JsonPointer),
@@ -59,7 +59,7 @@ enum ConditionTest {
 pub struct BodyCondition {
     /// The value that is tested. `None`: the whole text.
     pointer: Option<JsonPointer>,
-    test: ConditionTest,
+    test: BodyPredicate,
 }
 
 /// A response body whose JSON is parsed lazily.
@@ -92,27 +92,27 @@ impl<'a> ResponseBody<'a> {
 
 impl BodyCondition {
     /// Compiles a condition from its definition in the file.
-    pub fn compile(file: &BodyConditionSpec) -> Result<BodyCondition, String> {
-        let pointer = file.pointer.as_deref().map(JsonPointer::parse).transpose()?;
+    pub fn compile(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
+        let pointer = spec.pointer.as_deref().map(JsonPointer::parse).transpose()?;
         let mut tests = Vec::new();
-        tests.extend(file.present.map(ConditionTest::Present));
-        tests.extend(file.is.clone().map(ConditionTest::Is));
-        if let Some(other) = &file.same_as {
-            tests.push(ConditionTest::SameAs(JsonPointer::parse(other)?));
+        tests.extend(spec.present.map(BodyPredicate::Present));
+        tests.extend(spec.is.clone().map(BodyPredicate::Is));
+        if let Some(other) = &spec.same_as {
+            tests.push(BodyPredicate::SameAs(JsonPointer::parse(other)?));
         }
-        tests.extend(file.starts_with.clone().map(ConditionTest::StartsWith));
-        tests.extend(file.contains.clone().map(ConditionTest::Contains));
-        tests.extend(file.empty.map(ConditionTest::Empty));
+        tests.extend(spec.starts_with.clone().map(BodyPredicate::StartsWith));
+        tests.extend(spec.contains.clone().map(BodyPredicate::Contains));
+        tests.extend(spec.empty.map(BodyPredicate::Empty));
         let (Some(test), true) = (tests.pop(), tests.is_empty()) else {
             return Err(
                 "needs one test: present, is, same_as, starts_with, contains or empty".into()
             );
         };
         match (&pointer, &test) {
-            (Some(_), ConditionTest::Empty(_)) => {
+            (Some(_), BodyPredicate::Empty(_)) => {
                 Err("“empty” looks at the whole body: leave out the pointer".into())
             }
-            (None, ConditionTest::Present(_) | ConditionTest::SameAs(_)) => {
+            (None, BodyPredicate::Present(_) | BodyPredicate::SameAs(_)) => {
                 Err("“present” and “same_as” need a pointer".into())
             }
             _ => Ok(BodyCondition { pointer, test }),
@@ -121,30 +121,30 @@ impl BodyCondition {
 
     /// Whether the condition needs the body's text.
     pub fn needs_text(&self) -> bool {
-        !matches!(self.test, ConditionTest::Empty(_))
+        !matches!(self.test, BodyPredicate::Empty(_))
     }
 
     /// Whether the condition is met. If the body is not JSON, no condition with a pointer is met.
     pub fn matches(&self, body: &mut ResponseBody) -> bool {
         match &self.pointer {
             None => match (&self.test, body.text) {
-                (ConditionTest::Empty(empty), _) => (body.bytes == 0) == *empty,
-                (ConditionTest::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
-                (ConditionTest::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
-                (ConditionTest::Contains(part), Some(text)) => text.contains(part.as_str()),
+                (BodyPredicate::Empty(empty), _) => (body.bytes == 0) == *empty,
+                (BodyPredicate::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
+                (BodyPredicate::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
+                (BodyPredicate::Contains(part), Some(text)) => text.contains(part.as_str()),
                 _ => false,
             },
             Some(pointer) => body.json().is_some_and(|json| {
                 let found = pointer.find(json);
                 match (&self.test, found) {
-                    (ConditionTest::Present(present), found) => found.is_some() == *present,
-                    (ConditionTest::Is(Value::Null), None) => true,
-                    (ConditionTest::Is(value), Some(found)) => value == found,
-                    (ConditionTest::SameAs(other), Some(found)) => other.find(json) == Some(found),
-                    (ConditionTest::StartsWith(start), Some(found)) => {
+                    (BodyPredicate::Present(present), found) => found.is_some() == *present,
+                    (BodyPredicate::Is(Value::Null), None) => true,
+                    (BodyPredicate::Is(value), Some(found)) => value == found,
+                    (BodyPredicate::SameAs(other), Some(found)) => other.find(json) == Some(found),
+                    (BodyPredicate::StartsWith(start), Some(found)) => {
                         found.as_str().is_some_and(|text| text.starts_with(start.as_str()))
                     }
-                    (ConditionTest::Contains(part), Some(found)) => {
+                    (BodyPredicate::Contains(part), Some(found)) => {
                         found.as_str().is_some_and(|text| text.contains(part.as_str()))
                     }
                     _ => false,
@@ -156,7 +156,7 @@ impl BodyCondition {
     /// Like [`BodyCondition::matches`], but `None` if there is no value at the pointer.
     pub fn matches_if_present(&self, body: &mut ResponseBody) -> Option<bool> {
         if let (Some(pointer), false) =
-            (&self.pointer, matches!(self.test, ConditionTest::Present(_)))
+            (&self.pointer, matches!(self.test, BodyPredicate::Present(_)))
         {
             let found = pointer.find(body.json()?)?;
             if found.as_str() == Some("") {
@@ -169,11 +169,11 @@ impl BodyCondition {
 
 /// Ranges of statuses, both ends included.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct StatusRanges(Vec<(u16, u16)>);
+struct HttpStatusRanges(Vec<(u16, u16)>);
 
-impl StatusRanges {
-    fn parse(text: Option<&str>) -> Result<StatusRanges, String> {
-        let Some(text) = text else { return Ok(StatusRanges(vec![(100, 999)])) };
+impl HttpStatusRanges {
+    fn parse(text: Option<&str>) -> Result<HttpStatusRanges, String> {
+        let Some(text) = text else { return Ok(HttpStatusRanges(vec![(100, 999)])) };
         let number = |text: &str| {
             text.trim().parse::<u16>().ok().filter(|status| (100..=599).contains(status))
         };
@@ -188,7 +188,7 @@ impl StatusRanges {
             }
         };
         let ranges: Option<Vec<(u16, u16)>> = text.split(',').map(range).collect();
-        ranges.map(StatusRanges).ok_or_else(|| {
+        ranges.map(HttpStatusRanges).ok_or_else(|| {
             format!("“{text}” names no statuses: write 200, 2xx, 500-503, or several with commas")
         })
     }
@@ -201,7 +201,7 @@ impl StatusRanges {
 /// Assigns an outcome to the responses that match it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResponseRule {
-    statuses: StatusRanges,
+    statuses: HttpStatusRanges,
     when: Option<BodyCondition>,
     class: RequestOutcome,
 }
@@ -219,14 +219,15 @@ pub const RULE_OUTCOMES: [RequestOutcome; 7] = [
 
 impl ResponseRule {
     /// Compiles a rule. An error has the name of the invalid field and a message.
-    pub fn compile(file: &ResponseRuleSpec) -> Result<ResponseRule, (&'static str, String)> {
-        let statuses = StatusRanges::parse(file.status.as_deref()).map_err(|e| ("status", e))?;
+    pub fn compile(spec: &ResponseRuleSpec) -> Result<ResponseRule, (&'static str, String)> {
+        let statuses =
+            HttpStatusRanges::parse(spec.status.as_deref()).map_err(|e| ("status", e))?;
         let when =
-            file.when.as_ref().map(BodyCondition::compile).transpose().map_err(|e| ("when", e))?;
+            spec.when.as_ref().map(BodyCondition::compile).transpose().map_err(|e| ("when", e))?;
         let class =
-            RULE_OUTCOMES.into_iter().find(|c| c.name() == file.class).ok_or_else(|| {
+            RULE_OUTCOMES.into_iter().find(|c| c.name() == spec.class).ok_or_else(|| {
                 let known: Vec<&str> = RULE_OUTCOMES.iter().map(|c| c.name()).collect();
-                ("class", format!("“{}” is no class: choose {}", file.class, known.join(", ")))
+                ("class", format!("“{}” is no class: choose {}", spec.class, known.join(", ")))
             })?;
         Ok(ResponseRule { statuses, when, class })
     }
@@ -252,8 +253,8 @@ pub struct ValueExtractor {
 
 impl ValueExtractor {
     /// Compiles an extractor from its definition in the file.
-    pub fn compile(file: &ValueExtractorSpec) -> Result<ValueExtractor, String> {
-        Ok(ValueExtractor { pointer: JsonPointer::parse(&file.pointer)?, decode: file.decode })
+    pub fn compile(spec: &ValueExtractorSpec) -> Result<ValueExtractor, String> {
+        Ok(ValueExtractor { pointer: JsonPointer::parse(&spec.pointer)?, decode: spec.decode })
     }
 
     /// An extractor for the unencoded value at a pointer.
@@ -263,18 +264,18 @@ impl ValueExtractor {
 
     /// Finds a value in a body, and returns the extractor for it. The value may be the whole text
     /// or a string in its JSON, plain or in Base64.
-    pub fn infer_from_example(value: &str, text: &str) -> Option<ValueExtractor> {
+    pub fn infer_from_example(value: &str, body_text: &str) -> Option<ValueExtractor> {
         let extractor = |pointer: String, decode| {
             Some(ValueExtractor { pointer: JsonPointer(pointer), decode })
         };
         let encoded = STANDARD.encode(value);
-        if text == value {
+        if body_text == value {
             return extractor(String::new(), ValueEncoding::Plain);
         }
-        if text == encoded {
+        if body_text == encoded {
             return extractor(String::new(), ValueEncoding::Base64);
         }
-        let json: Value = crate::json::parse_json(text.as_bytes()).ok()?;
+        let json: Value = crate::json::parse_json(body_text.as_bytes()).ok()?;
         let mut pending = vec![(String::new(), &json)];
         while let Some((path, json)) = pending.pop() {
             match json {
@@ -397,7 +398,7 @@ mod tests {
 
     #[test]
     fn parses_status_codes_classes_and_ranges() {
-        let read = |text| StatusRanges::parse(Some(text));
+        let read = |text| HttpStatusRanges::parse(Some(text));
         let some = read("200, 404,5xx,421-423").unwrap();
         let fit: Vec<u16> = (100..600).filter(|s| some.contains(*s)).collect();
         assert_eq!((fit.len(), &fit[..5]), (105, &[200, 404, 421, 422, 423][..]));

@@ -18,11 +18,11 @@ impl ProtocolCompiler {
     /// Compiles the request for a node's metrics.
     pub(super) fn compile_metrics_request(
         &mut self,
-        file: &ServerMetricsSpec,
+        spec: &ServerMetricsSpec,
     ) -> Option<RequestTemplate> {
         let request = RequestSpec {
             method: HttpMethod::Get,
-            path: file.path.clone(),
+            path: spec.path.clone(),
             body: None,
             content_type: None,
             headers: std::collections::BTreeMap::new(),

@@ -9,7 +9,7 @@ const MAX_POLL_RESPONSE_BYTES: usize = 16 << 20;
 
 /// A complete item of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SplitterOutput {
+pub enum MessageOrPosition {
     Message(String),
     /// The stream's position so far: the `id` of server-sent events.
     Position(String),
@@ -44,15 +44,15 @@ impl StreamSplitter {
 
     /// Adds a chunk, and returns the messages that it completes. If a message gets too long, it is
     /// dropped, and the text after it is read as a new one.
-    pub fn push_chunk(&mut self, chunk: &str) -> Vec<SplitterOutput> {
+    pub fn push_chunk(&mut self, chunk: &str) -> Vec<MessageOrPosition> {
         self.buffer.push_str(chunk);
         let messages = match self.kind {
             EventStreamKind::Json => {
-                self.take_json_values().into_iter().map(SplitterOutput::Message).collect()
+                self.take_json_values().into_iter().map(MessageOrPosition::Message).collect()
             }
             EventStreamKind::Sse => self.take_server_sent_events(),
             EventStreamKind::Websocket => {
-                vec![SplitterOutput::Message(std::mem::take(&mut self.buffer))]
+                vec![MessageOrPosition::Message(std::mem::take(&mut self.buffer))]
             }
             EventStreamKind::Poll => Vec::new(),
         };
@@ -119,7 +119,7 @@ impl StreamSplitter {
     }
 
     /// Events end with an empty line; the `data` lines are the message (HTML standard, 9.2).
-    fn take_server_sent_events(&mut self) -> Vec<SplitterOutput> {
+    fn take_server_sent_events(&mut self) -> Vec<MessageOrPosition> {
         let (mut messages, mut data, mut id) = (Vec::new(), Vec::new(), None);
         // Start of the current event, and of the current line.
         let (mut start, mut line) = (0, 0);
@@ -140,10 +140,10 @@ impl StreamSplitter {
             }
             if text.is_empty() {
                 if !data.is_empty() {
-                    messages.push(SplitterOutput::Message(data.join("\n")));
+                    messages.push(MessageOrPosition::Message(data.join("\n")));
                     data.clear();
                 }
-                messages.extend(id.take().map(|id| SplitterOutput::Position(id.to_string())));
+                messages.extend(id.take().map(|id| MessageOrPosition::Position(id.to_string())));
                 start = next;
             }
             line = next;
@@ -159,12 +159,12 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn split_chunks(kind: EventStreamKind, pieces: &[&str]) -> Vec<String> {
+    fn messages_from_chunks(kind: EventStreamKind, chunks: &[&str]) -> Vec<String> {
         let mut splitter = StreamSplitter::new(kind);
-        let parts = pieces.iter().flat_map(|chunk| splitter.push_chunk(chunk)).collect::<Vec<_>>();
+        let parts = chunks.iter().flat_map(|chunk| splitter.push_chunk(chunk)).collect::<Vec<_>>();
         let text = |part| match part {
-            SplitterOutput::Message(text) => text,
-            SplitterOutput::Position(id) => format!("at {id}"),
+            MessageOrPosition::Message(text) => text,
+            MessageOrPosition::Position(id) => format!("at {id}"),
         };
         parts.into_iter().map(text).chain(splitter.finish_response().unwrap()).collect()
     }
@@ -173,21 +173,24 @@ mod tests {
     fn splits_json_values_with_or_without_newlines() {
         let pieces = ["{\"a\":\"}\\\"{\"}\n{\"b\":", "[1,{}]}[2]", " é, {\"c\"", ":\"é\"}"];
         let expected = ["{\"a\":\"}\\\"{\"}", "{\"b\":[1,{}]}", "[2]", "{\"c\":\"é\"}"];
-        assert_eq!(split_chunks(EventStreamKind::Json, &pieces), expected);
+        assert_eq!(messages_from_chunks(EventStreamKind::Json, &pieces), expected);
     }
 
     #[test]
     fn extracts_data_and_id_of_server_sent_events() {
         let pieces = [": hi\n\nid: 1\nda", "ta: a\ndata:b\n\nevent: x\r\ndata: c\r\n\r\n"];
-        assert_eq!(split_chunks(EventStreamKind::Sse, &pieces), ["a\nb", "at 1", "c"]);
+        assert_eq!(messages_from_chunks(EventStreamKind::Sse, &pieces), ["a\nb", "at 1", "c"]);
         // An event without data still sets the position.
-        assert_eq!(split_chunks(EventStreamKind::Sse, &["id: 7-1\n\nid:8\n"]), ["at 7-1"]);
+        assert_eq!(messages_from_chunks(EventStreamKind::Sse, &["id: 7-1\n\nid:8\n"]), ["at 7-1"]);
     }
 
     #[test]
     fn long_poll_response_is_one_message() {
-        assert_eq!(split_chunks(EventStreamKind::Poll, &["{\"a\":", "1}\n"]), ["{\"a\":1}\n"]);
-        assert!(split_chunks(EventStreamKind::Poll, &[""]).is_empty());
+        assert_eq!(
+            messages_from_chunks(EventStreamKind::Poll, &["{\"a\":", "1}\n"]),
+            ["{\"a\":1}\n"]
+        );
+        assert!(messages_from_chunks(EventStreamKind::Poll, &[""]).is_empty());
         // A message that is too long ends the stream with an error: otherwise its events would be
         // lost unnoticed.
         let mut splitter = StreamSplitter::new(EventStreamKind::Poll);
@@ -218,7 +221,7 @@ mod tests {
             for kind in [EventStreamKind::Json, EventStreamKind::Sse, EventStreamKind::Poll] {
                 let at = (0..=cut.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
                 let (a, b) = text.split_at(at.unwrap_or_default());
-                prop_assert_eq!(split_chunks(kind, &[a, b]), split_chunks(kind, &[&text]));
+                prop_assert_eq!(messages_from_chunks(kind, &[a, b]), messages_from_chunks(kind, &[&text]));
             }
         }
     }

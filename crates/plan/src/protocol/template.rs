@@ -211,8 +211,8 @@ fn parse_encoding(name: &str) -> Result<PlaceholderEncoding, String> {
     })
 }
 
-fn append_encoded(text: &str, encoder: PlaceholderEncoding, out: &mut String) {
-    match encoder {
+fn append_encoded(text: &str, encoding: PlaceholderEncoding, out: &mut String) {
+    match encoding {
         PlaceholderEncoding::Raw => out.push_str(text),
         PlaceholderEncoding::Url => append_percent_encoded(text, b"-._~", out),
         PlaceholderEncoding::UrlStrict => append_percent_encoded(text, b"-_", out),
@@ -269,14 +269,14 @@ pub fn is_url_safe_char(c: char) -> bool {
 }
 
 /// Percent-encodes a query value (RFC 3986: all but the unreserved characters).
-pub fn encode_query(text: &str) -> String {
+pub fn encode_query_value(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     append_percent_encoded(text, b"-._~", &mut out);
     out
 }
 
 /// Encodes a field of a form: a space is `+`.
-pub(super) fn encode_form(text: &str) -> String {
+pub(super) fn encode_form_value(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     append_encoded(text, PlaceholderEncoding::Form, &mut out);
     out
@@ -311,7 +311,7 @@ mod tests {
         }
         assert_eq!(render_with_key("/items/${key|number}", "stress-key-0480"), "/items/480");
         assert_eq!(render_with_key("{\"a\": 1} $ {key} ${ key }", "k"), "{\"a\": 1} $ {key} k");
-        assert_eq!(encode_query("a-b_c.d~é &"), "a-b_c.d~%C3%A9%20%26");
+        assert_eq!(encode_query_value("a-b_c.d~é &"), "a-b_c.d~%C3%A9%20%26");
     }
 
     #[test]

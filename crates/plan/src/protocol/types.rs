@@ -90,7 +90,7 @@ impl HttpMethod {
 /// A request's headers, as far as the protocol sets them. If there is a body but no content type,
 /// `text/plain;charset=UTF-8` is sent, as by a browser.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct HeaderSet {
+pub struct RequestHeaders {
     /// Identifies the set among those of its protocol. The empty set is 0.
     pub index: u16,
     /// Names and values.
@@ -100,12 +100,12 @@ pub struct HeaderSet {
     pub simple: bool,
 }
 
-static NO_HEADERS: LazyLock<HeaderSet> =
-    LazyLock::new(|| HeaderSet { index: 0, list: Vec::new(), simple: true });
+static NO_HEADERS: LazyLock<RequestHeaders> =
+    LazyLock::new(|| RequestHeaders { index: 0, list: Vec::new(), simple: true });
 
-impl HeaderSet {
+impl RequestHeaders {
     /// `index`: the set's number among those of its protocol.
-    pub fn new(index: u16, list: Vec<(String, String)>) -> HeaderSet {
+    pub fn new(index: u16, list: Vec<(String, String)>) -> RequestHeaders {
         let safe = |(name, value): &(String, String)| match name.to_ascii_lowercase().as_str() {
             "accept" | "accept-language" | "content-language" => true,
             "content-type" => {
@@ -117,7 +117,7 @@ impl HeaderSet {
             _ => false,
         };
         let simple = list.iter().all(safe);
-        HeaderSet { index, list, simple }
+        RequestHeaders { index, list, simple }
     }
 }
 
@@ -129,7 +129,7 @@ pub struct ProtocolRequest<'a> {
     pub path: Cow<'a, str>,
     /// Body text, empty for none.
     pub body: Cow<'a, str>,
-    pub headers: &'a HeaderSet,
+    pub headers: &'a RequestHeaders,
     /// It changes nothing, so it may be sent again if its connection breaks off.
     pub safe: bool,
 }
@@ -230,7 +230,7 @@ pub struct EventSubscription {
     /// Path and query, relative to the node's base URL.
     pub path: String,
     /// Headers of all requests. A WebSocket sends none.
-    pub headers: HeaderSet,
+    pub headers: RequestHeaders,
     /// The first message of a WebSocket, or the body of a POST. Empty if there is none.
     pub send: String,
     /// For [`EventStreamKind::Poll`], the response header that has the stream's position. Empty if
@@ -264,8 +264,9 @@ mod tests {
 
     #[test]
     fn detects_requests_that_need_no_preflight() {
-        let with = |name: &str, value: &str| HeaderSet::new(1, vec![(name.into(), value.into())]);
-        let simple = |method, headers: &HeaderSet| {
+        let with =
+            |name: &str, value: &str| RequestHeaders::new(1, vec![(name.into(), value.into())]);
+        let simple = |method, headers: &RequestHeaders| {
             ProtocolRequest { method, headers, ..ProtocolRequest::get("/") }.is_cors_simple()
         };
         assert!(ProtocolRequest::get("/").is_cors_simple());
@@ -275,7 +276,7 @@ mod tests {
             assert!(!simple(HttpMethod::Post, &headers), "{headers:?}");
         }
         for method in [HttpMethod::Put, HttpMethod::Delete, HttpMethod::Patch] {
-            assert!(!simple(method, &HeaderSet::new(0, Vec::new())));
+            assert!(!simple(method, &RequestHeaders::new(0, Vec::new())));
         }
     }
 

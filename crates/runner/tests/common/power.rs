@@ -11,15 +11,18 @@ mod busy;
 
 pub use busy::CpuContention;
 use busy::{ContendedClock, ContendedMachine, ContendedTransport};
-use fwit_analysis::experiment::format::{ExperimentFile, VariantFile};
+use fwit_analysis::experiment::format::{ExperimentFile, VariantSpec};
 use fwit_analysis::experiment::view::ReportedVerdict;
-use fwit_analysis::experiment::{Experiment, PeriodId, compare_variants, stickiness_experiment};
+use fwit_analysis::experiment::{
+    Experiment, PeriodId, compare_variants_with_first, stickiness_experiment,
+};
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{
-    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimDelay, SimNode, serialization,
+    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimNode, SimRoundTrip,
+    serialization,
 };
 use fwit_quantities::units::Micros;
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
@@ -77,13 +80,13 @@ impl ExperimentVerdicts {
 }
 
 /// A small cluster with all times multiplied by `factor`.
-fn scaled_cluster(factor: f64, drifting: bool) -> SimCluster {
+fn cluster_with_scaled_latencies(factor: f64, drifting: bool) -> SimCluster {
     let service = |mean_ms: f64, sigma| ServiceTime {
         shape: DistributionShape::Lognormal,
         sigma,
         ..ServiceTime::exponential(mean_ms * factor)
     };
-    let delay = |mean_ms: f64, jitter_ms: f64| SimDelay {
+    let delay = |mean_ms: f64, jitter_ms: f64| SimRoundTrip {
         mean_ms: mean_ms * factor,
         jitter_ms: jitter_ms * factor,
     };
@@ -117,8 +120,10 @@ fn experiment_for_case(case: ExperimentCase, seed: u64) -> Experiment {
     .unwrap();
     let mut file = stickiness_experiment(&plan);
     file.seed = seed;
-    let sim = |factor| serde_json::to_value(scaled_cluster(factor, case.drifting)).unwrap();
-    let variant = |name: &str, factor| VariantFile {
+    let sim = |factor| {
+        serde_json::to_value(cluster_with_scaled_latencies(factor, case.drifting)).unwrap()
+    };
+    let variant = |name: &str, factor| VariantSpec {
         name: name.into(),
         changes: [
             ("cluster.sim".to_string(), sim(factor)),
@@ -133,7 +138,7 @@ fn experiment_for_case(case: ExperimentCase, seed: u64) -> Experiment {
 }
 
 /// Runs one experiment, and returns its verdicts.
-pub fn run_case(case: ExperimentCase, seed: u64) -> ExperimentVerdicts {
+pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdicts {
     let experiment = experiment_for_case(case, seed);
     let time = VirtualClock::default();
     let machine = ContendedMachine::new(case.contention, time.clone(), seed);
@@ -198,7 +203,7 @@ pub fn run_case(case: ExperimentCase, seed: u64) -> ExperimentVerdicts {
     };
     time.block_on(all).unwrap();
     assert!(clock.now().as_secs() > 0.0 && file.periods.iter().all(|p| p.invalid.is_none()));
-    let compared = compare_variants(&file).unwrap();
+    let compared = compare_variants_with_first(&file).unwrap();
     let truth = |name: &str| if name == "throughput" { 1.0 / case.factor } else { case.factor };
     let metrics = compared.comparisons[0].primaries.iter().map(|m| MetricVerdict {
         name: m.name.clone(),

@@ -7,19 +7,20 @@ use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{
-    DistributionShape, LoadModel, Plan, ServiceTime, SimCluster, SimDelay, SimNode, SimRateLimit,
+    DistributionShape, LoadModel, Plan, ServiceTime, SimCluster, SimNode, SimRateLimit,
+    SimRoundTrip,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult};
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 use super::sim::simulated_plan;
 
 /// One node that is a single server. With Poisson arrivals and exponential service times, the time
 /// in the system is exponential too, so the capacity is `1 / service - ln(100) / limit`.
 fn single_server_cluster(read: ServiceTime) -> SimCluster {
-    let none = SimDelay { mean_ms: 0.0, jitter_ms: 0.0 };
+    let none = SimRoundTrip { mean_ms: 0.0, jitter_ms: 0.0 };
     let node = SimNode { distance: none, read, ..SimNode::default() };
     SimCluster { nodes: vec![node], ..SimCluster::default() }
 }
@@ -32,8 +33,8 @@ fn read_only_plan(sim: SimCluster, seed: u64) -> Plan {
     plan
 }
 
-fn run_capacity_search(plan: Plan, query: &CapacityOptions) -> CapacityResult {
-    let (plan, search) = query.prepare_search(plan).unwrap();
+fn run_capacity_search(plan: Plan, options: &CapacityOptions) -> CapacityResult {
+    let (plan, search) = options.prepare_search(plan).unwrap();
     let sim = plan.cluster.sim.as_ref().unwrap();
     let transport = SimTransport::new(sim, plan.seed, VirtualClock::default());
     let clock = transport.clock().clone();
@@ -41,13 +42,14 @@ fn run_capacity_search(plan: Plan, query: &CapacityOptions) -> CapacityResult {
         LiveRun::new(plan, transport, clock.clone(), "r1".into(), None, StopHandle::default());
     run.capacity.replace(Some(Rc::new(search)));
     let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
-    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
-    let (again, view) = fwit_analysis::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let (again, view) =
+        fwit_analysis::run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again.capacity, file.capacity);
     view.file.capacity.unwrap()
 }
 
-fn capacity_query(limit: &str, seconds: f64) -> CapacityOptions {
+fn capacity_options(limit: &str, seconds: f64) -> CapacityOptions {
     CapacityOptions { limit: limit.into(), at_most: None, length: Micros::from_secs(seconds) }
 }
 
@@ -65,7 +67,7 @@ fn confidence_interval_covers_true_capacity() {
                 read_only_plan(single_server_cluster(ServiceTime::exponential(service_ms)), seed);
             let found = run_capacity_search(
                 plan,
-                &capacity_query(&format!("cluster.p99 < {limit_ms}ms"), 298.0),
+                &capacity_options(&format!("cluster.p99 < {limit_ms}ms"), 298.0),
             );
             assert_eq!(found.found, CapacityFinding::Between, "{found:?}");
             let [low, high] = found.interval_per_s.unwrap();
@@ -84,7 +86,8 @@ fn rate_limit_is_found_as_capacity() {
         rate_limit: Some(limit),
         ..single_server_cluster(ServiceTime::exponential(0.1))
     };
-    let found = run_capacity_search(read_only_plan(sim, 1), &capacity_query("errors < 1%", 120.0));
+    let found =
+        run_capacity_search(read_only_plan(sim, 1), &capacity_options("errors < 1%", 120.0));
     let [low, high] = found.interval_per_s.unwrap();
     assert!(low < 303.0 && high > 300.0 && high - low < 50.0, "{found:?}");
     assert_eq!(found.bottleneck, Some(Bottleneck::Errors(RequestOutcome::RateLimited)));
@@ -96,16 +99,18 @@ fn reports_when_capacity_cannot_be_bracketed() {
         |ms| ServiceTime { shape: DistributionShape::Constant, ..ServiceTime::exponential(ms) };
     // The network delay alone exceeds the limit, far below the highest rate.
     let mut sim = single_server_cluster(constant(0.1));
-    sim.nodes[0].distance = SimDelay { mean_ms: 100.0, jitter_ms: 0.0 };
+    sim.nodes[0].distance = SimRoundTrip { mean_ms: 100.0, jitter_ms: 0.0 };
     let found = run_capacity_search(
         read_only_plan(sim.clone(), 1),
-        &capacity_query("cluster.p50 < 80ms", 120.0),
+        &capacity_options("cluster.p50 < 80ms", 120.0),
     );
     assert_eq!((found.found, found.interval_per_s), (CapacityFinding::Missed, None));
     // With this delay, two connections allow 20 requests per second, however fast the node is.
     sim.connections = Some(2);
-    let found =
-        run_capacity_search(read_only_plan(sim, 1), &capacity_query("cluster.p99 < 200ms", 120.0));
+    let found = run_capacity_search(
+        read_only_plan(sim, 1),
+        &capacity_options("cluster.p99 < 200ms", 120.0),
+    );
     assert_eq!(found.bottleneck, Some(Bottleneck::Client), "{found:?}");
     assert!(
         found.found == CapacityFinding::AtLeast && (15.0..=20.0).contains(&found.per_s),
@@ -117,7 +122,7 @@ fn reports_when_capacity_cannot_be_bracketed() {
         rate_per_s: 20.0,
         arrivals: fwit_plan::plan::ArrivalDistribution::Poisson,
     };
-    let found = run_capacity_search(plan, &capacity_query("cluster.p99 < 200ms", 120.0));
+    let found = run_capacity_search(plan, &capacity_options("cluster.p99 < 200ms", 120.0));
     assert_eq!(
         (found.found, found.per_s, found.at_most_per_s),
         (CapacityFinding::AtLeast, 200.0, 200.0)
@@ -134,9 +139,10 @@ fn rejects_unusable_capacity_limits() {
         ("errors <= 0", "allows none"),
         ("cluster.p99", "there is no comparison"),
     ] {
-        let error = capacity_query(limit, 60.0).prepare_search(plan()).map(|_| ()).unwrap_err();
+        let error = capacity_options(limit, 60.0).prepare_search(plan()).map(|_| ()).unwrap_err();
         assert!(error.contains(expected_error), "{error}");
     }
-    let most = CapacityOptions { at_most: Some(f64::NAN), ..capacity_query("errors < 1%", 60.0) };
-    assert!(most.prepare_search(plan()).is_err());
+    let nan_max_rate =
+        CapacityOptions { at_most: Some(f64::NAN), ..capacity_options("errors < 1%", 60.0) };
+    assert!(nan_max_rate.prepare_search(plan()).is_err());
 }

@@ -11,7 +11,7 @@ use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan, chaos};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 use super::cluster::FakeCluster;
 use super::{quick_plan, run_on_fake_cluster};
@@ -48,7 +48,7 @@ fn run_with_user_actions(
         }
     };
     let ended = cluster.clock.block_on(both).unwrap().unwrap();
-    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
     let view = summary::build_run_view(&file);
     (file, view)
 }
@@ -167,7 +167,7 @@ fn user_can_change_load_during_run() {
     let actions = [(12.0, RunControl::SetLoad(15.0)), (13.0, RunControl::Note(" looked ".into()))];
     let (file, view) = run_with_user_actions(closed, &FakeCluster::new(5.0), &actions);
     let rate = |from: u32, to: u32| -> u32 {
-        view.seconds.iter().filter(|s| (from..to).contains(&s.t_s)).map(|s| s.answers).sum()
+        view.seconds.iter().filter(|s| (from..to).contains(&s.t_s)).map(|s| s.successes).sum()
     };
     let (before, after) = (rate(6, 11), rate(15, 20));
     assert!(after > 2 * before && after < 4 * before, "{before} {after}");

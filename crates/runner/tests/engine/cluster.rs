@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use fwit_engine::environment::{
-    Clock, ConcurrencyLimits, EventStream, StreamItem, TimingAvailability, Transport,
+    Clock, ConcurrencyLimits, EventStream, EventStreamItem, TimingAvailability, Transport,
     TransportError, TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
@@ -150,7 +150,7 @@ impl Drop for InFlightGuard<'_> {
 }
 
 /// The node at a base URL, and its base path.
-fn parse_node_url(base: &str) -> (usize, &str) {
+fn node_index_and_base_path(base: &str) -> (usize, &str) {
     let end = base.rsplit(':').next().unwrap_or_default();
     let (port, path) = end.split_at(end.find('/').unwrap_or(end.len()));
     (port.parse::<usize>().map_or(0, |p| p - 7101), path)
@@ -168,7 +168,7 @@ impl Transport for FakeCluster {
         }
         let external_leader = self.active_external_leader();
         let leads_elsewhere = external_leader.as_ref().is_some_and(|(base, _)| base == call.base);
-        let (node, base_path) = parse_node_url(call.base);
+        let (node, base_path) = node_index_and_base_path(call.base);
         if !self.is_alive(node) {
             self.clock.sleep_until(self.clock.now() + Micros(300)).await;
             return Err(TransportError("Failed to fetch".into()));
@@ -386,10 +386,10 @@ pub struct FakeEventStream {
 }
 
 impl EventStream for FakeEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         let clock = self.cluster.clock.clone();
         if !std::mem::replace(&mut self.open, true) {
-            return Ok(StreamItem::Open);
+            return Ok(EventStreamItem::Open);
         }
         loop {
             let event = self.cluster.state.events.borrow().get(self.next).cloned();
@@ -397,7 +397,7 @@ impl EventStream for FakeEventStream {
                 self.next += 1;
                 let lose = self.cluster.state.lose_every.get();
                 if lose == 0 || !self.next.is_multiple_of(lose) {
-                    return Ok(StreamItem::Message(event, clock.now()));
+                    return Ok(EventStreamItem::Message(event, clock.now()));
                 }
             } else {
                 clock.sleep_until(clock.now() + Micros(5_000)).await;

@@ -11,7 +11,7 @@
 //! of the station. With processor sharing, the delay of an operation is proportional to its own
 //! service time.
 
-use super::mva::{ClassSolution, solve_multi_class};
+use super::mva::{MvaClassSolution, solve_multi_class};
 use fwit_stats::error::StatsError;
 
 /// Parameters of the cluster and its load.
@@ -69,7 +69,7 @@ pub struct ModelPrediction {
 
 impl ClusterModel {
     /// Predicts the case in which all clients send all requests to the leader.
-    pub fn predict_sticky(
+    pub fn predict_sticky_routing(
         &self,
         discipline: QueueDiscipline,
     ) -> Result<ModelPrediction, StatsError> {
@@ -87,7 +87,7 @@ impl ClusterModel {
     }
 
     /// Predicts the case in which every request goes to a random node.
-    pub fn predict_random(
+    pub fn predict_random_routing(
         &self,
         discipline: QueueDiscipline,
     ) -> Result<ModelPrediction, StatsError> {
@@ -121,7 +121,7 @@ impl ClusterModel {
     ///
     /// # Errors
     /// As [`Self::predict_sticky`], and if `population` does not have one entry per node.
-    pub fn predict_pinned(
+    pub fn predict_pinned_routing(
         &self,
         population: &[u32],
         discipline: QueueDiscipline,
@@ -130,7 +130,7 @@ impl ClusterModel {
         let n = self.rtt.len();
         if population.len() != n {
             return Err(StatsError::LengthMismatch {
-                what: "clients per node",
+                subject: "clients per node",
                 left: population.len(),
                 right: n,
             });
@@ -176,7 +176,7 @@ impl ClusterModel {
     fn validate(&self) -> Result<(), StatsError> {
         fwit_stats::error::require_in_range("the share of reads", self.read_share, 0.0, 1.0)?;
         if self.rtt.is_empty() {
-            return Err(StatsError::TooFewValues { what: "cluster model", needed: 1, found: 0 });
+            return Err(StatsError::TooFewValues { subject: "cluster model", needed: 1, found: 0 });
         }
         Ok(())
     }
@@ -204,7 +204,7 @@ impl ClusterModel {
 
     fn build_prediction(
         &self,
-        classes: &[ClassSolution],
+        classes: &[MvaClassSolution],
         nodes: Vec<NodeLatency>,
         shares: &[f64],
         leader: StationMetrics,
@@ -233,7 +233,7 @@ struct StationMetrics {
 impl StationMetrics {
     /// Station `k`, which a cycle of class c visits `visits[c]` times, with this mean service time
     /// per visit.
-    fn from_classes(classes: &[ClassSolution], k: usize, visits: &[f64], service: f64) -> Self {
+    fn from_classes(classes: &[MvaClassSolution], k: usize, visits: &[f64], service: f64) -> Self {
         let rate: f64 = classes.iter().zip(visits).map(|(c, v)| c.throughput * v).sum();
         let queue: f64 = classes.iter().map(|c| c.queue[k]).sum();
         let seen: f64 =
@@ -308,21 +308,25 @@ mod tests {
                 }
             };
             check(
-                &m.predict_sticky(QueueDiscipline::ProcessorSharing).unwrap(),
+                &m.predict_sticky_routing(QueueDiscipline::ProcessorSharing).unwrap(),
                 &v["mva_ps_sticky"],
                 1e-9,
             );
             check(
-                &m.predict_random(QueueDiscipline::ProcessorSharing).unwrap(),
+                &m.predict_random_routing(QueueDiscipline::ProcessorSharing).unwrap(),
                 &v["mva_ps_random"],
                 1e-9,
             );
-            check(&m.predict_sticky(QueueDiscipline::Fcfs).unwrap(), &v["mva_fcfs_sticky"], 1e-9);
+            check(
+                &m.predict_sticky_routing(QueueDiscipline::Fcfs).unwrap(),
+                &v["mva_fcfs_sticky"],
+                1e-9,
+            );
             // The reference uses processor sharing at the followers even here; our model serves
             // them in order of arrival too. The difference is below 1 %.
             let tolerance = if name == "N10" { 0.005 } else { 0.002 };
             check(
-                &m.predict_random(QueueDiscipline::Fcfs).unwrap(),
+                &m.predict_random_routing(QueueDiscipline::Fcfs).unwrap(),
                 &v["mva_fcfs_random"],
                 tolerance,
             );
@@ -332,7 +336,8 @@ mod tests {
     #[test]
     fn pinned_clients_far_from_the_leader_read_fast_and_write_slowly() {
         let m = model_from_params(&load_reference_values()["cluster_model"]["geo"]["params"]);
-        let sharing = m.predict_pinned(&[16, 17, 17], QueueDiscipline::ProcessorSharing).unwrap();
+        let sharing =
+            m.predict_pinned_routing(&[16, 17, 17], QueueDiscipline::ProcessorSharing).unwrap();
         assert_relative_eq(sharing.throughput * 1000.0, 257.8, 0.002);
         for (actual, expected) in [
             (sharing.nodes[0].read, 82.4),
@@ -343,7 +348,7 @@ mod tests {
             assert_relative_eq(actual, expected, 0.003);
         }
         // A discrete-event simulation in order of arrival gave 257.2, 85.5, 41.0, 187.4 and 227.6.
-        let fcfs = m.predict_pinned(&[16, 17, 17], QueueDiscipline::Fcfs).unwrap();
+        let fcfs = m.predict_pinned_routing(&[16, 17, 17], QueueDiscipline::Fcfs).unwrap();
         assert_relative_eq(fcfs.nodes[0].read, 85.5, 0.03);
         assert_relative_eq(fcfs.nodes[2].write, 227.6, 0.03);
     }
@@ -351,11 +356,13 @@ mod tests {
     #[test]
     fn rejects_invalid_models() {
         let mut m = model_from_params(&load_reference_values()["cluster_model"]["base"]["params"]);
-        assert!(m.predict_pinned(&[50], QueueDiscipline::Fcfs).is_err());
-        assert!(m.predict_pinned(&[0, 0, 0], QueueDiscipline::Fcfs).unwrap().throughput == 0.0);
+        assert!(m.predict_pinned_routing(&[50], QueueDiscipline::Fcfs).is_err());
+        assert!(
+            m.predict_pinned_routing(&[0, 0, 0], QueueDiscipline::Fcfs).unwrap().throughput == 0.0
+        );
         m.read_share = 1.5;
-        assert!(m.predict_sticky(QueueDiscipline::Fcfs).is_err());
+        assert!(m.predict_sticky_routing(QueueDiscipline::Fcfs).is_err());
         (m.read_share, m.rtt) = (0.5, vec![]);
-        assert!(m.predict_random(QueueDiscipline::Fcfs).is_err());
+        assert!(m.predict_random_routing(QueueDiscipline::Fcfs).is_err());
     }
 }

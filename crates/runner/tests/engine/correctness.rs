@@ -62,7 +62,7 @@ fn lost_writes_are_counted_exactly() {
         (under_load, store.lost_increments)
     );
     assert!(found.stale_read_count() > 0 && found.counters.lost > 0 && found.counters.extra == 0);
-    let samples = |violation| found.findings.iter().filter(move |f| f.what == violation);
+    let samples = |violation| found.findings.iter().filter(move |f| f.kind == violation);
     assert!(samples(ViolationKind::StaleRead).all(|f| f.client == Some(0) && f.stale_us.is_some()));
     assert!(
         samples(ViolationKind::Missing).count() > 0

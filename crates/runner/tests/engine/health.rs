@@ -6,7 +6,7 @@ use std::cell::Cell;
 use fwit_analysis::run::view::{BrowserCalibration, HealthVerdict};
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_run_file::health::DisturbanceKind;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 use super::load::run_with_coarse_clock;
 use super::*;
@@ -98,7 +98,7 @@ fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
         }))
         .unwrap()
         .unwrap();
-    let health = RunReport::new(&run).to_run_file(ended, &RunMetadata::default()).health;
+    let health = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()).health;
     let hidden = health.annotations.iter().find(|a| a.kind == DisturbanceKind::Hidden).unwrap();
     assert!((hidden.at_s - 5.0).abs() < 0.3 && (hidden.until_s - 12.0).abs() < 0.3, "{hidden:?}");
     // The clock step is the only warning.
@@ -129,7 +129,7 @@ fn warns_when_near_calibrated_browser_limit() {
             ..BrowserCalibration::default()
         }));
         let ended = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap();
-        RunReport::new(&run).to_run_file(ended, &RunMetadata::default()).health.timing_warnings
+        RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()).health.timing_warnings
     };
     // Five clients with 20 ms latency and 15 ms think time send about 143 requests per second.
     assert_eq!(warnings(400.0, 500), Vec::<String>::new());

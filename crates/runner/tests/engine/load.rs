@@ -13,7 +13,7 @@ use fwit_plan::plan::{BaseUrl, stages};
 use fwit_plan::protocol;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_run_file::health::DisturbanceKind;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 use super::*;
 use crate::cluster::FakeEventStream;
@@ -81,13 +81,13 @@ pub fn run_with_coarse_clock(
     let ended = cluster
         .clock
         .block_on(run.execute(|run| {
-            let live = RunReport::new(run).live_snapshot(sent.get());
+            let live = RunReporter::new(run).live_snapshot(sent.get());
             sent.set(sent.get() + live.view.seconds.len());
         }))
         .unwrap()
         .unwrap();
-    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
-    let (_, view) = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let (_, view) = run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     (file, view)
 }
 
@@ -118,7 +118,7 @@ fn stages_add_and_remove_clients_between_requests() {
         staged.cluster.nodes[node].extra_addresses = (0..9).map(address).collect();
     }
     let (file, view) = run_on_fake_cluster(staged, &FakeCluster::new(20.0), None);
-    let rate = |s: usize| f64::from(view.seconds[s].answers);
+    let rate = |s: usize| f64::from(view.seconds[s].successes);
     // With 20 ms latency and 15 ms think time, a client sends about 28 requests per second.
     for (second, expected) in [(5, 22.0), (15, 40.0), (25, 5.0)] {
         assert!((rate(second) / expected - 28.5).abs() < 3.0, "{second}: {}", rate(second));
@@ -147,7 +147,7 @@ fn an_open_ramp_keeps_its_schedule() {
     let mut staged = open_model_plan(1.0);
     staged.load.stages = stages::parse_stages("0→200 in 5s, 200 for 6s").unwrap();
     let (file, view) = run_on_fake_cluster(staged, &FakeCluster::new(5.0), None);
-    assert!((f64::from(view.seconds[9].answers) - 200.0).abs() < 60.0);
+    assert!((f64::from(view.seconds[9].successes) - 200.0).abs() < 60.0);
     let due = file.concurrency.due.unwrap() as f64;
     assert!((due - 1_700.0).abs() < 130.0, "{due}");
     assert_eq!(

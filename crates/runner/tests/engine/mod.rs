@@ -40,8 +40,8 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
-use fwit_runner::early_stop::EarlyStopState;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::early_stop::ThresholdCheckHistory;
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 fn quick_plan() -> Plan {
     preset_plan("quick").unwrap()
@@ -65,11 +65,11 @@ fn try_run_with_api_key(
     let (stop, clock) = (StopHandle::default(), cluster.clock.clone());
     let key = key.map(ToString::to_string);
     let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), key, stop.clone());
-    let (sent, early_stop) = (Cell::new(0), RefCell::new(EarlyStopState::default()));
+    let (sent, early_stop) = (Cell::new(0), RefCell::new(ThresholdCheckHistory::default()));
     let work = run.execute(|run| {
-        let live = RunReport::new(run).live_snapshot(sent.get());
+        let live = RunReporter::new(run).live_snapshot(sent.get());
         sent.set(sent.get() + live.view.seconds.len());
-        RunReport::new(run).enforce_abort_thresholds(&live, &mut early_stop.borrow_mut());
+        RunReporter::new(run).enforce_abort_thresholds(&live, &mut early_stop.borrow_mut());
     });
     let stopper = async {
         if let Some(at) = stop_at {
@@ -85,10 +85,10 @@ fn try_run_with_api_key(
         }
     };
     let ended = cluster.clock.block_on(both).unwrap()?;
-    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
     // A saved run is the same after reading it again.
     let json = serde_json::to_vec(&file).unwrap();
-    let (again, view) = run::open_run(&json).unwrap();
+    let (again, view) = run::read_run_with_view(&json).unwrap();
     assert_eq!(again, file);
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
         assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
@@ -169,7 +169,7 @@ fn finds_latency_groups_and_names_them_by_role() {
         )
     );
     assert!(
-        latency_groups.sentences[0].contains("writes 1.3 times faster (3.00 ms instead of 4.00)"),
+        latency_groups.details[0].contains("writes 1.3 times faster (3.00 ms instead of 4.00)"),
         "{latency_groups:?}"
     );
     for (client, group) in view.clients.iter().zip(&latency_groups.of_client) {
@@ -221,7 +221,9 @@ fn clients_fail_over_to_new_leader_and_errors_are_classified() {
     );
     assert!(view.file.errors.iter().any(|e| e.text == "Failed to fetch" && !e.samples.is_empty()));
     let after = view.seconds.iter().filter(|s| s.t_s >= 13 && s.t_s < 20);
-    assert!(after.clone().count() == 7 && after.clone().all(|s| s.errors == 0 && s.answers > 500));
+    assert!(
+        after.clone().count() == 7 && after.clone().all(|s| s.errors == 0 && s.successes > 500)
+    );
 }
 
 #[test]
@@ -303,7 +305,7 @@ fn counts_rate_limit_and_honors_retry_after() {
     let (_, view) = run_on_fake_cluster(one_client, &FakeCluster::new(5.0), None);
     assert_eq!(view.total.outcome_count(RequestOutcome::RateLimited), 1);
     assert!(
-        view.seconds[1].answers == 0 && view.seconds[3].answers > 20,
+        view.seconds[1].successes == 0 && view.seconds[3].successes > 20,
         "silent for the two seconds asked for"
     );
 }
@@ -349,41 +351,44 @@ fn damaged_and_foreign_files_give_typed_errors() {
     let (file, _) = run_on_fake_cluster(small, &FakeCluster::new(40.0), Some(Micros(1_500_000)));
     let json = serde_json::to_vec(&file).unwrap();
     for cut in (0..json.len() - 1).step_by(json.len() / 200) {
-        assert!(run::open_run(&json[..cut]).is_err(), "cut at {cut}");
+        assert!(run::read_run_with_view(&json[..cut]).is_err(), "cut at {cut}");
     }
     for at in (0..json.len()).step_by(json.len() / 300) {
         for bit in [0, 3, 6] {
             let mut flipped = json.clone();
             flipped[at] ^= 1 << bit;
             // The result may be an error or a run, but never a panic.
-            let _ = run::open_run(&flipped);
+            let _ = run::read_run_with_view(&flipped);
         }
     }
-    assert!(matches!(run::open_run(b"not json"), Err(RunFileError::NotARun(_))));
-    assert!(matches!(run::open_run(b"{}"), Err(RunFileError::NotARun(_))));
+    assert!(matches!(run::read_run_with_view(b"not json"), Err(RunFileError::NotARun(_))));
+    assert!(matches!(run::read_run_with_view(b"{}"), Err(RunFileError::NotARun(_))));
     assert!(matches!(
-        run::open_run(br#"{"format":"fwit-plan","version":1}"#),
+        run::read_run_with_view(br#"{"format":"fwit-plan","version":1}"#),
         Err(RunFileError::NotARun(_))
     ));
     assert!(matches!(
-        run::open_run(br#"{"format":"fwit-run","version":99}"#),
+        run::read_run_with_view(br#"{"format":"fwit-run","version":99}"#),
         Err(RunFileError::TooNew { found: 99, known: 2 })
     ));
     assert!(matches!(
-        run::open_run(br#"{"format":"fwit-run"}"#),
+        run::read_run_with_view(br#"{"format":"fwit-run"}"#),
         Err(RunFileError::Corrupt { .. })
     ));
-    assert!(matches!(run::open_run(&json[..json.len() / 2]), Err(RunFileError::Corrupt { .. })));
+    assert!(matches!(
+        run::read_run_with_view(&json[..json.len() / 2]),
+        Err(RunFileError::Corrupt { .. })
+    ));
     let mut lying = file.clone();
     lying.latency[0].count += 1;
     assert!(matches!(
-        run::open_run(&serde_json::to_vec(&lying).unwrap()),
+        run::read_run_with_view(&serde_json::to_vec(&lying).unwrap()),
         Err(RunFileError::Corrupt { .. })
     ));
     // Gzipped files can be read too.
     let mut gz = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     std::io::Write::write_all(&mut gz, &json).unwrap();
-    assert_eq!(run::open_run(&gz.finish().unwrap()).unwrap().0, file);
+    assert_eq!(run::read_run_with_view(&gz.finish().unwrap()).unwrap().0, file);
 }
 
 #[test]

@@ -15,7 +15,7 @@ pub const MAX_STATES: usize = 20_000_000;
 
 /// A solved network of one class.
 #[derive(Debug, Clone, PartialEq)]
-pub struct SingleClassSolution {
+pub struct SingleClassMvaSolution {
     /// Cycles per unit of time of the whole population.
     pub throughput: f64,
     /// Time per cycle in stations and delays (without think time).
@@ -39,15 +39,15 @@ pub fn solve_single_class(
     delay: f64,
     think: f64,
     n: u32,
-) -> Result<SingleClassSolution, StatsError> {
+) -> Result<SingleClassMvaSolution, StatsError> {
     let all = solve_multi_class(&[demand.to_vec()], &[delay], &[think], &[n])?;
-    let [class]: [ClassSolution; 1] = all.try_into().map_err(|_| StatsError::TooFewValues {
-        what: "mean-value analysis",
+    let [class]: [MvaClassSolution; 1] = all.try_into().map_err(|_| StatsError::TooFewValues {
+        subject: "mean-value analysis",
         needed: 1,
         found: 0,
     })?;
     let found = class.queue_on_arrival;
-    Ok(SingleClassSolution {
+    Ok(SingleClassMvaSolution {
         throughput: class.throughput,
         response: class.response,
         residence: class.residence,
@@ -58,7 +58,7 @@ pub fn solve_single_class(
 
 /// One class of a solved network.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ClassSolution {
+pub struct MvaClassSolution {
     /// Cycles per unit of time of this class.
     pub throughput: f64,
     /// Time per cycle in stations and delays.
@@ -82,11 +82,11 @@ pub fn solve_multi_class(
     delay: &[f64],
     think: &[f64],
     population: &[u32],
-) -> Result<Vec<ClassSolution>, StatsError> {
-    let what = "mean-value analysis";
+) -> Result<Vec<MvaClassSolution>, StatsError> {
+    let subject = "mean-value analysis";
     let classes = demand.len();
     if classes == 0 {
-        return Err(StatsError::TooFewValues { what, needed: 1, found: 0 });
+        return Err(StatsError::TooFewValues { subject, needed: 1, found: 0 });
     }
     let stations = demand[0].len();
     let lengths = demand.iter().map(Vec::len).map(|l| (l, stations));
@@ -95,22 +95,22 @@ pub fn solve_multi_class(
         .chain([(population.len(), classes)])
     {
         if left != right {
-            return Err(StatsError::LengthMismatch { what, left, right });
+            return Err(StatsError::LengthMismatch { subject, left, right });
         }
     }
     for (index, &value) in demand.iter().flatten().chain(delay).chain(think).enumerate() {
         if !(value.is_finite() && value >= 0.0) {
             return Err(StatsError::InvalidValue {
-                what,
+                subject,
                 index,
                 value,
-                wanted: "a time of 0 or more",
+                expected: "a time of 0 or more",
             });
         }
     }
     for c in 0..classes {
         if demand[c].iter().sum::<f64>() + delay[c] + think[c] <= 0.0 {
-            return Err(StatsError::NoVariance { what });
+            return Err(StatsError::NoVariance { subject });
         }
     }
     let states = population.iter().map(|&n| f64::from(n) + 1.0).product::<f64>();
@@ -129,8 +129,8 @@ pub fn solve_multi_class(
     let states = states as usize;
     let mut queues = vec![0.0; states * stations];
     let mut now = vec![0_u32; classes];
-    let mut out: Vec<ClassSolution> = (0..classes)
-        .map(|_| ClassSolution {
+    let mut out: Vec<MvaClassSolution> = (0..classes)
+        .map(|_| MvaClassSolution {
             throughput: 0.0,
             response: 0.0,
             residence: vec![0.0; stations],
@@ -227,7 +227,7 @@ mod tests {
     fn solve_from_visit_counts(
         v: &serde_json::Value,
         think: f64,
-    ) -> (SingleClassSolution, Vec<f64>) {
+    ) -> (SingleClassMvaSolution, Vec<f64>) {
         let visits = as_f64_list(&v["V"]);
         let demand: Vec<f64> =
             as_f64_list(&v["S"]).iter().zip(&visits).map(|(s, v)| s * v).collect();
@@ -275,7 +275,7 @@ mod tests {
             &[15, 5],
         )
         .unwrap();
-        let values_of = |f: fn(&ClassSolution) -> f64| classes.iter().map(f).collect::<Vec<_>>();
+        let values_of = |f: fn(&MvaClassSolution) -> f64| classes.iter().map(f).collect::<Vec<_>>();
         assert_close(&values_of(|c| c.throughput), &as_f64_list(&v["X"]), 1e-3);
         assert_close(&values_of(|c| c.response), &as_f64_list(&v["R"]), 1e-3);
         assert_close(&values_of(|c| c.queue[0]), &as_f64_list(&v["Q"]), 1e-3);

@@ -8,7 +8,7 @@ use super::cluster_model::{ClusterModel, ModelPrediction, QueueDiscipline};
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, LoadModel, Plan, ServiceTime,
-    SimCluster, SimDelay, SimNode,
+    SimCluster, SimNode, SimRoundTrip,
 };
 use fwit_quantities::units::Micros;
 
@@ -17,7 +17,7 @@ use super::sim::{run_simulation, simulated_plan};
 /// The simulated cluster that corresponds to a model, with times in milliseconds.
 fn simulated_plan_for_model(model: &ClusterModel, sticky: bool) -> Plan {
     let node = |rtt: &f64| SimNode {
-        distance: SimDelay { mean_ms: *rtt, jitter_ms: 0.0 },
+        distance: SimRoundTrip { mean_ms: *rtt, jitter_ms: 0.0 },
         read: ServiceTime::exponential(model.read),
         write: ServiceTime::exponential(model.write),
         redirect: ServiceTime::exponential(model.redirect),
@@ -25,7 +25,7 @@ fn simulated_plan_for_model(model: &ClusterModel, sticky: bool) -> Plan {
     };
     let sim = SimCluster {
         nodes: model.rtt.iter().map(node).collect(),
-        between: SimDelay { mean_ms: model.replication / 2.0, jitter_ms: 0.0 },
+        between: SimRoundTrip { mean_ms: model.replication / 2.0, jitter_ms: 0.0 },
         fsync: ServiceTime {
             shape: DistributionShape::Constant,
             ..ServiceTime::exponential(model.replication / 2.0)
@@ -112,7 +112,10 @@ fn assert_matches_prediction(view: &RunView, predicted: &ModelPrediction) {
 fn sticky_clients_match_queueing_model() {
     for model in [local_cluster_model(50), local_cluster_model(10), geo_distributed_model()] {
         let (_, view) = run_simulation(simulated_plan_for_model(&model, true));
-        assert_matches_prediction(&view, &model.predict_sticky(QueueDiscipline::Fcfs).unwrap());
+        assert_matches_prediction(
+            &view,
+            &model.predict_sticky_routing(QueueDiscipline::Fcfs).unwrap(),
+        );
     }
 }
 
@@ -122,7 +125,7 @@ fn pinned_clients_match_queueing_model() {
         let (file, view) = run_simulation(simulated_plan_for_model(&model, false));
         let homes = ["n1", "n2", "n3"]
             .map(|name| file.clients.iter().filter(|e| e.home == name).count() as u32);
-        let predicted = model.predict_pinned(&homes, QueueDiscipline::Fcfs).unwrap();
+        let predicted = model.predict_pinned_routing(&homes, QueueDiscipline::Fcfs).unwrap();
         assert_near_prediction(
             "throughput",
             view.total.rate_per_s,
@@ -156,7 +159,7 @@ fn with_one_mean_service_time_the_formulas_are_exact() {
     for clients in [5, 10, 50] {
         let model = ClusterModel { read: 1.6, write: 1.6, ..local_cluster_model(clients) };
         let (_, view) = run_simulation(simulated_plan_for_model(&model, true));
-        let predicted = model.predict_sticky(QueueDiscipline::Fcfs).unwrap();
+        let predicted = model.predict_sticky_routing(QueueDiscipline::Fcfs).unwrap();
         assert_near_prediction(
             "throughput",
             view.total.rate_per_s,

@@ -18,7 +18,7 @@ fn run_saving_checkpoints_until(
         let passed = run.shared.clock.now().since(start).as_secs();
         let due = passed >= known.get() as f64 + 5.0 && passed <= cut_s;
         if due && run.phase.get() != fwit_analysis::run::view::LiveRunPhase::Starting {
-            let report = RunReport::new(run);
+            let report = RunReporter::new(run);
             let file = report.to_recovery_file(
                 &RunMetadata::default(),
                 known.get().saturating_sub(CHECKPOINT_OVERLAP_S),
@@ -29,7 +29,8 @@ fn run_saving_checkpoints_until(
             last.replace(Some(checkpoint));
         }
     }));
-    let whole = RunReport::new(&run).to_run_file(ended.unwrap().unwrap(), &RunMetadata::default());
+    let whole =
+        RunReporter::new(&run).to_run_file(ended.unwrap().unwrap(), &RunMetadata::default());
     (last.take().unwrap(), parts.take(), whole)
 }
 
@@ -42,7 +43,7 @@ fn recovered_run_keeps_measurements_and_aborts_in_flight_requests() {
     assert_eq!(file.ended, RunEndReason::Recovered);
     // It can be opened like any other run, without warnings.
     let json = serde_json::to_vec(&file).unwrap();
-    let (again, view) = run::open_run(&json).unwrap();
+    let (again, view) = run::read_run_with_view(&json).unwrap();
     assert_eq!((again, &view.warnings), (file.clone(), &Vec::new()));
     // The outcomes add up. Six requests were in flight to the leader.
     for counts in file.totals.values().chain(file.warmup_totals.values()) {
@@ -63,7 +64,10 @@ fn recovered_run_keeps_measurements_and_aborts_in_flight_requests() {
     let ended: u64 =
         file.totals.values().chain(file.warmup_totals.values()).map(|c| c.issued).sum();
     let in_seconds = file.series.seconds.iter().flat_map(|s| s.ops.values());
-    assert_eq!(ended, in_seconds.map(|o| u64::from(o.answers + o.errors + o.aborted)).sum::<u64>());
+    assert_eq!(
+        ended,
+        in_seconds.map(|o| u64::from(o.successes + o.errors + o.aborted)).sum::<u64>()
+    );
     assert!((file.window.measured_s + file.window.warmup_s - n as f64).abs() <= 1.0);
     assert!(file.health.hints.iter().any(|h| h.starts_with("It was cut off after")));
 }
@@ -75,7 +79,7 @@ fn recovers_run_interrupted_in_warm_up() {
     let (last, parts, _) = run_saving_checkpoints_until(9.0, plan, &FakeCluster::new(5.0));
     let file = recover_run(&last.head, &parts).unwrap();
     assert_eq!(file.window.measured_s, 0.0);
-    let (_, view) = run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let (_, view) = run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(view.headlines, ["No request was measured."]);
 }
 

@@ -37,7 +37,7 @@ fn redirect_counts_toward_response_time_not_service_time() {
     }
     let redirected = file.parts.iter().filter(|p| p.redirected);
     assert!(
-        redirected.clone().all(|p| p.sums.redirect_us == 1_000 * p.sums.answers),
+        redirected.clone().all(|p| p.sums.redirect_us == 1_000 * p.sums.successes),
         "{:?}",
         file.parts
     );
@@ -64,7 +64,7 @@ fn every_hop_takes_a_connection_and_breakdown_sums_to_response_time() {
     let parts = file.parts.iter().map(breakdown_total_us).sum::<u64>() as f64;
     assert!((parts / response - 1.0).abs() < 1e-3, "{parts} of {response}");
     let total = view.total.parts.unwrap();
-    assert_eq!(total.answers, view.total.response.count);
+    assert_eq!(total.successes, view.total.response.count);
     assert!(total.wait_us > 5.0 * total.service_us, "{total:?}");
     assert!((total.response_us() / view.total.response.mean_us - 1.0).abs() < 1e-3);
     for op in &view.by_op {
@@ -82,7 +82,7 @@ fn follows_redirect_to_find_leader_missing_from_status() {
     let (file, view) = run_on_fake_cluster(non_sticky_plan(), &cluster, None);
     assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     assert!(view.total.redirected > 1_000);
-    assert!(file.parts.iter().filter(|p| p.redirected).all(|p| p.sums.answers > 0));
+    assert!(file.parts.iter().filter(|p| p.redirected).all(|p| p.sums.successes > 0));
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn rediscovers_leader_after_it_dies() {
     let (_, view) = run_on_fake_cluster(non_sticky_plan(), &cluster, None);
     let late = view.seconds.iter().filter(|s| (9..22).contains(&s.t_s));
     // n1 stays down. Clients whose node it is fail; all others are served by the new leader, n2.
-    assert!(late.clone().all(|s| s.answers > 200), "{:?}", late.collect::<Vec<_>>());
+    assert!(late.clone().all(|s| s.successes > 200), "{:?}", late.collect::<Vec<_>>());
     let misled = view.file.errors.iter().filter(|e| e.node != "n1" && e.last_us > 9_000_000);
     assert_eq!(misled.count(), 0, "{:?}", view.file.errors);
 }

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use super::*;
 use fwit_engine::environment::{
-    EventStream, StreamItem, Transport, TransportError, TransportRequest, TransportResponse,
+    EventStream, EventStreamItem, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_plan::protocol::{self, HttpMethod};
@@ -16,11 +16,11 @@ use fwit_run_file::verification::VerificationResult;
 
 /// The versions of a key at one node: when each became visible there, when it was written, and the
 /// value.
-type KeyVersions = Vec<(Micros, Micros, String)>;
+type KeyHistoryAtNode = Vec<(Micros, Micros, String)>;
 
 #[derive(Default)]
-struct ReplicaState {
-    stores: RefCell<[BTreeMap<String, KeyVersions>; 3]>,
+struct LeaderlessClusterState {
+    stores: RefCell<[BTreeMap<String, KeyHistoryAtNode>; 3]>,
     /// Replication lag to the other nodes.
     lag: Cell<Micros>,
     /// Every n-th write is not replicated; 0 for none.
@@ -42,7 +42,7 @@ struct ReplicaState {
 #[derive(Clone, Default)]
 struct LeaderlessCluster {
     clock: VirtualClock,
-    state: Rc<ReplicaState>,
+    state: Rc<LeaderlessClusterState>,
 }
 
 impl LeaderlessCluster {
@@ -124,7 +124,7 @@ impl Transport for LeaderlessCluster {
 struct EmptyEventStream;
 
 impl EventStream for EmptyEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         std::future::pending().await
     }
 }
@@ -152,9 +152,9 @@ fn run_and_verify(plan: Plan, cluster: &LeaderlessCluster) -> (RunView, Verifica
     let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
     let json =
-        serde_json::to_vec(&RunReport::new(&run).to_run_file(ended, &RunMetadata::default()))
+        serde_json::to_vec(&RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()))
             .unwrap();
-    let (_, view) = run::open_run(&json).unwrap();
+    let (_, view) = run::read_run_with_view(&json).unwrap();
     let checks = view.file.verification.clone().unwrap();
     (view, checks)
 }
@@ -174,9 +174,10 @@ fn compares_values_without_a_configured_value_location() {
     let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
     assert_eq!((found.present, found.not_compared), (50, 50), "{found:?}");
     let check = |kind| view.file.checks.iter().find(|check| check.kind == kind).unwrap();
-    let kept = check(CheckKind::WritesKept);
+    let writes_kept_check = check(CheckKind::WritesKept);
     assert!(
-        kept.status == CheckStatus::Passed && kept.detail.contains("only checked for existence")
+        writes_kept_check.status == CheckStatus::Passed
+            && writes_kept_check.detail.contains("only checked for existence")
     );
     assert_eq!(check(CheckKind::ValuesMatch).status, CheckStatus::Inconclusive);
 }
@@ -224,7 +225,7 @@ fn clients_leave_a_dead_node_and_return_to_it() {
     // Each client notices it once. Then only its status is requested.
     assert_eq!(view.total.errors(), at_home, "{:?}", view.file.errors);
     assert!(failed <= at_home + 7, "{failed}");
-    assert!(view.clients.iter().all(|e| e.latched.is_none()), "all are back at their nodes");
+    assert!(view.clients.iter().all(|e| e.sticky_node.is_none()), "all are back at their nodes");
     let paused = |(label, _): &(String, String)| label.contains("after failed connections");
     assert!(view.file.health.facts.iter().any(paused), "{:?}", view.file.health);
     assert_eq!((found.present, found.unchecked), (50, 0), "{found:?}");
@@ -247,7 +248,7 @@ fn refused_writes_that_took_effect_are_found_except_in_browsers() {
         cluster.state.reject_every.set(20);
         cluster.state.is_browser.set(browser);
         let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
-        assert_eq!(found.refused_value_count() == 0, browser, "{found:?}");
+        assert_eq!(found.visible_refused_write_count() == 0, browser, "{found:?}");
         assert_eq!(
             overall_status(&view.file.checks) != CheckStatus::Failed,
             browser,

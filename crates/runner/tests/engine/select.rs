@@ -1,7 +1,7 @@
 //! Selections of a run: selecting everything gives the run's own numbers, and partial selections
 //! add up.
 
-use fwit_analysis::run::select::{RunSelection, extract_selection, view_selection};
+use fwit_analysis::run::select::{RunSelection, build_selection_view, extract_selection};
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::units::Micros;
@@ -11,7 +11,7 @@ use super::cluster::FakeCluster;
 use super::{quick_plan, run_on_fake_cluster};
 
 fn selection_view(file: &RunFile, selection: &RunSelection) -> RunView {
-    view_selection(file, selection).run
+    build_selection_view(file, selection).run
 }
 
 fn time_range_selection(from: u32, to: u32) -> RunSelection {
@@ -64,7 +64,7 @@ fn a_part_is_a_run_that_can_be_saved_and_compared() {
     let (file, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None);
     let of_file = extract_selection(&file, &time_range_selection(3, 9));
     let text = fwit_plan::json::to_compact_string(&of_file);
-    let (again, part_view) = fwit_analysis::run::open_run(text.as_bytes()).unwrap();
+    let (again, part_view) = fwit_analysis::run::read_run_with_view(text.as_bytes()).unwrap();
     assert_eq!((&again, part_view.file.id.as_str()), (&of_file, view.file.id.as_str()));
     assert_eq!(
         (part_view.file.window.warmup_s, part_view.file.window.measured_s, part_view.seconds.len()),
@@ -96,7 +96,7 @@ fn time_ranges_add_up_and_out_of_range_is_empty() {
     let (file, view) = run_on_fake_cluster(quick_plan(), &cluster, None);
     let successes = |from, to| -> u64 {
         let list = view.seconds.iter().filter(|s| (from..to).contains(&s.t_s));
-        list.map(|s| u64::from(s.answers)).sum()
+        list.map(|s| u64::from(s.successes)).sum()
     };
     for (from, to) in [(0, 7), (7, 8), (8, 30)] {
         assert_eq!(time_range_view(&file, from, to).total.completed, successes(from, to));
@@ -125,5 +125,5 @@ fn selects_by_operation_and_node() {
     let part = selection_view(&file, &part);
     let series = view.op_seconds.iter().find(|s| s.op == op).unwrap();
     let inside = series.seconds.iter().filter(|s| (5..9).contains(&s.t_s));
-    assert_eq!(part.total.completed, inside.map(|s| u64::from(s.answers)).sum::<u64>());
+    assert_eq!(part.total.completed, inside.map(|s| u64::from(s.successes)).sum::<u64>());
 }

@@ -17,8 +17,8 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{ClientRecord, RunFile};
 use fwit_run_file::verification::LinearizabilityResult;
-use fwit_runner::report::{RunMetadata, RunReport};
-use fwit_stats::latency_groups::clients::{PooledMean, cluster_clients};
+use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_stats::latency_groups::clients::{PooledMeanLatency, cluster_clients};
 
 /// The quick preset on a simulated cluster, for this number of seconds.
 pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
@@ -42,8 +42,9 @@ fn run_on_transport(transport: &SimTransport, plan: Plan, id: &str) -> (RunFile,
         StopHandle::default(),
     );
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
-    let (again, view) = fwit_analysis::run::open_run(&serde_json::to_vec(&file).unwrap()).unwrap();
+    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let (again, view) =
+        fwit_analysis::run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again, file);
     for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
         assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
@@ -64,7 +65,7 @@ fn preset_cluster(name: &str) -> SimCluster {
 fn read_latency_groups(file: &RunFile) -> Vec<Vec<usize>> {
     let mean = |e: &ClientRecord| {
         let get = e.ops.get("get")?;
-        Some(PooledMean { count: get.count, mean_us: get.mean_us, sd_us: Some(get.sd_us) })
+        Some(PooledMeanLatency { count: get.count, mean_us: get.mean_us, sd_us: Some(get.sd_us) })
     };
     cluster_clients(&file.clients.iter().map(mean).collect::<Vec<_>>()).unwrap().latency_groups
 }
@@ -112,7 +113,7 @@ fn clients_at_home_on_leader_count_as_sticky() {
             run.clients.iter().any(|c| c.sticky_node.get().is_none()),
             "some never had to move"
         );
-        RunReport::new(&run).live_snapshot(usize::MAX).latched
+        RunReporter::new(&run).live_snapshot(usize::MAX).clients_by_sticky_node
     };
     assert_eq!(latched(true), [("leader-far".to_string(), 50)]);
     assert_eq!(latched(false), []);
@@ -154,8 +155,8 @@ fn after_a_crash_there_is_a_new_leader_and_the_run_goes_on() {
         );
         let (before, during, after) = (second(8), second(10), second(30));
         assert!(before.errors == 0 && after.errors == 0, "{before:?} {after:?}");
-        assert!(during.errors > 50 && during.answers < before.answers, "{during:?}");
-        assert!(after.answers > before.answers / 2, "{after:?}");
+        assert!(during.errors > 50 && during.successes < before.successes, "{during:?}");
+        assert!(after.successes > before.successes / 2, "{after:?}");
         assert!(
             view.file.nodes.iter().any(|n| n.leads == Some(true) && n.name != "n1"),
             "{:?}",
@@ -181,9 +182,9 @@ fn a_write_without_a_majority_is_refused() {
     plan.cluster.nodes.truncate(1);
     let (_, view) = run_simulation(plan);
     let late = view.seconds.iter().filter(|s| s.t_s > 8);
-    let (answers, errors) = late.fold((0, 0), |(a, e), s| (a + s.answers, e + s.errors));
+    let (successes, errors) = late.fold((0, 0), |(a, e), s| (a + s.successes, e + s.errors));
     // Two of nine operations are reads, which the remaining node serves.
-    let share = f64::from(answers) / f64::from(answers + errors);
+    let share = f64::from(successes) / f64::from(successes + errors);
     assert!((share - 2.0 / 9.0).abs() < 0.02, "{share}");
     assert!(
         view.file
@@ -233,7 +234,7 @@ fn service_times_drift() {
             .seconds
             .iter()
             .filter(|s| (from..to).contains(&s.t_s))
-            .map(|s| f64::from(s.answers))
+            .map(|s| f64::from(s.successes))
             .collect();
         list.iter().sum::<f64>() / list.len() as f64
     };
@@ -315,8 +316,11 @@ fn simulated_run_is_byte_identical_to_browser_run() {
 }
 
 /// The linearizability check of a run on this preset of the simulated cluster.
-fn check_linearizability(name: &str, change: impl FnOnce(&mut Plan)) -> LinearizabilityResult {
-    let mut plan = preset_plan(name).unwrap();
+fn linearizability_of_preset(
+    preset_name: &str,
+    change: impl FnOnce(&mut Plan),
+) -> LinearizabilityResult {
+    let mut plan = preset_plan(preset_name).unwrap();
     plan.load.duration = Micros::from_secs(50.0);
     plan.verify = true;
     change(&mut plan);
@@ -325,13 +329,13 @@ fn check_linearizability(name: &str, change: impl FnOnce(&mut Plan)) -> Lineariz
     let (clock, stop) = (transport.clock().clone(), StopHandle::default());
     let run = LiveRun::new(plan, transport.clone(), clock, "order".into(), None, stop);
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    let file = RunReport::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
     file.verification.unwrap().linearizable.unwrap()
 }
 
 #[test]
 fn a_cluster_that_loses_what_clients_have_read_is_not_linearizable() {
-    let found = check_linearizability("loses values", |_| ());
+    let found = linearizability_of_preset("loses values", |_| ());
     assert!(found.broken > 0 && found.not_checked.is_none(), "{found:?}");
     // A value was written and acknowledged, replaced, the new value was read, and then the old one
     // again.
@@ -340,7 +344,7 @@ fn a_cluster_that_loses_what_clients_have_read_is_not_linearizable() {
     assert_eq!(values, [(true, "A"), (true, "B"), (false, "B"), (false, "A")]);
     assert_eq!(story[1].ended_us, None);
     // The same crashes, but without that defect.
-    let honest = check_linearizability("loses values", |plan| {
+    let honest = linearizability_of_preset("loses values", |plan| {
         plan.cluster.sim.as_mut().unwrap().uncommitted_reads = false;
     });
     assert!(honest.broken == 0 && honest.operations > 10_000, "{honest:?}");
@@ -349,9 +353,9 @@ fn a_cluster_that_loses_what_clients_have_read_is_not_linearizable() {
 #[test]
 fn reports_why_linearizability_was_not_checked() {
     // Values of three bytes are not unique.
-    let short = check_linearizability("three regions", |plan| plan.keys.value_bytes = 3);
+    let short = linearizability_of_preset("three regions", |plan| plan.keys.value_bytes = 3);
     assert!(short.not_checked.unwrap().contains("repeat") && short.contradictions.is_empty());
-    let usual = check_linearizability("three regions", |_| ());
+    let usual = linearizability_of_preset("three regions", |_| ());
     assert_eq!((usual.broken, usual.not_checked), (0, None));
 }
 

@@ -58,7 +58,7 @@ fn final_hang_appears_in_headline_and_percentiles() {
         );
         assert!(
             !summary.is_percentile_lower_bound(Percentile::P50)
-                && summary.censored.unwrap().answers_at_us[Percentile::P999] < 200_000
+                && summary.censored.unwrap().successes_at_us[Percentile::P999] < 200_000
         );
     }
     assert_eq!(view.file.health.timing_warnings, Vec::<String>::new(), "the instrument is healthy");
@@ -77,7 +77,7 @@ fn two_percent_timeouts_determine_the_p99() {
             && service.at_us[Percentile::P99] >= 10_000_000,
         "{service:?}"
     );
-    assert!(service.censored.unwrap().answers_at_us[Percentile::P99] < 6_000);
+    assert!(service.censored.unwrap().successes_at_us[Percentile::P99] < 6_000);
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
     let run = LiveRun::new(plan, cluster.clone(), cluster.clock.clone(), "r1".into(), None, stop);
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
     let view = fwit_analysis::run::summary::build_run_view(
-        &RunReport::new(&run).to_run_file(ended, &RunMetadata::default()),
+        &RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()),
     );
     let ratio = view.file.concurrency.littles_law_ratio.unwrap();
     assert!((ratio - 18.0 / 24.0).abs() < 0.03, "{ratio}");

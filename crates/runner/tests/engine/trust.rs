@@ -10,12 +10,12 @@ const UNTRUSTED_LEADER_MESSAGE: &str = "names http://10.0.0.9:7101 as the leader
                      nothing is sent there: add the node or trust its origin";
 
 /// A cluster whose leader is outside the plan from this time on, with this name.
-fn cluster_with_external_leader(at_s: f64, name: &'static str) -> FakeCluster {
+fn cluster_with_external_leader(at_s: f64, leader_name: &'static str) -> FakeCluster {
     let cluster = FakeCluster::new(5.0);
     cluster.state.external_leader.replace(Some((
         EXTERNAL_LEADER_URL.into(),
         Micros::from_secs(at_s),
-        name,
+        leader_name,
     )));
     cluster
 }

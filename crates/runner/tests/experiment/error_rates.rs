@@ -11,13 +11,13 @@ use fwit_engine::sim::variants::transports_for_variants;
 use fwit_plan::plan::serialization;
 use fwit_quantities::units::Micros;
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
-use power::{DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, run_case};
+use power::{DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, run_experiment_case};
 
 fn run_case_with_seeds(
     case: ExperimentCase,
     seeds: std::ops::Range<u64>,
 ) -> Vec<ExperimentVerdicts> {
-    seeds.map(|seed| run_case(case, seed)).collect()
+    seeds.map(|seed| run_experiment_case(case, seed)).collect()
 }
 
 fn count_reported_differences(verdicts: &[ExperimentVerdicts]) -> usize {

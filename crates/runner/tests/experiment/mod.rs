@@ -18,7 +18,8 @@ use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::{ExperimentProgress, ReportedVerdict};
 use fwit_analysis::experiment::{
     Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome, analyze_experiment,
-    extend_experiment, finish_experiment, open_experiment, stickiness_experiment,
+    assemble_experiment_result, extend_experiment, read_and_analyze_experiment,
+    stickiness_experiment,
 };
 use fwit_analysis::run::view::{LiveRunPhase, RunEndReason};
 use fwit_engine::live_run::StopHandle;
@@ -75,7 +76,7 @@ fn run_with_tick_hook(
 
 fn file_with_outcome(mut file: ExperimentFile, outcome: &ExperimentOutcome) -> ExperimentFile {
     file.periods.clone_from(&outcome.periods);
-    (file.ended, file.trouble) = (Some(outcome.ended), outcome.error.clone());
+    (file.ended, file.problem) = (Some(outcome.ended), outcome.error.clone());
     file.id = "x1".into();
     file
 }
@@ -144,9 +145,9 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
         started_at: "2026-01-01T00:00:00Z".into(),
         ..ExperimentMetadata::default()
     };
-    let (written, view) = finish_experiment(&experiment, outcome, about).unwrap();
+    let (written, view) = assemble_experiment_result(&experiment, outcome, about).unwrap();
     let json = serde_json::to_vec(&written).unwrap();
-    let (again, seen) = open_experiment(&json).unwrap();
+    let (again, seen) = read_and_analyze_experiment(&json).unwrap();
     assert!(again == written && serde_json::to_vec(&again).unwrap() == json);
     assert!(seen.comparisons == view.comparisons && again.comparisons == view.comparisons);
     assert_eq!((view.periods.len(), view.pairs_used), (16, 8));

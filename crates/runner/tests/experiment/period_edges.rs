@@ -1,28 +1,28 @@
 //! Short periods on slow clusters: effects at a period's edges must not influence the comparison.
 
 use super::*;
-use fwit_analysis::experiment::format::VariantFile;
+use fwit_analysis::experiment::format::VariantSpec;
 use fwit_plan::plan::{ArrivalDistribution, LoadModel};
 
 /// An experiment with two variants, on clusters with these latencies in milliseconds.
 fn run_variants_with_latencies(
     plan: &fwit_plan::plan::Plan,
-    ms: [f64; 2],
+    latencies_ms: [f64; 2],
     seed: u64,
     warmup_s: f64,
 ) -> ExperimentFile {
     let mut file = stickiness_experiment(plan);
-    let variant = |name: &str| VariantFile { name: name.into(), changes: [].into() };
+    let variant = |name: &str| VariantSpec { name: name.into(), changes: [].into() };
     file.variants = vec![variant("A"), variant("B")];
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (8, 4.0, warmup_s);
     file.design.extendable = false;
     file.seed = seed;
     let experiment = Experiment::from_file(&file).unwrap();
     let clock = FakeCluster::new(1.0).clock;
-    let clusters = ms.map(|ms| {
-        let cluster = FakeCluster { clock: clock.clone(), ..FakeCluster::new(ms) };
+    let clusters = latencies_ms.map(|latencies_ms| {
+        let cluster = FakeCluster { clock: clock.clone(), ..FakeCluster::new(latencies_ms) };
         cluster.state.unbounded.set(true);
-        cluster.state.status_rtt.set(Micros::from_millis(ms));
+        cluster.state.status_rtt.set(Micros::from_millis(latencies_ms));
         cluster
     });
     let env = ExperimentEnvironment {

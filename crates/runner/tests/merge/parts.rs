@@ -14,7 +14,7 @@ use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, preset_plan, split::split_plan, threshold};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReport};
+use fwit_runner::report::{RunMetadata, RunReporter};
 
 use super::browser_part;
 use crate::cluster::{FakeCluster, store};
@@ -58,14 +58,14 @@ pub fn simulate_browser_run(plan: &Plan, until: Option<u64>) -> RunFile {
     let save_checkpoint = |run: &LiveRun<_, _>| {
         if until.is_some_and(|s| checkpoints.borrow().len() < s as usize) {
             checkpoints.borrow_mut().push(RunCheckpoint::from_run(
-                RunReport::new(run).to_recovery_file(&sample_metadata(), 0),
+                RunReporter::new(run).to_recovery_file(&sample_metadata(), 0),
             ));
         }
     };
     let ended = transport.clock().block_on(run.execute(save_checkpoint)).unwrap().unwrap();
     match checkpoints.borrow().last() {
         Some(last) => recover_run(&last.head, std::slice::from_ref(&last.seconds)).unwrap(),
-        None => RunReport::new(&run).to_run_file(ended, &sample_metadata()),
+        None => RunReporter::new(&run).to_run_file(ended, &sample_metadata()),
     }
 }
 
@@ -101,7 +101,7 @@ fn a_merged_run_is_an_ordinary_one_in_any_order() {
     assert_eq!(serde_json::to_vec(&merge_all_parts(list)).unwrap(), json);
 
     // The merged run can be read like any other.
-    let (read, view) = fwit_analysis::run::open_run(&json).unwrap();
+    let (read, view) = fwit_analysis::run::read_run_with_view(&json).unwrap();
     assert_eq!(read, file);
     assert!(view.warnings.is_empty() && view.headlines.is_empty(), "{:?}", view.headlines);
     assert_eq!((view.total.issued, view.file.subscribers.published), (issued, published));
@@ -135,8 +135,8 @@ fn crashed_browser_is_reported_and_its_data_merged() {
     let broken_issued: u64 = broken.totals.values().map(|c| c.issued).sum();
     let mut merge = RunMerger::new(&plan_to_split(), 3).unwrap();
     merge.mark_part_lost(2, "browser 3", "the grid had no place for it").unwrap();
-    let trouble = Some("the browser was killed".into());
-    merge.add_part(RunPart { error: trouble, ..browser_part(1, broken) }).unwrap();
+    let error = Some("the browser was killed".into());
+    merge.add_part(RunPart { error, ..browser_part(1, broken) }).unwrap();
     let whole = simulate_browser_run(&plans[0], None);
     let first: u64 = whole.totals.values().map(|c| c.issued).sum();
     merge.add_part(browser_part(0, whole)).unwrap();
@@ -159,7 +159,7 @@ fn crashed_browser_is_reported_and_its_data_merged() {
 
 /// The numbers of wrong and of correct keys that each browser's checks find, on a common cluster
 /// without defects.
-fn verify_on_shared_cluster(plans: &[Plan]) -> Vec<(u64, u64)> {
+fn wrong_and_correct_key_counts(plans: &[Plan]) -> Vec<(u64, u64)> {
     let cluster = FakeCluster::new(5.0);
     cluster.state.store.replace(Some(store::FakeStore::default()));
     let start = |(i, plan): (usize, &Plan)| {
@@ -169,7 +169,7 @@ fn verify_on_shared_cluster(plans: &[Plan]) -> Vec<(u64, u64)> {
     let runs: Vec<_> = plans.iter().enumerate().map(start).collect();
     cluster.clock.block_on(join_all(runs.iter().map(|run| run.execute(|_| ())))).unwrap();
     let found = |run| {
-        let checks = RunReport::new(run)
+        let checks = RunReporter::new(run)
             .to_run_file(RunEndReason::Completed, &sample_metadata())
             .verification
             .unwrap();
@@ -186,11 +186,11 @@ fn browsers_do_not_flag_each_others_writes() {
     let weight = |op: &str| u32::from(["set", "get", "delete", "bump"].contains(&op));
     plan.mix.iter_mut().for_each(|(op, w)| *w = weight(op));
     let mut plans = split_plan(&plan, 3).unwrap().parts;
-    let found = verify_on_shared_cluster(&plans);
+    let found = wrong_and_correct_key_counts(&plans);
     assert!(found.iter().all(|(wrong, right)| *wrong == 0 && *right > 50), "{found:?}");
     // With common keys, the checks do find errors.
     plans.iter_mut().for_each(|plan| plan.keys.first = 0);
-    assert!(verify_on_shared_cluster(&plans).iter().all(|(wrong, _)| *wrong > 0));
+    assert!(wrong_and_correct_key_counts(&plans).iter().all(|(wrong, _)| *wrong > 0));
 }
 
 #[test]

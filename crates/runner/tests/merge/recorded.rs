@@ -9,14 +9,14 @@ use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, preset_plan, split::split_plan};
 use fwit_quantities::sample::{
-    BodyBytes, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
+    BodyByteCounts, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
 };
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::timeline::RunEndReason;
-use fwit_runner::report::{RunMetadata, RunReport};
-use fwit_stats::error_groups::{ErrorKey, ErrorSample};
+use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
 use fwit_stats::random::RandomStream;
 
 use super::browser_part;
@@ -59,7 +59,7 @@ fn random_recorder_calls(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Record
                 redirect: Micros(0),
                 done: Micros(issued + took),
                 outcome,
-                bytes: BodyBytes {
+                bytes: BodyByteCounts {
                     sent: u64::from(random.uniform_below(200)),
                     received: u64::from(random.uniform_below(5_000)),
                 },
@@ -115,16 +115,17 @@ fn replay_into_run_file(
         match event {
             RecorderCall::Issued(s) => {
                 let Some(s) = sample(s) else { continue };
-                r.record_system_entry(s.due, s.issued);
-                r.record_issued(s.op, s.first_node, s.issued);
+                r.record_request_arrival(s.due, s.issued);
+                r.record_request_issued(s.op, s.first_node, s.issued);
             }
             RecorderCall::Ended(s, wire) => {
                 let Some(s) = sample(s) else { continue };
-                r.record_system_exit(Micros(*at));
+                r.record_request_departure(Micros(*at));
                 r.record_ended(s, Some(s.first_node), *wire, None);
                 if s.outcome.is_error() {
                     let text = format!("failed with {}", s.outcome.label());
-                    let key = ErrorKey { outcome: s.outcome, op: s.op, node: s.first_node, text };
+                    let key =
+                        ErrorGroupKey { outcome: s.outcome, op: s.op, node: s.first_node, text };
                     let took_us = s.done.since(s.issued).0;
                     r.errors.record(
                         key,
@@ -143,7 +144,7 @@ fn replay_into_run_file(
         .unwrap();
     let about =
         RunMetadata { started_at: "2026-11-21T10:00:00.000Z".into(), ..RunMetadata::default() };
-    RunReport::new(&run).to_run_file(RunEndReason::Completed, &about)
+    RunReporter::new(&run).to_run_file(RunEndReason::Completed, &about)
 }
 
 #[test]

@@ -13,7 +13,7 @@ use super::kmeans::{KMeansClustering, optimal_kmeans_1d};
 
 /// What an operation does to the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum OperationAccess {
+pub enum DataAccessKind {
     /// Only reads.
     Read,
     Write,
@@ -23,11 +23,11 @@ pub enum OperationAccess {
 
 /// The mean latency of one operation of one client.
 #[derive(Debug, Clone, PartialEq)]
-pub struct OperationMean {
+pub struct OperationMeanLatency {
     /// Its name.
     pub op: String,
     /// What it does.
-    pub kind: OperationAccess,
+    pub kind: DataAccessKind,
     /// Finished requests.
     pub count: u64,
     /// Mean latency in microseconds.
@@ -38,17 +38,17 @@ pub struct OperationMean {
 
 /// A client with its means, from a run or an imported file.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ClientMeans {
+pub struct ClientMeanLatencies {
     pub name: String,
     /// Its node, if known.
     pub node: Option<String>,
     /// Its operations. Those without finished requests may be missing.
-    pub ops: Vec<OperationMean>,
+    pub ops: Vec<OperationMeanLatency>,
 }
 
 /// A client's mean latency over some operations.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct PooledMean {
+pub struct PooledMeanLatency {
     /// Requests.
     pub count: u64,
     /// Mean in microseconds, with operations weighted by their requests.
@@ -58,19 +58,22 @@ pub struct PooledMean {
     pub sd_us: Option<f64>,
 }
 
-impl ClientMeans {
-    /// Mean over the operations for which `selected` is true. `None` without finished requests, or
-    /// if no mean is a valid number.
-    pub fn pooled_mean(&self, selected: impl Fn(&OperationMean) -> bool) -> Option<PooledMean> {
-        let is_usable = |o: &&OperationMean| {
-            selected(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0
+impl ClientMeanLatencies {
+    /// Mean over the operations for which `includes_operation` is true. `None` without finished
+    /// requests, or if no mean is a valid number.
+    pub fn pooled_mean(
+        &self,
+        includes_operation: impl Fn(&OperationMeanLatency) -> bool,
+    ) -> Option<PooledMeanLatency> {
+        let is_usable = |o: &&OperationMeanLatency| {
+            includes_operation(o) && o.count > 0 && o.mean_us.is_finite() && o.mean_us >= 0.0
         };
-        let ops: Vec<&OperationMean> = self.ops.iter().filter(is_usable).collect();
+        let ops: Vec<&OperationMeanLatency> = self.ops.iter().filter(is_usable).collect();
         let count: u64 = ops.iter().fold(0, |n, o| n.saturating_add(o.count));
         if count == 0 {
             return None;
         }
-        let share = |o: &OperationMean| o.count as f64 / count as f64;
+        let share = |o: &OperationMeanLatency| o.count as f64 / count as f64;
         let mean_us: f64 = ops.iter().map(|o| share(o) * o.mean_us).sum();
         let variance: Option<f64> = ops
             .iter()
@@ -80,13 +83,13 @@ impl ClientMeans {
                 Some(share(o) * (sd * sd + deviation * deviation))
             })
             .sum();
-        Some(PooledMean { count, mean_us, sd_us: variance.map(f64::sqrt) })
+        Some(PooledMeanLatency { count, mean_us, sd_us: variance.map(f64::sqrt) })
     }
 }
 
 /// A test of whether means differ by more than their sampling noise.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Heterogeneity {
+pub struct HeterogeneityTestResult {
     /// Cochran's Q.
     pub q: f64,
     /// Its p-value (chi-square, n - 1 degrees of freedom).
@@ -95,7 +98,7 @@ pub struct Heterogeneity {
     pub i_squared: f64,
 }
 
-impl Heterogeneity {
+impl HeterogeneityTestResult {
     /// p below 0.001 and I^2 of 0.75 or more.
     pub fn is_significant(&self) -> bool {
         self.p < 0.001 && self.i_squared >= 0.75
@@ -107,26 +110,33 @@ impl Heterogeneity {
 /// # Errors
 /// Fewer than 2 means, different lengths, a value that is not finite, a standard error that is not
 /// positive.
-pub fn heterogeneity_test(means: &[f64], errors: &[f64]) -> Result<Heterogeneity, StatsError> {
-    let what = "Cochran's Q";
-    require_finite(what, means, 2)?;
-    if means.len() != errors.len() {
-        return Err(StatsError::LengthMismatch { what, left: means.len(), right: errors.len() });
-    }
-    if let Some(index) = errors.iter().position(|e| !(e.is_finite() && *e > 0.0)) {
-        return Err(StatsError::InvalidValue {
-            what,
-            index,
-            value: errors[index],
-            wanted: "a positive error",
+pub fn heterogeneity_test(
+    means: &[f64],
+    standard_errors: &[f64],
+) -> Result<HeterogeneityTestResult, StatsError> {
+    let subject = "Cochran's Q";
+    require_finite(subject, means, 2)?;
+    if means.len() != standard_errors.len() {
+        return Err(StatsError::LengthMismatch {
+            subject,
+            left: means.len(),
+            right: standard_errors.len(),
         });
     }
-    let weights: Vec<f64> = errors.iter().map(|e| 1.0 / (e * e)).collect();
+    if let Some(index) = standard_errors.iter().position(|e| !(e.is_finite() && *e > 0.0)) {
+        return Err(StatsError::InvalidValue {
+            subject,
+            index,
+            value: standard_errors[index],
+            expected: "a positive error",
+        });
+    }
+    let weights: Vec<f64> = standard_errors.iter().map(|e| 1.0 / (e * e)).collect();
     let pooled =
         means.iter().zip(&weights).map(|(m, w)| m * w).sum::<f64>() / weights.iter().sum::<f64>();
     let q: f64 = means.iter().zip(&weights).map(|(m, w)| w * (m - pooled) * (m - pooled)).sum();
     let df = means.len() as f64 - 1.0;
-    Ok(Heterogeneity {
+    Ok(HeterogeneityTestResult {
         q,
         p: chi2_upper_tail(q, df),
         i_squared: if q > 0.0 { ((q - df) / q).max(0.0) } else { 0.0 },
@@ -140,7 +150,7 @@ pub struct ClientClustering {
     /// a mean are omitted. A single group if there are no latency groups.
     pub latency_groups: Vec<Vec<usize>>,
     /// Noise test. `None` if a standard deviation is missing.
-    pub heterogeneity: Option<Heterogeneity>,
+    pub heterogeneity: Option<HeterogeneityTestResult>,
     /// Goodness of variance fit of two groups.
     pub gvf2: f64,
     /// Goodness of variance fit of three groups.
@@ -154,8 +164,10 @@ const MIN_GVF_THREE_GROUPS: f64 = 0.95;
 const MIN_GROUP_RATIO: f64 = 1.25;
 
 /// Finds groups by the clients' means. Clients with `None` are in no group.
-pub fn cluster_clients(means: &[Option<PooledMean>]) -> Result<ClientClustering, StatsError> {
-    let valid: Vec<(usize, PooledMean)> = means
+pub fn cluster_clients(
+    means: &[Option<PooledMeanLatency>],
+) -> Result<ClientClustering, StatsError> {
+    let valid: Vec<(usize, PooledMeanLatency)> = means
         .iter()
         .enumerate()
         .filter_map(|(i, m)| m.filter(|m| m.mean_us.is_finite() && m.mean_us > 0.0).map(|m| (i, m)))

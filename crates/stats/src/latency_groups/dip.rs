@@ -156,11 +156,11 @@ fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64,
 /// linear in the logarithm of n between the rows of the two nearest sizes. The result is between
 /// 0.0001 (the end of the table) and 1, or NaN for fewer than 4 values, which the table does not
 /// have.
-pub fn dip_p_value(dip: f64, n: usize) -> f64 {
-    if n < SIZES[0] {
+pub fn dip_p_value(dip: f64, sample_size: usize) -> f64 {
+    if sample_size < SIZES[0] {
         return f64::NAN;
     }
-    let scaled = dip * (n as f64).sqrt();
+    let scaled = dip * (sample_size as f64).sqrt();
     let row = |r: usize| {
         let root = (SIZES[r] as f64).sqrt();
         let critical_value = |c: usize| f64::from(TABLE[r][c]) * 1e-6 * root;
@@ -177,11 +177,11 @@ pub fn dip_p_value(dip: f64, n: usize) -> f64 {
             }
         }
     };
-    let above = SIZES.iter().position(|&s| s >= n).unwrap_or(SIZES.len() - 1);
-    if above == 0 || SIZES[above] <= n {
+    let above = SIZES.iter().position(|&s| s >= sample_size).unwrap_or(SIZES.len() - 1);
+    if above == 0 || SIZES[above] <= sample_size {
         return row(above);
     }
     let (small, large) = (SIZES[above - 1] as f64, SIZES[above] as f64);
-    let weight = libm::log(n as f64 / small) / libm::log(large / small);
+    let weight = libm::log(sample_size as f64 / small) / libm::log(large / small);
     row(above - 1) * (1.0 - weight) + row(above) * weight
 }

@@ -39,25 +39,29 @@ pub fn optimal_kmeans_1d(
     weights: &[f64],
     k: usize,
 ) -> Result<KMeansClustering, StatsError> {
-    let what = "one-dimensional clusters";
-    require_finite(what, values, 1)?;
+    let subject = "one-dimensional clusters";
+    require_finite(subject, values, 1)?;
     require_in_range("the number of clusters", k as f64, 1.0, 16.0)?;
     require_in_range("the number of values to cluster", values.len() as f64, 1.0, 200_000.0)?;
     if !weights.is_empty() && weights.len() != values.len() {
-        return Err(StatsError::LengthMismatch { what, left: values.len(), right: weights.len() });
+        return Err(StatsError::LengthMismatch {
+            subject,
+            left: values.len(),
+            right: weights.len(),
+        });
     }
     if let Some(index) = weights.iter().position(|w| !(w.is_finite() && *w >= 0.0)) {
         return Err(StatsError::InvalidValue {
-            what,
+            subject,
             index,
             value: weights[index],
-            wanted: "a weight of 0 or more",
+            expected: "a weight of 0 or more",
         });
     }
     let weight = |i: usize| weights.get(i).copied().unwrap_or(1.0);
     let mut order: Vec<usize> = (0..values.len()).filter(|&i| weight(i) > 0.0).collect();
     if order.is_empty() {
-        return Err(StatsError::TooFewValues { what, needed: 1, found: 0 });
+        return Err(StatsError::TooFewValues { subject, needed: 1, found: 0 });
     }
     order.sort_by(|a, b| values[*a].total_cmp(&values[*b]));
     let n = order.len();
@@ -94,29 +98,30 @@ pub fn optimal_kmeans_1d(
     })
 }
 
-/// Fills `next[j]` and `cut[j]` for j in `js`. The best cuts are in `range`, and increase with j.
+/// Fills `next[j]` and `cut[j]` for j in `end_range`. The best cuts are in `cut_range`, and
+/// increase with j.
 fn fill_dp_layer(
     best: &[f64],
     sums: &WeightedPrefixSums,
     next: &mut [f64],
     cut: &mut [usize],
-    js: (usize, usize),
-    range: (usize, usize),
+    end_range: (usize, usize),
+    cut_range: (usize, usize),
 ) {
-    if js.0 > js.1 {
+    if end_range.0 > end_range.1 {
         return;
     }
-    let j = usize::midpoint(js.0, js.1);
-    let last = range.1.min(j - 1);
-    for (c, before) in best.iter().enumerate().take(last + 1).skip(range.0) {
+    let j = usize::midpoint(end_range.0, end_range.1);
+    let last = cut_range.1.min(j - 1);
+    for (c, before) in best.iter().enumerate().take(last + 1).skip(cut_range.0) {
         let cost = before + sums.range_sum_of_squares(c, j);
         if cost < next[j] {
             (next[j], cut[j]) = (cost, c);
         }
     }
     let best_cut = cut[j];
-    fill_dp_layer(best, sums, next, cut, (js.0, j - 1), (range.0, best_cut));
-    fill_dp_layer(best, sums, next, cut, (j + 1, js.1), (best_cut, range.1));
+    fill_dp_layer(best, sums, next, cut, (end_range.0, j - 1), (cut_range.0, best_cut));
+    fill_dp_layer(best, sums, next, cut, (j + 1, end_range.1), (best_cut, cut_range.1));
 }
 
 /// Prefix sums of weight, weight * x and weight * x^2, with x relative to the middle value (for

@@ -53,7 +53,9 @@ pub fn label_effect(labelling: &LatenciesByLabel) -> Option<LabelEffect> {
     let mut shift = None;
     let (mut n, mut sum, mut squares, mut between) = (0.0, 0.0, 0.0, 0.0);
     let mut groups = Vec::new();
-    for (name, sample) in labelling.groups.iter().filter(|g| g.1.total() >= MIN_GROUP_REQUESTS) {
+    for (name, sample) in
+        labelling.groups.iter().filter(|g| g.1.sample_count() >= MIN_GROUP_REQUESTS)
+    {
         let (mut group_n, mut group_sum) = (0.0, 0.0);
         for b in sample.buckets() {
             let middle = b.low + b.width / 2.0;
@@ -72,7 +74,7 @@ pub fn label_effect(labelling: &LatenciesByLabel) -> Option<LabelEffect> {
             let quantile = |p| sample.quantile(p).unwrap_or(f64::NAN);
             groups.push(LabelGroupSummary {
                 name: name.clone(),
-                count: sample.total(),
+                count: sample.sample_count(),
                 p50: quantile(0.5),
                 p99: quantile(0.99),
             });

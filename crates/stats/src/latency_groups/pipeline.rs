@@ -7,7 +7,9 @@
 
 use super::super::buckets::BucketedSample;
 use super::super::error::StatsError;
-use super::clients::{ClientClustering, ClientMeans, OperationMean, cluster_clients};
+use super::clients::{
+    ClientClustering, ClientMeanLatencies, OperationMeanLatency, cluster_clients,
+};
 use super::dip::{DipTestResult, dip_test};
 use super::labels::{LabelEffect, LatenciesByLabel, MIN_ETA_SQUARED, strongest_label_effect};
 use super::profile::{LatencyGroupProfiles, profile_latency_groups};
@@ -22,7 +24,7 @@ const MIN_MINORITY_FOR_DIP_TEST: f64 = 0.30;
 
 /// Two modes of a request histogram.
 #[derive(Debug, Clone, PartialEq)]
-pub struct RequestModes {
+pub struct BimodalLatencySplit {
     /// The valley between them.
     pub valley: HistogramValley,
     /// The dip test on the ln latencies, if the smaller side has at least 30 %. Its p-value must
@@ -32,14 +34,17 @@ pub struct RequestModes {
     pub medians: (f64, f64),
 }
 
-/// Looks for groups in one operation's request latencies; `tick` is the clock's step in their unit.
-/// `None` for fewer than 500 requests, without a valley, or if the dip test does not confirm a
-/// valley that it should.
-pub fn find_request_modes(sample: &BucketedSample, tick: f64) -> Option<RequestModes> {
-    if sample.total() < MIN_REQUESTS_FOR_MODES {
+/// Looks for groups in one operation's request latencies; `clock_resolution` is the clock's step in
+/// their unit. `None` for fewer than 500 requests, without a valley, or if the dip test does not
+/// confirm a valley that it should.
+pub fn find_bimodal_split(
+    sample: &BucketedSample,
+    clock_resolution: f64,
+) -> Option<BimodalLatencySplit> {
+    if sample.sample_count() < MIN_REQUESTS_FOR_MODES {
         return None;
     }
-    let valley = find_clearest_valley(sample, tick)?;
+    let valley = find_clearest_valley(sample, clock_resolution)?;
     let minority = valley.fraction_below.min(1.0 - valley.fraction_below);
     // Use logarithms, as for the valley, so that a long tail weakens the test less.
     let ln = || {
@@ -57,7 +62,7 @@ pub fn find_request_modes(sample: &BucketedSample, tick: f64) -> Option<RequestM
         sample.quantile(valley.fraction_below / 2.0)?,
         sample.quantile(f64::midpoint(valley.fraction_below, 1.0))?,
     );
-    Some(RequestModes { valley, dip, medians })
+    Some(BimodalLatencySplit { valley, dip, medians })
 }
 
 /// The result for the latency groups of one run and one set of operations.
@@ -67,7 +72,7 @@ pub struct LatencyGroupReport {
     /// groups.
     pub label: Option<LabelEffect>,
     /// Two modes of the requests.
-    pub requests: Option<RequestModes>,
+    pub requests: Option<BimodalLatencySplit>,
     /// Groups of clients. `None` with fewer than 2 clients.
     pub clients: Option<ClientClustering>,
     /// Their profile.
@@ -76,21 +81,21 @@ pub struct LatencyGroupReport {
     pub findings: Vec<String>,
 }
 
-/// The whole pipeline. `sample` and `labels` must only contain the operations for which `selected`
-/// is true. The clients' means are computed from these operations.
+/// The whole pipeline. `sample` and `labels` must only contain the operations for which
+/// `includes_operation` is true. The clients' means are computed from these operations.
 ///
 /// # Errors
 /// Errors of its parts, except for those that only mean too little data.
 pub fn find_latency_groups(
     sample: &BucketedSample,
-    tick: f64,
+    clock_resolution: f64,
     labels: &[LatenciesByLabel],
-    clients: &[ClientMeans],
-    selected: impl Fn(&OperationMean) -> bool,
+    clients: &[ClientMeanLatencies],
+    includes_operation: impl Fn(&OperationMeanLatency) -> bool,
 ) -> Result<LatencyGroupReport, StatsError> {
     let label = strongest_label_effect(labels);
-    let requests = find_request_modes(sample, tick);
-    let means: Vec<_> = clients.iter().map(|e| e.pooled_mean(&selected)).collect();
+    let requests = find_bimodal_split(sample, clock_resolution);
+    let means: Vec<_> = clients.iter().map(|e| e.pooled_mean(&includes_operation)).collect();
     let clustering = cluster_clients(&means).ok();
     let profile = clustering
         .as_ref()

@@ -3,7 +3,7 @@
 //! reads are often those with slow writes.
 
 use super::super::error::StatsError;
-use super::clients::{ClientMeans, OperationAccess, PooledMean};
+use super::clients::{ClientMeanLatencies, DataAccessKind, PooledMeanLatency};
 
 /// Groups whose means differ by less than this fraction count as equally fast.
 const MIN_REPORTED_DIFFERENCE: f64 = 0.10;
@@ -17,14 +17,14 @@ pub struct GroupProfile {
     pub nodes: Vec<(String, usize)>,
     /// Mean of each operation (in the order of [`LatencyGroupProfiles::ops`]); `None` if no client
     /// of the group has finished one.
-    pub ops: Vec<Option<PooledMean>>,
+    pub ops: Vec<Option<PooledMeanLatency>>,
 }
 
 /// All groups side by side.
 #[derive(Debug, Clone, PartialEq)]
 pub struct LatencyGroupProfiles {
     /// The operations, in the order of their first appearance.
-    pub ops: Vec<(String, OperationAccess)>,
+    pub ops: Vec<(String, DataAccessKind)>,
     /// The groups, in the order given.
     pub latency_groups: Vec<GroupProfile>,
     /// Pearson's correlation of the clients' mean latencies of reads and writes. `None` for fewer
@@ -39,19 +39,19 @@ pub struct LatencyGroupProfiles {
 /// Profiles groups that are given as indices into `clients` (see
 /// [`super::clients::cluster_clients`]).
 pub fn profile_latency_groups(
-    clients: &[ClientMeans],
+    clients: &[ClientMeanLatencies],
     latency_groups: &[Vec<usize>],
 ) -> Result<LatencyGroupProfiles, StatsError> {
     if let Some(&bad) = latency_groups.iter().flatten().find(|&&i| i >= clients.len()) {
         let high = clients.len() as f64 - 1.0;
         return Err(StatsError::OutOfRange {
-            what: "a group's client",
+            subject: "a group's client",
             value: bad as f64,
             low: 0.0,
             high,
         });
     }
-    let mut ops: Vec<(String, OperationAccess)> = Vec::new();
+    let mut ops: Vec<(String, DataAccessKind)> = Vec::new();
     for o in clients.iter().flat_map(|e| &e.ops) {
         if !ops.iter().any(|(name, _)| *name == o.op) {
             ops.push((o.op.clone(), o.kind));
@@ -60,11 +60,11 @@ pub fn profile_latency_groups(
     let latency_groups: Vec<GroupProfile> =
         latency_groups.iter().map(|c| profile_one_group(clients, c, &ops)).collect();
     let mean_of =
-        |kind| move |e: &ClientMeans| e.pooled_mean(|o| o.kind == kind).map(|m| m.mean_us);
+        |kind| move |e: &ClientMeanLatencies| e.pooled_mean(|o| o.kind == kind).map(|m| m.mean_us);
     let (reads, writes): (Vec<f64>, Vec<f64>) = clients
         .iter()
         .filter_map(|e| {
-            Some((mean_of(OperationAccess::Read)(e)?, mean_of(OperationAccess::Write)(e)?))
+            Some((mean_of(DataAccessKind::Read)(e)?, mean_of(DataAccessKind::Write)(e)?))
         })
         .unzip();
     let (pearson, spearman) = (
@@ -76,9 +76,9 @@ pub fn profile_latency_groups(
 }
 
 fn profile_one_group(
-    clients: &[ClientMeans],
+    clients: &[ClientMeanLatencies],
     members: &[usize],
-    ops: &[(String, OperationAccess)],
+    ops: &[(String, DataAccessKind)],
 ) -> GroupProfile {
     let mut nodes: Vec<(String, usize)> = Vec::new();
     for node in members.iter().filter_map(|&i| clients[i].node.as_ref()) {
@@ -89,7 +89,7 @@ fn profile_one_group(
     }
     nodes.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
     // All requests of the group together, as if a single client had sent them.
-    let all = ClientMeans {
+    let all = ClientMeanLatencies {
         name: String::new(),
         node: None,
         ops: members.iter().flat_map(|&i| clients[i].ops.iter().cloned()).collect(),
@@ -102,7 +102,7 @@ fn profile_one_group(
 }
 
 fn describe_group_differences(
-    ops: &[(String, OperationAccess)],
+    ops: &[(String, DataAccessKind)],
     latency_groups: &[GroupProfile],
     spearman: Option<f64>,
 ) -> Vec<String> {

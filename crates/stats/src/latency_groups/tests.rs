@@ -1,11 +1,12 @@
 //! Tests of latency groups: detectors, clusters and the whole pipeline.
 
 use super::clients::{
-    ClientMeans, OperationAccess, OperationMean, PooledMean, cluster_clients, heterogeneity_test,
+    ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency, cluster_clients,
+    heterogeneity_test,
 };
 use super::dip::{dip_p_value, dip_statistic_of_sorted, dip_test};
 use super::labels::LatenciesByLabel;
-use super::pipeline::{find_latency_groups, find_request_modes};
+use super::pipeline::{find_bimodal_split, find_latency_groups};
 use super::profile::{average_ranks, pearson_correlation, profile_latency_groups};
 use super::valley::find_clearest_valley;
 use crate::buckets::BucketedSample;
@@ -60,15 +61,15 @@ fn interpolated_dip_p_value_is_uniform_under_the_null() {
     }
 }
 
-/// Draws 20 identical clients with `responses` skewed latencies each, 100 times. Returns how often
-/// p is below 0.001.
-fn count_heterogeneity_false_positives(responses: usize) -> usize {
+/// Draws 20 identical clients with `samples_per_client` skewed latencies each, 100 times. Returns
+/// how often p is below 0.001.
+fn count_heterogeneity_false_positives(samples_per_client: usize) -> usize {
     let alike = |seed| {
         let mut s = RandomStream::new(seed, "alike", 0);
         let mut client = || {
-            let v: Vec<f64> = (0..responses).map(|_| s.lognormal(5.0, 1.0)).collect();
+            let v: Vec<f64> = (0..samples_per_client).map(|_| s.lognormal(5.0, 1.0)).collect();
             let (mean, variance) = crate::error::mean_and_variance(&v);
-            (libm::log(mean), (variance / responses as f64).sqrt() / mean)
+            (libm::log(mean), (variance / samples_per_client as f64).sqrt() / mean)
         };
         let (means, errors): (Vec<f64>, Vec<f64>) = (0..20).map(|_| client()).unzip();
         heterogeneity_test(&means, &errors).unwrap()
@@ -134,8 +135,8 @@ fn false_alarms_and_power_of_the_valley_test() {
     assert!(count(2000, "fifth near", &mix(0.2, 1.2)) <= 60); // a shoulder, not a hill
 }
 
-fn some_pooled_mean(count: u64, mean_us: f64, sd_us: Option<f64>) -> Option<PooledMean> {
-    Some(PooledMean { count, mean_us, sd_us })
+fn some_pooled_mean(count: u64, mean_us: f64, sd_us: Option<f64>) -> Option<PooledMeanLatency> {
+    Some(PooledMeanLatency { count, mean_us, sd_us })
 }
 
 #[test]
@@ -199,26 +200,27 @@ fn cochran_q_matches_closed_form() {
 
 /// Clients of a cluster whose followers serve reads themselves, and forward writes to a distant
 /// leader (n1).
-fn clients_pinned_to_nodes() -> Vec<ClientMeans> {
+fn clients_pinned_to_nodes() -> Vec<ClientMeanLatencies> {
     let mut s = RandomStream::new(9, "pinned", 0);
     (0..48)
         .map(|i| {
             let leader = i % 3 == 0;
-            let mut op = |name: &str, kind, at_leader: f64, at_follower: f64| OperationMean {
-                op: name.to_owned(),
-                kind,
-                count: 300,
-                mean_us: if leader { at_leader } else { at_follower }
-                    * (1.0 + 0.01 * s.standard_normal()),
-                sd_us: Some(5_000.0),
-            };
-            ClientMeans {
+            let mut op =
+                |name: &str, kind, at_leader: f64, at_follower: f64| OperationMeanLatency {
+                    op: name.to_owned(),
+                    kind,
+                    count: 300,
+                    mean_us: if leader { at_leader } else { at_follower }
+                        * (1.0 + 0.01 * s.standard_normal()),
+                    sd_us: Some(5_000.0),
+                };
+            ClientMeanLatencies {
                 name: format!("e{i}"),
                 node: Some(format!("n{}", i % 3 + 1)),
                 ops: vec![
-                    op("get", OperationAccess::Read, 85_500.0, 41_000.0),
-                    op("set", OperationAccess::Write, 187_400.0, 227_600.0),
-                    op("publish", OperationAccess::Other, 50_000.0, 50_000.0),
+                    op("get", DataAccessKind::Read, 85_500.0, 41_000.0),
+                    op("set", DataAccessKind::Write, 187_400.0, 227_600.0),
+                    op("publish", DataAccessKind::Other, 50_000.0, 50_000.0),
                 ],
             }
         })
@@ -243,7 +245,7 @@ fn the_pipeline_finds_names_and_explains_pinned_readers() {
         groups: vec![("leader".to_owned(), leader), ("follower".to_owned(), follower)],
     };
     let report =
-        find_latency_groups(&both, 100.0, &[role], &clients, |o| o.kind == OperationAccess::Read)
+        find_latency_groups(&both, 100.0, &[role], &clients, |o| o.kind == DataAccessKind::Read)
             .unwrap();
     assert_eq!(report.label.as_ref().unwrap().label, "role");
     let requests = report.requests.as_ref().unwrap();
@@ -279,7 +281,7 @@ fn unimodal_sample_has_no_findings() {
         0.1,
     )
     .unwrap();
-    assert!(find_request_modes(&sample, 0.1).is_none());
+    assert!(find_bimodal_split(&sample, 0.1).is_none());
     let report = find_latency_groups(&sample, 0.1, &[], &[], |_| true).unwrap();
     assert!(report.findings.is_empty() && report.clients.is_none());
     assert!(
@@ -321,12 +323,12 @@ proptest! {
     fn pipeline_accepts_arbitrary_client_means(
         cells in prop::collection::vec((prop::num::f64::ANY, 0_u64..5, prop::option::of(prop::num::f64::ANY)), 0..12),
     ) {
-        let clients: Vec<ClientMeans> = cells
+        let clients: Vec<ClientMeanLatencies> = cells
             .iter()
-            .map(|&(mean_us, count, sd_us)| ClientMeans {
+            .map(|&(mean_us, count, sd_us)| ClientMeanLatencies {
                 name: String::new(),
                 node: None,
-                ops: vec![OperationMean { op: "get".to_owned(), kind: OperationAccess::Read, count, mean_us, sd_us }],
+                ops: vec![OperationMeanLatency { op: "get".to_owned(), kind: DataAccessKind::Read, count, mean_us, sd_us }],
             })
             .collect();
         prop_assert!(find_latency_groups(&BucketedSample::default(), 0.0, &[], &clients, |_| true).is_ok());

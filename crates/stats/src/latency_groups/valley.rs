@@ -27,10 +27,13 @@ const MAX_VALLEY_TO_MODE_RATIO: f64 = 0.5;
 const MIN_VALLEY_SCORE: f64 = 4.0;
 
 /// The clearest valley of a sample of positive values, or `None` when there is none (or too few
-/// samples). `tick` is the clock's step in the unit of the sample (0 when it is finer than the
-/// buckets).
-pub fn find_clearest_valley(sample: &BucketedSample, tick: f64) -> Option<HistogramValley> {
-    let n = sample.total();
+/// samples). `clock_resolution` is the clock's step in the unit of the sample (0 when it is finer
+/// than the buckets).
+pub fn find_clearest_valley(
+    sample: &BucketedSample,
+    clock_resolution: f64,
+) -> Option<HistogramValley> {
+    let n = sample.sample_count();
     let median = sample.quantile(0.5)?;
     if n < MIN_VALLEY_SAMPLES || !(median.is_finite() && median > 0.0) {
         return None;
@@ -40,7 +43,7 @@ pub fn find_clearest_valley(sample: &BucketedSample, tick: f64) -> Option<Histog
     let iqr = ln_at(0.75)? - ln_at(0.25)?;
     // With a bin narrower than two ticks or one bucket, the clock's ticks would be visible.
     let bucket = sample.buckets().iter().find(|b| b.reported >= median).map_or(0.0, |b| b.width);
-    let coarse = bucket.max(tick);
+    let coarse = bucket.max(clock_resolution);
     let width = (iqr / libm::cbrt(n as f64)).max(2.0 * coarse / median);
     if !(last > first && width.is_finite()) {
         return None;
@@ -49,7 +52,7 @@ pub fn find_clearest_valley(sample: &BucketedSample, tick: f64) -> Option<Histog
         if width > 0.0 { ((last - first) / width).ceil().clamp(8.0, 400.0) as usize } else { 400 };
     let edge = |i: usize| libm::exp(first + (last - first) * i as f64 / bins as f64);
     let edges: Vec<f64> = (0..=bins).map(edge).collect();
-    let raw = bin_counts(sample.buckets(), &edges, tick);
+    let raw = bin_counts(sample.buckets(), &edges, clock_resolution);
     let smooth = smooth_counts(&raw);
     let (score, valley_bin, depth) =
         deepest_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
@@ -65,15 +68,15 @@ pub fn find_clearest_valley(sample: &BucketedSample, tick: f64) -> Option<Histog
 /// [`MIN_VALLEY_SAMPLES`] samples. The smallest difference between two values is used as the
 /// clock's step.
 pub fn find_mode_bins(sample: &BucketedSample, edges: &[f64]) -> Vec<usize> {
-    if sample.total() < MIN_VALLEY_SAMPLES || edges.len() < 2 {
+    if sample.sample_count() < MIN_VALLEY_SAMPLES || edges.len() < 2 {
         return Vec::new();
     }
     let steps = sample.buckets().windows(2).map(|pair| pair[1].low - pair[0].low);
-    let tick = steps.fold(f64::INFINITY, f64::min);
+    let clock_resolution = steps.fold(f64::INFINITY, f64::min);
     mode_bins_of_counts(&bin_counts(
         sample.buckets(),
         edges,
-        if tick.is_finite() { tick } else { 0.0 },
+        if clock_resolution.is_finite() { clock_resolution } else { 0.0 },
     ))
 }
 
@@ -101,8 +104,13 @@ fn smooth_counts(raw: &[f64]) -> Vec<f64> {
     (0..raw.len()).map(average).collect()
 }
 
-/// The clearest valley with at least `side` samples on each side: its score, its bin and its depth.
-fn deepest_valley(raw: &[f64], smooth: &[f64], side: f64) -> Option<(f64, usize, f64)> {
+/// The clearest valley with at least `min_samples_per_side` samples on each side: its score, its
+/// bin and its depth.
+fn deepest_valley(
+    raw: &[f64],
+    smooth: &[f64],
+    min_samples_per_side: f64,
+) -> Option<(f64, usize, f64)> {
     let (bins, mass) = (raw.len(), raw.iter().sum::<f64>());
     let mut right = vec![0.0; bins + 1];
     for i in (0..bins).rev() {
@@ -113,7 +121,10 @@ fn deepest_valley(raw: &[f64], smooth: &[f64], side: f64) -> Option<(f64, usize,
     for i in 1..bins.saturating_sub(1) {
         let after = mass - before - raw[i];
         let lower_mode = left.min(right[i + 1]);
-        if before >= side && after >= side && smooth[i] < MAX_VALLEY_TO_MODE_RATIO * lower_mode {
+        if before >= min_samples_per_side
+            && after >= min_samples_per_side
+            && smooth[i] < MAX_VALLEY_TO_MODE_RATIO * lower_mode
+        {
             let score = 2.0 * core::f64::consts::SQRT_2 * (lower_mode.sqrt() - smooth[i].sqrt());
             if score >= MIN_VALLEY_SCORE && best.is_none_or(|b| score > b.0) {
                 best = Some((score, i, smooth[i] / lower_mode));
@@ -126,10 +137,10 @@ fn deepest_valley(raw: &[f64], smooth: &[f64], side: f64) -> Option<(f64, usize,
 }
 
 /// Samples per bin, each bucket (at least a tick wide) spread evenly over its width.
-fn bin_counts(buckets: &[Bucket], edges: &[f64], tick: f64) -> Vec<f64> {
+fn bin_counts(buckets: &[Bucket], edges: &[f64], clock_resolution: f64) -> Vec<f64> {
     let mut out = vec![0.0; edges.len() - 1];
     for b in buckets {
-        let (width, middle) = (b.width.max(tick), b.low + b.width / 2.0);
+        let (width, middle) = (b.width.max(clock_resolution), b.low + b.width / 2.0);
         let (low, high) = (middle - width / 2.0, middle + width / 2.0);
         let mut bin = edges.partition_point(|e| *e <= low).saturating_sub(1);
         while bin < out.len() && edges[bin] <= high {
@@ -153,12 +164,18 @@ mod tests {
     use super::*;
     use crate::random::RandomStream;
 
-    fn rounded_sample(values: &[f64], tick: f64) -> BucketedSample {
+    fn rounded_sample(values: &[f64], clock_resolution: f64) -> BucketedSample {
         let rounded: Vec<f64> = values
             .iter()
-            .map(|v| if tick > 0.0 { (v / tick).round() * tick } else { *v })
+            .map(|v| {
+                if clock_resolution > 0.0 {
+                    (v / clock_resolution).round() * clock_resolution
+                } else {
+                    *v
+                }
+            })
             .collect();
-        BucketedSample::from_values(&rounded, tick).unwrap()
+        BucketedSample::from_values(&rounded, clock_resolution).unwrap()
     }
 
     #[test]
@@ -166,8 +183,10 @@ mod tests {
         let mut s = RandomStream::new(1, "valley", 0);
         let v: Vec<f64> =
             (0..2000).map(|i| s.lognormal(if i % 5 == 0 { 40.0 } else { 20.0 }, 0.05)).collect();
-        for tick in [0.0, 0.1, 1.0] {
-            let found = find_clearest_valley(&rounded_sample(&v, tick), tick).unwrap();
+        for clock_resolution in [0.0, 0.1, 1.0] {
+            let found =
+                find_clearest_valley(&rounded_sample(&v, clock_resolution), clock_resolution)
+                    .unwrap();
             assert!(
                 (23.0..36.0).contains(&found.boundary) && (found.fraction_below - 0.8).abs() < 0.01,
                 "{found:?}"

@@ -2,7 +2,7 @@
 //! that are checked once per second.
 
 use super::*;
-use crate::histogram::new_histogram;
+use crate::histogram::new_latency_histogram;
 use crate::random::RandomStream;
 
 const SIMULATED_RUNS: u64 = 400;
@@ -44,7 +44,8 @@ fn first_looks_past_limit(
     rate: usize,
 ) -> [Option<u64>; 2] {
     let mut latencies = CorrelatedLatencies::new(seed, p95, correlation);
-    let (mut histogram, mut batches, mut above) = (new_histogram(), RatioBatches::default(), 0_u64);
+    let (mut histogram, mut batches, mut above) =
+        (new_latency_histogram(), BatchedRatioEstimator::default(), 0_u64);
     let alpha = bonferroni_alpha_per_look(looks, 1);
     let mut value = None;
     let bound = (1..=looks).find(|look| {
@@ -53,7 +54,7 @@ fn first_looks_past_limit(
             histogram.record(us as u64).unwrap();
             above += u64::from(us >= limit);
         }
-        batches.record_sums(above as f64, histogram.len() as f64);
+        batches.record_cumulative_sums(above as f64, histogram.len() as f64);
         // The bound can reach the limit only if the value does.
         if above as f64 <= 0.05 * histogram.len() as f64 {
             return false;
@@ -121,8 +122,8 @@ fn long_run_keeps_error_rate_and_bounded_batches() {
     let wrong = (0..100).filter(|seed| bound(*seed).is_some()).count();
     println!("600 looks: {wrong} of 100 stopped");
     assert!(wrong <= 1, "{wrong}");
-    let mut batches = RatioBatches::default();
-    (1..=1_001).for_each(|i| batches.record_sums(f64::from(i), f64::from(2 * i)));
+    let mut batches = BatchedRatioEstimator::default();
+    (1..=1_001).for_each(|i| batches.record_cumulative_sums(f64::from(i), f64::from(2 * i)));
     assert!(batches.list.len() <= MAX_BATCHES);
     assert_eq!(batches.sums(), [1_001.0, 2_002.0]);
     let (last, whole) = batches.list.split_last().unwrap();
@@ -130,20 +131,22 @@ fn long_run_keeps_error_rate_and_bounded_batches() {
     assert_eq!(last[1], 2.0 * batches.looks.1 as f64);
 }
 
-/// The fraction of runs that a test stops, and the median look at which it does. `second` returns
-/// the increases of both sums in one second.
+/// The fraction of runs that a test stops, and the median look at which it does. `simulate_second`
+/// returns the increases of both sums in one second.
 fn stop_fraction_and_median_look(
-    second: impl Fn(&mut RandomStream) -> [f64; 2],
-    should_stop: impl Fn(&RatioBatches, f64) -> bool,
+    simulate_second: impl Fn(&mut RandomStream) -> [f64; 2],
+    should_stop: impl Fn(&BatchedRatioEstimator, f64) -> bool,
 ) -> (f64, u64) {
     let mut looks: Vec<u64> = (0..SIMULATED_RUNS)
         .filter_map(|seed| {
             let mut stream = RandomStream::new(seed, "seconds", 0);
-            let (mut batches, mut sums) = (RatioBatches::default(), [0.0; 2]);
+            let (mut batches, mut sums) = (BatchedRatioEstimator::default(), [0.0; 2]);
             let alpha = bonferroni_alpha_per_look(LOOKS_PER_RUN, 1);
             (1..=LOOKS_PER_RUN).find(|_| {
-                sums.iter_mut().zip(second(&mut stream)).for_each(|(sum, new)| *sum += new);
-                batches.record_sums(sums[0], sums[1]);
+                sums.iter_mut()
+                    .zip(simulate_second(&mut stream))
+                    .for_each(|(sum, new)| *sum += new);
+                batches.record_cumulative_sums(sums[0], sums[1]);
                 should_stop(&batches, alpha)
             })
         })
@@ -167,7 +170,7 @@ fn stops_only_when_error_rate_exceeds_limit() {
             ]
         }
     };
-    let should_stop = |batches: &RatioBatches, alpha: f64| {
+    let should_stop = |batches: &BatchedRatioEstimator, alpha: f64| {
         proportion_bounds(batches, alpha).is_some_and(|b| b.low >= 0.01)
     };
     for (p, bursts) in [(0.009, false), (0.009_99, false), (0.009, true), (0.0, false)] {
@@ -193,7 +196,7 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
             [n, 1.0]
         }
     };
-    let low = |batches: &RatioBatches, alpha: f64| {
+    let low = |batches: &BatchedRatioEstimator, alpha: f64| {
         rate_bounds(batches, alpha).is_some_and(|b| b.high <= 200.0)
     };
     for (per_s, most, least) in [(200.0, 0.01, 0.0), (204.0, 0.01, 0.0), (160.0, 1.0, 0.99)] {
@@ -208,14 +211,14 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
         let stopped = (0..SIMULATED_RUNS).filter(|seed| {
             let mut stream = RandomStream::new(*seed, "means", 0);
             let (mut histogram, mut batches, mut sum) =
-                (new_histogram(), RatioBatches::default(), 0.0);
+                (new_latency_histogram(), BatchedRatioEstimator::default(), 0.0);
             (1..=LOOKS_PER_RUN).any(|_| {
                 for _ in 0..50 {
                     let us = stream.exponential(mean_us);
                     histogram.record(us as u64).unwrap();
                     sum += us;
                 }
-                batches.record_sums(sum, histogram.len() as f64);
+                batches.record_cumulative_sums(sum, histogram.len() as f64);
                 let bounds =
                     mean_bounds(&histogram, &batches, bonferroni_alpha_per_look(LOOKS_PER_RUN, 1));
                 bounds.is_some_and(|b| b.low >= 50e3)
@@ -229,13 +232,13 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
 
 #[test]
 fn bounds_contain_the_value_and_need_two_batches() {
-    let (mut histogram, mut batches) = (new_histogram(), RatioBatches::default());
+    let (mut histogram, mut batches) = (new_latency_histogram(), BatchedRatioEstimator::default());
     assert_eq!(proportion_bounds(&batches, 0.001), None);
     for i in 0..1_000_u64 {
         histogram.record(1 + (i * 7_919) % 1_000).unwrap();
         if i % 100 == 99 {
             let above = histogram.count_between(901, 1_000);
-            batches.record_sums(above as f64, histogram.len() as f64);
+            batches.record_cumulative_sums(above as f64, histogram.len() as f64);
         }
         if i == 99 {
             assert_eq!(quantile_bounds(&histogram, 0.9, &batches, 0.001), None);

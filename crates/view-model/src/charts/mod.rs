@@ -14,20 +14,20 @@ use std::sync::Arc;
 use self::shift::confidence_band;
 pub use self::strip_chart::{client_strip_chart, client_strip_chart_with_selection};
 pub use self::time_series::{
-    TimelineMarks, complete_seconds, concurrency_chart, latency_time_series_chart,
-    littles_law_chart, live_latency_chart, p50_by_operation_chart, throughput_chart,
-    time_series_measure,
+    TimelineMarks, concurrency_chart, latency_time_series_chart, littles_law_chart,
+    live_latency_chart, p50_by_operation_chart, throughput_chart, time_series_measure,
+    without_partial_last_second,
 };
 use self::time_series::{operation_colour, p50_and_p99_us, title_with_measure};
 use crate::comparison::compared_runs::RunStyle;
-use fwit_analysis::run::intervals::RunIntervals;
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::select::SelectionView;
-use fwit_analysis::run::view::{self, Measure, RunView, SecondView};
+use fwit_analysis::run::view::{self, Measure, PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::{Chart, ChartError};
 use fwit_chart::heatmap::{Heatmap, HeatmapGrid, HeatmapLine};
-use fwit_chart::histogram::{BarHeight, HistogramChart, HistogramSeries, ValueMark};
+use fwit_chart::histogram::{BarHeightMode, HistogramChart, HistogramSeries, ValueMark};
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
@@ -55,7 +55,7 @@ pub enum CurveGrouping {
 fn percentile_curve(
     label: &str,
     colour: ColourName,
-    measured: &view::PercentileCurve,
+    measured: &view::LatencyPercentileCurve,
 ) -> PercentileCurve {
     let (mut ranks, mut values) = (Vec::new(), Vec::<f64>::new());
     // The largest value has rank 1, which the axis does not reach, so it is drawn half a sample
@@ -80,7 +80,7 @@ fn percentile_curve(
     }
 }
 
-fn curves_for_measure(run: &RunView, measure: Measure) -> &[view::PercentileCurve] {
+fn curves_for_measure(run: &RunView, measure: Measure) -> &[view::LatencyPercentileCurve] {
     if measure == Measure::Cluster { &run.cluster_curves } else { &run.response_curves }
 }
 
@@ -104,7 +104,7 @@ pub fn run_percentile_chart(
             selected_curves.map(|c| (operation_colour(run, c.op.as_deref()), c)),
         );
     }
-    let mut nodes: Vec<&view::PercentileCurve> =
+    let mut nodes: Vec<&view::LatencyPercentileCurve> =
         all.filter(|c| c.op.is_none() && c.node.is_some()).collect();
     let node_count = nodes.len();
     let mut title = title;
@@ -117,7 +117,7 @@ pub fn run_percentile_chart(
     build_percentile_chart(&title, coloured)
 }
 
-fn curve_median_us(curve: &view::PercentileCurve) -> u64 {
+fn curve_median_us(curve: &view::LatencyPercentileCurve) -> u64 {
     curve.points.iter().find(|(rank, _)| *rank >= 0.5).map_or(0, |(_, us)| *us)
 }
 
@@ -144,7 +144,7 @@ pub fn selection_percentile_chart(
 
 fn build_percentile_chart<'a>(
     title: &str,
-    selected_curves: impl Iterator<Item = (ColourName, &'a view::PercentileCurve)>,
+    selected_curves: impl Iterator<Item = (ColourName, &'a view::LatencyPercentileCurve)>,
 ) -> Result<OptionalChart, ChartError> {
     let curves: Vec<PercentileCurve> = selected_curves
         .map(|(colour, c)| {
@@ -185,15 +185,15 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
         ChartAxis::log("latency", AxisQuantity::Micros),
     );
     let line = |(i, label, dash): (usize, &str, DashPattern)| {
-        let point = |s: &SecondView| Some([f64::from(s.t_s) + 0.5, f64::from(s.cluster_us?[i])]);
+        let point = |s: &PerSecondView| Some([f64::from(s.t_s) + 0.5, f64::from(s.cluster_us?[i])]);
         HeatmapLine {
             label: label.into(),
             dash,
-            points: complete_seconds(run).iter().filter_map(point).collect(),
+            points: without_partial_last_second(run).iter().filter_map(point).collect(),
         }
     };
     let chart = Heatmap::new("Latency over time", x, y, grid, heat.counts.clone())?
-        .with_y_range_starting_at(run.file.window.warmup_s)
+        .with_y_range_from_counts_after(run.file.window.warmup_s)
         .with_line(line((0, "p50", DashPattern::Solid)))
         .with_line(line((1, "p99", DashPattern::Dashed)));
     Ok(some_chart(chart.with_annotations(TimelineMarks::from_run(run).to_chart_marks())))
@@ -223,7 +223,8 @@ fn build_histogram(
     let label = op.unwrap_or("all operations").to_string();
     let spreads = vec![HistogramSeries { label, colour, counts: h.counts.clone() }];
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    let chart = HistogramChart::new(title, axis, h.edges_us.clone(), spreads, BarHeight::Count)?;
+    let chart =
+        HistogramChart::new(title, axis, h.edges_us.clone(), spreads, BarHeightMode::Count)?;
     let mark = |bin: &u32| {
         let bin = *bin as usize;
         let at = (h.edges_us.get(bin)? * h.edges_us.get(bin + 1)?).sqrt();
@@ -244,11 +245,11 @@ pub fn comparison_percentile_chart(
     styles: &[RunStyle],
     measure: Measure,
     op: Option<&str>,
-    intervals: Option<&RunIntervals>,
+    intervals: Option<&ComparisonIntervals>,
 ) -> Result<OptionalChart, ChartError> {
     let intervals = intervals.filter(|c| c.measure == time_series_measure(measure));
     let spreads = intervals.and_then(|c| c.for_operation(op));
-    let (curves, signs): (Vec<PercentileCurve>, Vec<usize>) = runs
+    let (curves, line_styles): (Vec<PercentileCurve>, Vec<usize>) = runs
         .iter()
         .zip(styles)
         .enumerate()
@@ -269,7 +270,7 @@ pub fn comparison_percentile_chart(
     let has_imported_run = runs.iter().any(|run| run.file.source.is_some());
     let title = title_with_measure("Latency by percentile", has_imported_run, measure);
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(signs)))
+    Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles)))
 }
 
 /// The value that is compared over time.
@@ -287,15 +288,15 @@ pub fn comparison_time_series_chart(
     styles: &[RunStyle],
     metric: TimeSeriesMetric,
 ) -> Result<OptionalChart, ChartError> {
-    let value = |s: &SecondView| match metric {
-        TimeSeriesMetric::Throughput => Some(f64::from(s.answers)),
+    let value = |s: &PerSecondView| match metric {
+        TimeSeriesMetric::Throughput => Some(f64::from(s.successes)),
         TimeSeriesMetric::Latency(i, measure) => {
             p50_and_p99_us(s, measure).and_then(|l| l.get(i).map(|v| f64::from(*v)))
         }
     };
     let measured = |run: &RunView| -> BTreeMap<u32, Option<f64>> {
         let first = run.file.window.warmup_s.ceil() as u32;
-        let seconds = complete_seconds(run).iter().filter(|s| s.t_s >= first);
+        let seconds = without_partial_last_second(run).iter().filter(|s| s.t_s >= first);
         seconds.map(|s| (s.t_s - first, value(s))).collect()
     };
     let series: Vec<BTreeMap<u32, Option<f64>>> = runs.iter().map(|run| measured(run)).collect();
@@ -334,22 +335,22 @@ pub fn comparison_time_series_chart(
 mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{ClientOpStats, ClientView, HeatMap, LogHistogram};
+    use fwit_analysis::run::view::{ClientOpStats, ClientView, LatencyHeatMap, LogHistogram};
     use fwit_chart::figure::LegendSymbol;
     use fwit_chart::scene::MarkerShape;
 
     fn run_with_chart_data(id: &str) -> RunView {
         let mut run = sample_run_view(id, 1.0);
         run.seconds = (0..30)
-            .map(|t_s| SecondView {
+            .map(|t_s| PerSecondView {
                 t_s,
-                answers: 100 + t_s,
+                successes: 100 + t_s,
                 cluster_us: Some([t_s + 1, t_s + 9]),
-                ..SecondView::default()
+                ..PerSecondView::default()
             })
             .collect();
         let points = vec![(0.0, 100), (0.5, 200), (0.9, 400), (1.0, 900), (1.0, 950)];
-        let curve = |op: Option<&str>, node: Option<&str>| view::PercentileCurve {
+        let curve = |op: Option<&str>, node: Option<&str>| view::LatencyPercentileCurve {
             op: op.map(Into::into),
             node: node.map(Into::into),
             count: 1_000,
@@ -365,7 +366,8 @@ mod tests {
                 ..ClientView::default()
             })
             .to_vec();
-        run.heat = HeatMap { column_s: 1, edges_us: vec![1.0, 2.0, 4.0], counts: vec![1, 0, 2, 3] };
+        run.heat =
+            LatencyHeatMap { column_s: 1, edges_us: vec![1.0, 2.0, 4.0], counts: vec![1, 0, 2, 3] };
         run.histograms = vec![LogHistogram {
             op: None,
             edges_us: vec![1.0, 2.0, 4.0],
@@ -467,7 +469,10 @@ mod tests {
                 matches!(entry.symbol, LegendSymbol::LineWithMarker(_, shape) if shape == MarkerShape::for_series(4))
             );
         }
-        assert_eq!((complete_seconds(&a).len(), complete_seconds(&b).len()), (22, 12));
+        assert_eq!(
+            (without_partial_last_second(&a).len(), without_partial_last_second(&b).len()),
+            (22, 12)
+        );
         assert!(
             comparison_percentile_chart(&[&a, &b], &styles, Measure::Cluster, Some("get"), None)
                 .unwrap()

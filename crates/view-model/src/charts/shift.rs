@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::charts::OptionalChart;
 use crate::comparison::compared_runs::RunStyle;
-use fwit_analysis::run::compare::ShiftPoint;
+use fwit_analysis::run::compare::PercentileRatio;
 use fwit_analysis::run::intervals::{INTERVAL_QUANTILES, RunIntervalEstimates};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
@@ -16,14 +16,15 @@ use fwit_chart::percentile::{PercentileChart, PercentileCurve};
 /// changes per series, with its band. 0 is no change. Series without points are left out.
 pub fn comparison_shift_chart(
     reference: &str,
-    series: &[(RunStyle, Vec<ShiftPoint>)],
+    series: &[(RunStyle, Vec<PercentileRatio>)],
 ) -> Result<OptionalChart, ChartError> {
     let (mut curves, mut line_styles) = (Vec::new(), Vec::new());
     let (mut first, mut last) = (f64::INFINITY, 0.0_f64);
     for (style, points) in series.iter().filter(|s| !s.1.is_empty()) {
         line_styles.push(style.line_style);
-        let list =
-            |value_of: fn(&ShiftPoint) -> f64| points.iter().map(value_of).collect::<Vec<f64>>();
+        let list = |value_of: fn(&PercentileRatio) -> f64| {
+            points.iter().map(value_of).collect::<Vec<f64>>()
+        };
         let ranks = list(|s| s.p);
         first = ranks.first().map_or(first, |p| first.min(*p));
         last = ranks.last().map_or(last, |p| last.max(*p));
@@ -94,7 +95,8 @@ mod tests {
 
     #[test]
     fn shift_chart_has_one_curve_per_run_and_a_zero_line() {
-        let point = |p, ratio: f64| ShiftPoint { p, ratio, interval: [ratio * 0.9, ratio * 1.1] };
+        let point =
+            |p, ratio: f64| PercentileRatio { p, ratio, interval: [ratio * 0.9, ratio * 1.1] };
         let series = [
             (RunStyle::default_for_index(0), vec![]),
             (

@@ -2,14 +2,16 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::run::view::{Measure, RunView, SecondView, StatsRow};
+use fwit_analysis::run::view::{Measure, PerSecondView, RunView, StatsRow};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::{Chart, ChartError};
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
-use super::time_series::{TimelineMarks, complete_seconds, new_time_series_chart, p50_and_p99_us};
+use super::time_series::{
+    TimelineMarks, new_time_series_chart, p50_and_p99_us, without_partial_last_second,
+};
 use crate::charts::CurveGrouping;
 
 /// Further charts start collapsed.
@@ -58,7 +60,7 @@ pub fn build_small_multiples(
     metric: SmallMultiplesMetric,
     measure: Measure,
 ) -> Result<SmallMultiples, ChartError> {
-    let seconds = complete_seconds(run);
+    let seconds = without_partial_last_second(run);
     let mut list = match grouping {
         CurveGrouping::Operation => chart_data_by_operation(run, seconds.len(), metric, measure),
         CurveGrouping::Node => chart_data_by_node(run, seconds.len(), metric),
@@ -92,7 +94,7 @@ pub fn build_small_multiples(
         charts.push(chart);
     }
     let span = all.y_range();
-    let aligned = |chart: LineChart| Arc::new(chart.with_min_y_range(span)) as Arc<dyn Chart>;
+    let aligned = |chart: LineChart| Arc::new(chart.with_y_range_including(span)) as Arc<dyn Chart>;
     let charts: Vec<Arc<dyn Chart>> = charts.into_iter().map(aligned).collect();
     let all = (!charts.is_empty()).then(|| Arc::new(all) as Arc<dyn Chart>);
     Ok(SmallMultiples { charts, combined: all })
@@ -104,13 +106,13 @@ fn first_row_mean_us<'a>(mut rows: impl Iterator<Item = &'a StatsRow>, measure: 
 
 fn chart_data_by_operation(
     run: &RunView,
-    length: usize,
+    second_count: usize,
     metric: SmallMultiplesMetric,
     measure: Measure,
 ) -> Vec<SmallChartData<'_>> {
     let lines = |series: &'_ fwit_analysis::run::view::OpSeries| {
-        let values = |value_of: &dyn Fn(&SecondView) -> Option<u32>| -> Vec<f64> {
-            let all = series.seconds.iter().take(length);
+        let values = |value_of: &dyn Fn(&PerSecondView) -> Option<u32>| -> Vec<f64> {
+            let all = series.seconds.iter().take(second_count);
             all.map(|s| value_of(s).map_or(f64::NAN, f64::from)).collect()
         };
         let at = |i: usize| values(&|s| p50_and_p99_us(s, measure)?.get(i).copied());
@@ -118,7 +120,7 @@ fn chart_data_by_operation(
             SmallMultiplesMetric::Latency => vec![("p50", at(0)), ("p99", at(1))],
             SmallMultiplesMetric::Rate => {
                 vec![
-                    ("answers", values(&|s| Some(s.answers))),
+                    ("answers", values(&|s| Some(s.successes))),
                     ("errors", values(&|s| Some(s.errors))),
                 ]
             }
@@ -138,12 +140,12 @@ fn chart_data_by_operation(
 /// For single nodes, files have counts and means by second, but no percentiles.
 fn chart_data_by_node(
     run: &RunView,
-    length: usize,
+    second_count: usize,
     metric: SmallMultiplesMetric,
 ) -> Vec<SmallChartData<'_>> {
     let lines = |series: &'_ fwit_analysis::run::view::NodeSeries| {
         let values = |value_of: &dyn Fn([u32; 3]) -> f64| -> Vec<f64> {
-            series.seconds.iter().take(length).map(|s| value_of(*s)).collect()
+            series.seconds.iter().take(second_count).map(|s| value_of(*s)).collect()
         };
         match metric {
             SmallMultiplesMetric::Latency => {
@@ -173,8 +175,11 @@ mod tests {
     #[test]
     fn charts_share_one_scale_with_slowest_first() {
         let mut run = sample_run_view("a", 1.0);
-        let second =
-            |t_s, us| SecondView { t_s, cluster_us: Some([us, 2 * us]), ..SecondView::default() };
+        let second = |t_s, us| PerSecondView {
+            t_s,
+            cluster_us: Some([us, 2 * us]),
+            ..PerSecondView::default()
+        };
         run.seconds = (0..5).map(|t| second(t, 10)).collect();
         let series = |op: &str, us| OpSeries {
             op: op.into(),
@@ -207,7 +212,7 @@ mod tests {
     #[test]
     fn second_without_successes_is_a_gap_not_a_zero() {
         let mut run = sample_run_view("a", 1.0);
-        run.seconds = (0..3).map(|t_s| SecondView { t_s, ..SecondView::default() }).collect();
+        run.seconds = (0..3).map(|t_s| PerSecondView { t_s, ..PerSecondView::default() }).collect();
         let seconds = vec![[4, 0, 500], [0, 7, 0], [1, 0, 900]];
         run.node_seconds = vec![NodeSeries { node: "n1".into(), seconds }];
         let multiples = build_small_multiples(

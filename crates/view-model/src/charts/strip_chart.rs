@@ -7,10 +7,10 @@ use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::strip::{ClientGroup, StripChart, StripClient, StripRow};
+use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
 
 use crate::charts::{OptionalChart, some_chart};
-use crate::run::client_selection::client_node;
+use crate::run::client_selection::sticky_or_home_node;
 
 /// The dots of more nodes than this cannot be told apart.
 const MAX_DISTINCT_NODES: usize = 8;
@@ -53,10 +53,10 @@ pub fn client_strip_chart_with_selection(
         } else {
             group_clients_by_node(run)
         };
-    let group = |(i, label)| ClientGroup { label, colour: ColourName::for_series(i) };
-    let groups: Vec<ClientGroup> = labels.into_iter().enumerate().map(group).collect();
+    let group = |(i, label)| StripClientGroup { label, colour: ColourName::for_series(i) };
+    let groups: Vec<StripClientGroup> = labels.into_iter().enumerate().map(group).collect();
     let client = |(e, group): (&view::ClientView, usize)| {
-        let node = e.latched.as_ref().unwrap_or(&e.home);
+        let node = e.sticky_node.as_ref().unwrap_or(&e.home);
         StripClient {
             label: if node.is_empty() { e.name.clone() } else { format!("{} on {node}", e.name) },
             group,
@@ -94,21 +94,22 @@ pub fn client_strip_chart_with_selection(
 fn group_clients_by_node(run: &RunView) -> (Vec<String>, Vec<usize>) {
     let mut nodes: Vec<&String> = run.file.nodes.iter().map(|n| &n.name).collect();
     for client in &run.clients {
-        if !nodes.contains(&client_node(client)) {
-            nodes.push(client_node(client));
+        if !nodes.contains(&sticky_or_home_node(client)) {
+            nodes.push(sticky_or_home_node(client));
         }
     }
-    nodes.retain(|node| run.clients.iter().any(|e| client_node(e) == *node));
+    nodes.retain(|node| run.clients.iter().any(|e| sticky_or_home_node(e) == *node));
     let many = nodes.len() > MAX_DISTINCT_NODES;
     if many {
         let slowest = |node: &String| {
-            let clients = run.clients.iter().filter(|e| client_node(e) == node);
+            let clients = run.clients.iter().filter(|e| sticky_or_home_node(e) == node);
             clients.flat_map(|e| &e.ops).map(|o| o.mean_us).fold(0.0, f64::max)
         };
         nodes.sort_by(|a, b| slowest(b).total_cmp(&slowest(a)));
         nodes.truncate(SLOWEST_NODES_SHOWN);
     }
-    let node_of = |e: &view::ClientView| nodes.iter().position(|node| *node == client_node(e));
+    let node_of =
+        |e: &view::ClientView| nodes.iter().position(|node| *node == sticky_or_home_node(e));
     let node_of_client = run.clients.iter().map(|e| node_of(e).unwrap_or(nodes.len())).collect();
     let label = |node: &&String| match node.as_str() {
         "" => "node not known".to_string(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use fwit_analysis::run::view::{
-    DisturbanceSpan, LeaderSpan, LeadershipHistory, Measure, RunView, SecondView, TimelineEvent,
+    DisturbanceSpan, LeaderSpan, LeadershipHistory, Measure, PerSecondView, RunView, TimelineEvent,
 };
 use fwit_chart::annotations::{self, HighlightKind, HighlightedRange, LaneSegment};
 use fwit_chart::axis::ChartAxis;
@@ -92,7 +92,7 @@ const MIN_MARK_DURATION_S: f64 = 0.2;
 pub(crate) fn new_time_series_chart(
     title: &str,
     y: ChartAxis,
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<LineChart, ChartError> {
     let x: Arc<[f64]> = seconds.iter().map(|s| f64::from(s.t_s)).collect();
@@ -103,7 +103,7 @@ pub(crate) fn new_time_series_chart(
 }
 
 /// The complete seconds of a run. An incomplete last one would look like a drop.
-pub fn complete_seconds(run: &RunView) -> &[SecondView] {
+pub fn without_partial_last_second(run: &RunView) -> &[PerSecondView] {
     let end = run.file.window.warmup_s + run.file.window.measured_s + 0.05;
     let n = run.seconds.partition_point(|s| f64::from(s.t_s) + 1.0 <= end);
     run.seconds.get(..n).unwrap_or_default()
@@ -111,7 +111,7 @@ pub fn complete_seconds(run: &RunView) -> &[SecondView] {
 
 /// Successful requests per second, and errors if there are any.
 pub fn throughput_chart(
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<OptionalChart, ChartError> {
     if seconds.is_empty() {
@@ -119,20 +119,22 @@ pub fn throughput_chart(
     }
     let axis = ChartAxis::linear("answers", AxisQuantity::PerSecond);
     let mut chart = new_time_series_chart("Throughput", axis, seconds, marks)?
-        .with_values("answers", seconds.iter().map(|s| Some(f64::from(s.answers))))?;
+        .with_series_from_values("answers", seconds.iter().map(|s| Some(f64::from(s.successes))))?;
     // The stages of an open load are rates; those of a closed one are numbers of clients.
     if seconds.iter().any(|s| s.target.is_some())
         && seconds.iter().all(|s| s.littles_law_ratio.is_none())
     {
-        chart = chart.with_values("due", seconds.iter().map(|s| s.target.map(f64::from)))?;
+        chart = chart
+            .with_series_from_values("due", seconds.iter().map(|s| s.target.map(f64::from)))?;
     }
     if seconds.iter().any(|s| s.errors > 0) {
-        chart = chart.with_values("errors", seconds.iter().map(|s| Some(f64::from(s.errors))))?;
+        chart = chart
+            .with_series_from_values("errors", seconds.iter().map(|s| Some(f64::from(s.errors))))?;
     }
     Ok(some_chart(chart))
 }
 
-pub(crate) fn p50_and_p99_us(second: &SecondView, measure: Measure) -> Option<[u32; 2]> {
+pub(crate) fn p50_and_p99_us(second: &PerSecondView, measure: Measure) -> Option<[u32; 2]> {
     match time_series_measure(measure) {
         Measure::Response => second.response_us,
         _ => second.cluster_us,
@@ -159,7 +161,7 @@ pub(super) fn title_with_measure(title: &str, is_imported: bool, measure: Measur
 
 /// p50 and p99 by second.
 pub fn latency_time_series_chart(
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     marks: TimelineMarks,
     measure: Measure,
 ) -> Result<OptionalChart, ChartError> {
@@ -175,19 +177,19 @@ pub fn latency_time_series_chart(
         seconds,
         marks,
     )?
-    .with_values("p50", percentile_series(0))?
-    .with_values("p99", percentile_series(1))?;
+    .with_series_from_values("p50", percentile_series(0))?
+    .with_series_from_values("p99", percentile_series(1))?;
     Ok(some_chart(chart))
 }
 
 /// p50 and p99 of a run in progress. The time axis has its whole length from the start. The latency
 /// axis changes only if a value leaves it.
 pub fn live_latency_chart(
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     marks: TimelineMarks,
     total_s: f64,
 ) -> Result<OptionalChart, ChartError> {
-    let none = [SecondView::default()];
+    let none = [PerSecondView::default()];
     let seconds = if seconds.is_empty() { &none } else { seconds };
     let percentile_series =
         |i: usize| seconds.iter().map(move |s| s.cluster_us.map(|us| f64::from(us[i])));
@@ -197,15 +199,17 @@ pub fn live_latency_chart(
         seconds,
         marks,
     )?;
-    let chart = chart.with_x_end(total_s).with_min_y_range(Some([1e3, 1e6]));
+    let chart = chart.with_x_end(total_s).with_y_range_including(Some([1e3, 1e6]));
     Ok(some_chart(
-        chart.with_values("p50", percentile_series(0))?.with_values("p99", percentile_series(1))?,
+        chart
+            .with_series_from_values("p50", percentile_series(0))?
+            .with_series_from_values("p99", percentile_series(1))?,
     ))
 }
 
 /// Requests in flight, and requests waiting for a connection: means by second.
 pub fn concurrency_chart(
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<OptionalChart, ChartError> {
     if seconds.is_empty() {
@@ -215,25 +219,27 @@ pub fn concurrency_chart(
         let axis = ChartAxis::linear("users", AxisQuantity::Plain);
         let users = seconds.iter().map(|s| Some(f64::from(s.in_flight)));
         return Ok(some_chart(
-            new_time_series_chart("Users", axis, seconds, marks)?.with_values("users", users)?,
+            new_time_series_chart("Users", axis, seconds, marks)?
+                .with_series_from_values("users", users)?,
         ));
     }
     let axis = ChartAxis::linear("requests", AxisQuantity::Plain);
     let mut chart = new_time_series_chart("In flight and waiting", axis, seconds, marks)?
-        .with_values("in flight", seconds.iter().map(|s| Some(f64::from(s.in_flight))))?
-        .with_values(
+        .with_series_from_values("in flight", seconds.iter().map(|s| Some(f64::from(s.in_flight))))?
+        .with_series_from_values(
             "waiting for a connection",
             seconds.iter().map(|s| Some(f64::from(s.waiting))),
         )?;
     if seconds.iter().any(|s| s.target.is_some() && s.littles_law_ratio.is_some()) {
-        chart = chart.with_values("planned", seconds.iter().map(|s| s.target.map(f64::from)))?;
+        chart = chart
+            .with_series_from_values("planned", seconds.iter().map(|s| s.target.map(f64::from)))?;
     }
     Ok(some_chart(chart))
 }
 
 /// Little's law over the last five seconds.
 pub fn littles_law_chart(
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<OptionalChart, ChartError> {
     if seconds.iter().all(|s| s.littles_law_ratio.is_none()) {
@@ -242,7 +248,7 @@ pub fn littles_law_chart(
     let axis = ChartAxis::linear("recorded ÷ counted", AxisQuantity::Plain);
     let chart =
         new_time_series_chart("Little's law: 1 where nothing was lost", axis, seconds, marks)?
-            .with_values(
+            .with_series_from_values(
                 "Little's law ratio",
                 seconds.iter().map(|s| s.littles_law_ratio.map(f64::from)),
             )?;
@@ -267,7 +273,7 @@ pub fn p50_by_operation_chart(
     }
     let title = title_with_measure("p50 by operation", run.file.source.is_some(), measure);
     let axis = ChartAxis::linear("latency", AxisQuantity::Micros);
-    let seconds = complete_seconds(run);
+    let seconds = without_partial_last_second(run);
     let mut chart = new_time_series_chart(&title, axis, seconds, TimelineMarks::from_run(run))?;
     for op in &run.op_seconds {
         let values = op

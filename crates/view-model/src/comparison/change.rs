@@ -2,9 +2,9 @@
 //! The text states the direction, so color is never the only cue.
 
 use fwit_analysis::run::columns::ValueUnit;
-use fwit_analysis::run::compare::{ChangeAssessment, ComparedMetric, MetricChange};
+use fwit_analysis::run::compare::{ChangeAssessment, MetricAcrossRuns, MetricChange};
 use fwit_quantities::ratio::format_ratio_short;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 use crate::number_format;
 use crate::statistical_methods::{CONTROL, SECTIONS};
@@ -22,13 +22,13 @@ pub struct ChangeDescription {
 }
 
 impl ChangeDescription {
-    pub fn new(metric: &ComparedMetric, change: &MetricChange) -> ChangeDescription {
+    pub fn new(metric: &MetricAcrossRuns, change: &MetricChange) -> ChangeDescription {
         // Errors are counted exactly. Any other change may be noise unless its confidence interval
         // excludes a ratio of 1.
         let excludes = |[low, high]: [f64; 2]| low > 1.0 || high < 1.0;
         let is_significant =
             metric.unit == ValueUnit::Share || change.interval.is_some_and(excludes);
-        let tone = match change.tendency {
+        let tone = match change.assessment {
             ChangeAssessment::Better if is_significant => ColorTone::Good,
             ChangeAssessment::Worse if is_significant => ColorTone::Bad,
             _ => ColorTone::Plain,
@@ -40,13 +40,13 @@ impl ChangeDescription {
         };
         let d = change.difference.abs();
         let size = match metric.unit {
-            ValueUnit::PerSecond => format!("{}/s", format_three_digits(d)),
+            ValueUnit::PerSecond => format!("{}/s", format_three_significant_digits(d)),
             ValueUnit::Micros => format!("{} ms", number_format::format_ms(d)),
-            ValueUnit::Share => format!("{} points", format_three_digits(d * 100.0)),
-            ValueUnit::Count => format_three_digits(d),
+            ValueUnit::Share => format!("{} points", format_three_significant_digits(d * 100.0)),
+            ValueUnit::Count => format_three_significant_digits(d),
         };
         ChangeDescription {
-            text: format!("{}{verdict_suffix}", change.words),
+            text: format!("{}{verdict_suffix}", change.description),
             tone,
             tooltip: format!(
                 "{} by {size}",
@@ -54,12 +54,12 @@ impl ChangeDescription {
             ),
             confidence_interval: change
                 .interval
-                .map(|ends| describe_confidence_interval(metric.unit, ends, change.control)),
+                .map(|ends| interval_text_and_tooltip(metric.unit, ends, change.control)),
         }
     }
 }
 
-fn describe_confidence_interval(
+fn interval_text_and_tooltip(
     unit: ValueUnit,
     [low, high]: [f64; 2],
     control: Option<f64>,

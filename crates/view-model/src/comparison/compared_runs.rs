@@ -11,7 +11,7 @@ use fwit_analysis::run::operation_aliases::OperationAliases;
 use fwit_chart::colour::{ColourName, SERIES_COLOUR_COUNT};
 use fwit_chart::figure::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
-use fwit_plan::protocol::encode_query;
+use fwit_plan::protocol::encode_query_value;
 
 /// Limited by the number of distinct colours and line styles.
 pub const MAX_COMPARED_RUNS: usize = SERIES_COLOUR_COUNT;
@@ -26,14 +26,14 @@ pub const COLOR_NAMES: [&str; SERIES_COLOUR_COUNT] = [
 ];
 
 /// The names of the n-th series' dash and marker.
-pub fn line_style_label(n: usize) -> String {
-    let dash = match DashPattern::for_series(n) {
+pub fn line_style_label(series_index: usize) -> String {
+    let dash = match DashPattern::for_series(series_index) {
         DashPattern::Solid => "solid",
         DashPattern::Dashed => "dashed",
         DashPattern::Dotted => "dotted",
         DashPattern::DashDot => "dashes and dots",
     };
-    let shape = match MarkerShape::for_series(n) {
+    let shape = match MarkerShape::for_series(series_index) {
         MarkerShape::Circle => "circles",
         MarkerShape::Square => "squares",
         MarkerShape::Diamond => "diamonds",
@@ -170,18 +170,18 @@ impl ComparedRuns {
     }
 
     /// Removes a run.
-    pub fn without_run(&self, n: usize) -> ComparedRuns {
-        let kept = self.list.iter().enumerate().filter(|(i, _)| *i != n);
+    pub fn without_run(&self, run_index: usize) -> ComparedRuns {
+        let remaining = self.list.iter().enumerate().filter(|(i, _)| *i != run_index);
         ComparedRuns {
-            list: kept.map(|(_, entry)| entry.clone()).collect(),
+            list: remaining.map(|(_, entry)| entry.clone()).collect(),
             pairs: self.pairs.clone(),
         }
     }
 
     /// Changes how a run is shown.
-    pub fn with_style(&self, n: usize, change: impl FnOnce(&mut RunStyle)) -> ComparedRuns {
+    pub fn with_style(&self, run_index: usize, change: impl FnOnce(&mut RunStyle)) -> ComparedRuns {
         let mut compared_runs = self.clone();
-        if let Some(entry) = compared_runs.list.get_mut(n) {
+        if let Some(entry) = compared_runs.list.get_mut(run_index) {
             change(&mut entry.style);
         }
         compared_runs
@@ -217,11 +217,11 @@ impl fmt::Display for ComparedRuns {
             let prefix = std::mem::replace(&mut separator, '&');
             write!(f, "{prefix}{name}={}", values.join(","))
         };
-        list("names", |style| encode_query(&style.name))?;
+        list("names", |style| encode_query_value(&style.name))?;
         list("colors", |style| (style.color + 1).to_string())?;
         list("lines", |style| (style.line_style + 1).to_string())?;
         let names = self.pairs.iter().flat_map(|(from, to)| [from, to]);
-        let names: Vec<String> = names.map(|name| encode_query(name)).collect();
+        let names: Vec<String> = names.map(|name| encode_query_value(name)).collect();
         if names.is_empty() { Ok(()) } else { write!(f, "{separator}pairs={}", names.join(",")) }
     }
 }

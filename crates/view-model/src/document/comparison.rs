@@ -1,7 +1,9 @@
 //! Builds the document that compares separate runs.
 
-use fwit_analysis::run::compare::{ComparedMetric, PlanDifference, RunComparison, SimulationMix};
-use fwit_analysis::run::intervals::RunIntervals;
+use fwit_analysis::run::compare::{
+    MetricAcrossRuns, PlanDifference, RealOrSimulated, RunComparison,
+};
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::view::{Measure, OperationKind, RunView};
 use fwit_quantities::ratio::{self, describe_ratio};
@@ -19,7 +21,9 @@ use crate::comparison::change::ChangeDescription;
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::plan_form::{field_label, format_field_value};
 use crate::page::view_state::ResultTab;
-use crate::run::table_cells::{StatColumn, format_compared_metric, partition_plan_differences};
+use crate::run::table_cells::{
+    StatColumn, collapsed_and_visible_differences, format_compared_metric,
+};
 use crate::run::{checks, import_source, latency_breakdown, messages, verdict};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
@@ -40,7 +44,7 @@ pub struct ComparisonInput<'a> {
     pub runs: &'a [&'a RunView],
     pub whole_runs: &'a [&'a RunView],
     pub styles: &'a [RunStyle],
-    pub intervals: Option<&'a RunIntervals>,
+    pub intervals: Option<&'a ComparisonIntervals>,
 }
 
 pub fn comparison_document(input: ComparisonInput) -> Document {
@@ -105,7 +109,7 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
     let has_unpaired =
         !unmatched_operations(&runs.iter().map(|run| run.op_names()).collect::<Vec<_>>())
             .is_empty();
-    let runs_with = |m: &ComparedMetric| {
+    let runs_with = |m: &MetricAcrossRuns| {
         runs.iter()
             .filter(|run| run.by_op.iter().any(|row| m.op.is_some() && row.op == m.op))
             .count()
@@ -153,7 +157,7 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
 }
 
 fn describe_plan_differences(c: &RunComparison) -> String {
-    let (_, mut differences) = partition_plan_differences(c);
+    let (_, mut differences) = collapsed_and_visible_differences(c);
     // Two clusters differ in many details, which would hide a different load.
     differences.sort_by_key(|d| d.field.starts_with("cluster."));
     let named = differences.iter().take(MAX_NAMED_DIFFERENCES).map(|d| {
@@ -208,8 +212,8 @@ fn overview_table(ComparisonInput { comparison: c, runs, styles, .. }: Compariso
     };
     let by_kind = c.measure == Measure::Cluster && runs.iter().all(has_kinds);
     if by_kind {
-        add(number_column("reads, p50"), median_cells(runs, OperationKind::Read));
-        add(number_column("writes, p50"), median_cells(runs, OperationKind::Write));
+        add(number_column("reads, p50"), median_latency_cells(runs, OperationKind::Read));
+        add(number_column("writes, p50"), median_latency_cells(runs, OperationKind::Write));
     }
     let hide_priority = u8::from(by_kind);
     let columns = [
@@ -232,7 +236,7 @@ fn overview_table(ComparisonInput { comparison: c, runs, styles, .. }: Compariso
     DocumentTable::new("The runs side by side", heads, rows).into_block()
 }
 
-fn median_cells(runs: &[&RunView], kind: OperationKind) -> Vec<TableCell> {
+fn median_latency_cells(runs: &[&RunView], kind: OperationKind) -> Vec<TableCell> {
     let baseline = runs.first().and_then(|run| verdict::median_us_for_kind(run, kind));
     let cell = |(i, run): (usize, &&RunView)| {
         let Some(us) = verdict::median_us_for_kind(run, kind) else { return "–".into() };
@@ -245,7 +249,7 @@ fn median_cells(runs: &[&RunView], kind: OperationKind) -> Vec<TableCell> {
 }
 
 /// A metric's value in each run, and how it differs from the baseline's.
-fn metric_cells(metric: &ComparedMetric) -> impl Iterator<Item = TableCell> {
+fn metric_cells(metric: &MetricAcrossRuns) -> impl Iterator<Item = TableCell> {
     metric.values.iter().zip(&metric.changes).enumerate().map(|(i, (value, change))| {
         let cell = TableCell { value: *value, ..format_compared_metric(metric, i).into() };
         let Some(change) = change else { return cell };
@@ -260,7 +264,7 @@ fn metric_cells(metric: &ComparedMetric) -> impl Iterator<Item = TableCell> {
 fn metrics_table(
     c: &RunComparison,
     label: &str,
-    should_include: impl Fn(&ComparedMetric) -> bool,
+    should_include: impl Fn(&MetricAcrossRuns) -> bool,
 ) -> Block {
     let heads = [text_column("metric")]
         .into_iter()
@@ -277,8 +281,11 @@ fn caveats_note(c: &RunComparison) -> Block {
     let Some((first, others)) = c.notes.split_first() else { return text_block("") };
     let line = first.split_inclusive(". ").next().unwrap_or_default();
     let reasons = [&first[line.len()..]].into_iter().chain(others.iter().map(String::as_str));
-    let tone =
-        if c.simulation_mix() == SimulationMix::Both { ColorTone::Warn } else { ColorTone::Plain };
+    let tone = if c.real_or_simulated() == RealOrSimulated::Both {
+        ColorTone::Warn
+    } else {
+        ColorTone::Plain
+    };
     note_block(tone, line.trim_end(), reasons.map(text_block).collect())
 }
 
@@ -333,7 +340,7 @@ fn plan_difference_blocks(c: &RunComparison) -> Vec<Block> {
         });
         DocumentTable::new(name, heads.collect(), rows.collect()).into_block()
     };
-    let (parameters, settings) = partition_plan_differences(c);
+    let (parameters, settings) = collapsed_and_visible_differences(c);
     let name = "Parameters of the simulation";
     vec![
         table("Settings", settings),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use fwit_analysis::checks::{CheckStatus, overall_status};
 use fwit_analysis::run::view::{ReadVerification, RunView, VerificationFinding};
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use super::table::table_row;
 use super::{
@@ -17,7 +17,7 @@ use crate::run::verification::{self, VerificationSeverity};
 use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
 use crate::tone::ColorTone;
 
-pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
+pub(super) fn cluster_event_blocks(run: &RunView) -> Vec<Block> {
     let sentences = run.file.leadership.iter().flat_map(event_descriptions::describe_leadership);
     let sentences = sentences
         .chain(event_descriptions::describe_redirect_cost(run))
@@ -28,8 +28,8 @@ pub(super) fn episode_blocks(run: &RunView) -> Vec<Block> {
             let [before, during, after] = [e.before, e.during, e.after]
                 .map(|s| event_descriptions::format_range_metrics(s.as_ref()));
             table_row![
-                &e.words,
-                event_descriptions::format_episode_time(e),
+                &e.description,
+                event_descriptions::format_event_time_range(e),
                 before,
                 during,
                 after,
@@ -85,7 +85,7 @@ pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
             )
         },
     ));
-    if results.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unjudged > 0) {
+    if results.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unchecked > 0) {
         blocks.push(checked_reads_table(&results.reads));
     }
     let status = overall_status(run.file.checks.iter().filter(|check| check.kind.is_correctness()));
@@ -112,7 +112,7 @@ fn checked_reads_table(reads: &[ReadVerification]) -> Block {
             age(r.stale_max_us),
             format_integer(r.foreign),
             TableCell::from_failure_count(r.refused),
-            format_integer(r.unjudged),
+            format_integer(r.unchecked),
         ]
     });
     let mut heads = vec![
@@ -134,7 +134,7 @@ fn findings_table(label: &str, findings: &[&VerificationFinding]) -> Block {
         let tone = if f.is_allowed { ColorTone::Plain } else { ColorTone::Bad };
         let violation = TableCell {
             tooltip: Some(f.message.clone()),
-            ..TableCell::with_tone(verification::violation_label(f.what), tone)
+            ..TableCell::with_tone(verification::violation_label(f.kind), tone)
         };
         let read = format!("{} at {}, {}", f.op, f.node, Micros(f.at_us));
         let write = f.acknowledged.as_ref();
@@ -172,8 +172,8 @@ pub(super) fn subscriber_blocks(run: &RunView) -> Vec<Block> {
             format_integer(s.duplicates),
             format_integer(s.reordered),
             format_integer(s.disconnects.into()),
-            format_three_digits(s.down_s),
-            s.trouble.as_deref().unwrap_or("none"),
+            format_three_significant_digits(s.down_s),
+            s.last_error.as_deref().unwrap_or("none"),
         ]
     });
     let mut heads = vec![text_column("node")];

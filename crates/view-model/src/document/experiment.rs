@@ -14,7 +14,7 @@ use crate::experiment::{
     self as percentile_visibility, format_metric_value, format_p_value, format_ratio_change,
     format_ratio_interval,
 };
-use crate::number_format::{format_count, format_percent};
+use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::{checks, messages};
@@ -101,13 +101,16 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
     let style = if problem.is_some() { TextStyle::Lead } else { TextStyle::Verdict };
     blocks.extend(problem.map(|line| Block::Text(TextStyle::Verdict, line)));
     for c in &view.comparisons {
-        blocks.push(Block::Text(style, percentile_visibility::comparison_verdict(view, c).into()));
+        blocks.push(Block::Text(
+            style,
+            percentile_visibility::recommendation_or_headline(view, c).into(),
+        ));
         blocks.extend(
             percentile_visibility::describe_mean_latency_for_mix(view, c)
                 .map(|(_, mix)| Block::Text(TextStyle::Lead, mix)),
         );
         blocks.extend(combined_note_block(ColorTone::Warn, &c.warnings));
-        blocks.extend(effect_blocks(c));
+        blocks.extend(primary_effect_blocks(c));
     }
     // If only comparison checks are notable, the tables above already cover them.
     let is_notable = |check: &Check| match check.kind {
@@ -116,7 +119,7 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
         kind => !kind.applies_to_every_run() || check.status != CheckStatus::Passed,
     };
     if view.checks.iter().any(is_notable) {
-        blocks.extend(lead::check_list_note(&view.checks));
+        blocks.extend(lead::checks_summary_note(&view.checks));
     }
     blocks.extend(view.notes.iter().map(|line| note_block(ColorTone::Plain, line, Vec::new())));
     blocks.extend((!view.is_benchmark).then_some(Block::Control(PageControl::MorePairs)));
@@ -126,7 +129,7 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
 
 /// The table that supports the verdict, and hints on how many more pairs the inconclusive metrics
 /// need.
-fn effect_blocks(c: &VariantComparison) -> Vec<Block> {
+fn primary_effect_blocks(c: &VariantComparison) -> Vec<Block> {
     let rows = c.primaries.iter().map(|m| {
         let cell = |v: f64, colour| TableCell {
             bar: Some((v / m.a.max(m.b).max(f64::MIN_POSITIVE), colour)),
@@ -199,19 +202,19 @@ pub fn period_charts_block(view: &ExperimentView) -> Block {
     Block::Alternatives("Metric", [first, others].concat())
 }
 
-/// `corrected`: whether p-values are corrected for the number of rows.
+/// `has_corrected_p_values`: whether p-values are corrected for the number of rows.
 fn statistics_table(
     label: String,
-    names: [&str; 2],
+    variant_names: [&str; 2],
     metrics: &[MetricComparison],
-    corrected: bool,
+    has_corrected_p_values: bool,
 ) -> Block {
     let with_method = |text: String, method: statistical_methods::StatisticalMethod| TableCell {
         tooltip: Some(method.tooltip_text()),
         ..text.into()
     };
     let rows = metrics.iter().map(|m| {
-        let p = match corrected {
+        let p = match has_corrected_p_values {
             _ if !m.p_valid => "no longer valid".into(),
             true => with_method(format_p_value(m.p_corrected), statistical_methods::WESTFALL_YOUNG),
             false => with_method(format_p_value(m.p), statistical_methods::RANDOMIZATION),
@@ -232,7 +235,11 @@ fn statistics_table(
             verdict_cell(m),
         ]
     });
-    let mut heads = vec![text_column("metric"), number_column(names[0]), number_column(names[1])];
+    let mut heads = vec![
+        text_column("metric"),
+        number_column(variant_names[0]),
+        number_column(variant_names[1]),
+    ];
     heads.extend(
         ["change", "95 % interval", "p", "e-value", "margin (p of equivalence)"].map(number_column),
     );
@@ -335,7 +342,7 @@ fn latency_breakdown_block(view: &ExperimentView) -> Block {
     for (name, run) in runs() {
         let rows = run.by_op.iter().filter_map(|row| Some((row.op.as_ref()?, row.parts?)));
         bars.extend(rows.map(|(op, p)| {
-            LatencyBreakdownBar::new(format!("{name}, {op}"), &p, run.has_browser())
+            LatencyBreakdownBar::new(format!("{name}, {op}"), &p, run.is_browser_run())
         }));
     }
     Block::LatencyBreakdown(bars)
@@ -366,7 +373,7 @@ fn excluded_period_blocks(view: &ExperimentView) -> Vec<Block> {
     let heads = ["pair", "try", "variant", "at", "why"].map(text_column);
     let table = DocumentTable::new("Excluded periods, one by one", heads.into(), rows.collect());
     vec![Block::Collapsible(
-        format_count(table.rows.len() as u64, "period"),
+        format_count_with_noun(table.rows.len() as u64, "period"),
         vec![table.into_block()],
     )]
 }

@@ -26,7 +26,7 @@ pub(super) fn group_blocks_with_heading(name: &str, run: &RunView) -> Vec<Block>
 
 fn finding_blocks(name: &str, groups: &LatencyGroupsView) -> Vec<Block> {
     let mut blocks = vec![Block::Text(TextStyle::Lead, groups.headline.clone())];
-    blocks.extend(groups.sentences.iter().map(text_block));
+    blocks.extend(groups.details.iter().map(text_block));
     blocks.extend(groups.has_multiple_groups().then(|| group_means_table(name, groups)));
     blocks.push(Block::Collapsible("Evidence".into(), evidence_blocks(name, groups)));
     blocks
@@ -69,14 +69,20 @@ fn group_means_table(name: &str, view: &LatencyGroupsView) -> Block {
 }
 
 fn evidence_blocks(name: &str, groups: &LatencyGroupsView) -> Vec<Block> {
-    let mut blocks: Vec<Block> = groups.evidence.iter().map(|e| text_block(&e.words)).collect();
+    let mut blocks: Vec<Block> =
+        groups.evidence.iter().map(|e| text_block(&e.description)).collect();
     blocks.extend(groups.rank_correlation.zip(groups.correlation).map(|(spearman, pearson)| {
         let (spearman, pearson) = (format_fixed(spearman, 2), format_fixed(pearson, 2));
         text_block(format!("Correlation of the clients’ read and write means: {spearman} (Spearman), {pearson} (Pearson)."))
     }));
     let rows = groups.requests.iter().map(|r| {
         let labels = r.labels.iter().map(|l| format!("{} {:.2}", l.name, l.eta_squared));
-        table_row![&r.op, format_integer(r.count), &r.words, labels.collect::<Vec<_>>().join(", ")]
+        table_row![
+            &r.op,
+            format_integer(r.count),
+            &r.description,
+            labels.collect::<Vec<_>>().join(", ")
+        ]
     });
     let heads = vec![
         text_column("operation"),

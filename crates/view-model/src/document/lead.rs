@@ -2,7 +2,7 @@
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::view::{CapacityResult, HealthVerdict, Measure, RunView};
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 use super::{Block, MetricTile, PageControl, StatusNote, hint_block, note_block, text_block};
 use crate::number_format::{self, format_integer, format_percent};
@@ -19,7 +19,7 @@ const MAX_LISTED_CHECKS: usize = 70;
 pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
     let mut blocks: Vec<Block> =
         run.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())).collect();
-    blocks.extend(check_list_note(&run.file.checks));
+    blocks.extend(checks_summary_note(&run.file.checks));
     let skipped = run.file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
     let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
     if !skipped.is_empty() {
@@ -37,7 +37,7 @@ pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
 
 /// A summary of the checks, with each check as a reason, worst first. `None` if there are only
 /// default checks and all of them passed.
-pub fn check_list_note(all: &[Check]) -> Option<Block> {
+pub fn checks_summary_note(all: &[Check]) -> Option<Block> {
     if all
         .iter()
         .all(|check| check.kind.applies_to_every_run() && check.status == CheckStatus::Passed)
@@ -137,7 +137,7 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
             "Throughput",
             value(StatColumn::Rate),
             "/s",
-            number_format::format_count(total.successes(), "answer"),
+            number_format::format_count_with_noun(total.successes(), "answer"),
         ),
         plain_tile(
             "p50 latency",
@@ -157,10 +157,16 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
 
 /// The key metrics at capacity. The totals of the whole search would mix all rates.
 pub(super) fn capacity_metric_tiles(search: &CapacityResult) -> Option<Block> {
-    let step = capacity::representative_step(search)?;
-    let caption = format!("in the step with {} requests/s", format_three_digits(step.rate_per_s));
+    let step = capacity::step_near_capacity(search)?;
+    let caption =
+        format!("in the step with {} requests/s", format_three_significant_digits(step.rate_per_s));
     Some(Block::Tiles(vec![
-        plain_tile("Throughput", format_three_digits(step.answers_per_s), "/s", caption.clone()),
+        plain_tile(
+            "Throughput",
+            format_three_significant_digits(step.successes_per_s),
+            "/s",
+            caption.clone(),
+        ),
         plain_tile(
             "p50 latency",
             number_format::format_ms(step.p50_us as f64),

@@ -1,13 +1,13 @@
 //! Builds the document of a run in progress.
 
-use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, SecondView};
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, PerSecondView};
 
 use super::{
     Block, ChartSync, Document, PageControl, TextStyle, charts_block, hint_block, lead,
     new_section, note_block, requests, run, text_block,
 };
 use crate::charts::{self, TimelineMarks};
-use crate::number_format::format_count;
+use crate::number_format::format_count_with_noun;
 use crate::page::view_state::ResultTab;
 use crate::run::{capacity, event_descriptions, request_errors};
 use crate::tone::ColorTone;
@@ -22,7 +22,7 @@ const OUTAGE_MIN_RATE_PER_S: f64 = 10.0;
 /// load generator.
 pub fn live_document(
     live: &LiveSnapshot,
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     total_s: f64,
     open_tab: ResultTab,
 ) -> Document {
@@ -63,7 +63,8 @@ pub fn live_document(
     let table =
         |by, rows| requests::latency_table(&live.view, &[by], rows, Measure::Cluster).into_block();
     let mut nodes = vec![table("node", &live.view.by_node)];
-    let sticky_clients = live.latched.iter().filter(|(_, n)| *n > 0 && live.view.is_sticky());
+    let sticky_clients =
+        live.clients_by_sticky_node.iter().filter(|(_, n)| *n > 0 && live.view.is_sticky());
     nodes.extend(
         sticky_clients.map(|(node, n)| hint_block(format!("Clients that stick to {node}: {n}."))),
     );
@@ -106,18 +107,20 @@ pub fn live_document(
 
 /// The key metrics cover the whole run so far, so the last second is added to show an outage
 /// immediately.
-fn live_metric_tiles(live: &LiveSnapshot, last: Option<&SecondView>) -> Block {
+fn live_metric_tiles(live: &LiveSnapshot, last: Option<&PerSecondView>) -> Block {
     let mut block = lead::key_metric_tiles(&live.view);
     if let (Block::Tiles(tiles), Some(last)) =
         (&mut block, last.filter(|_| live.phase != LiveRunPhase::Draining))
         && let Some(throughput) = tiles.first_mut()
     {
         let pending = u64::from(live.in_flight + live.waiting);
-        if last.answers == 0 && pending > 0 && live.view.total.rate_per_s >= OUTAGE_MIN_RATE_PER_S {
-            throughput.note = format!("now none: {} open", format_count(pending, "request"));
+        if last.successes == 0 && pending > 0 && live.view.total.rate_per_s >= OUTAGE_MIN_RATE_PER_S
+        {
+            throughput.note =
+                format!("now none: {} open", format_count_with_noun(pending, "request"));
             throughput.tone = ColorTone::Bad;
         } else {
-            throughput.note += &format!(", now {}/s", last.answers);
+            throughput.note += &format!(", now {}/s", last.successes);
         }
     }
     block
@@ -134,7 +137,8 @@ fn event_blocks(live: &LiveSnapshot) -> Vec<Block> {
     let latest = live.view.file.timeline.iter().rev().take(MAX_LISTED_EVENTS);
     let latest = latest
         .map(|event| (event_descriptions::format_elapsed(event.at_s), event.description.clone()));
-    let received = format!("Subscribers received {}.", format_count(live.events_received, "event"));
+    let received =
+        format!("Subscribers received {}.", format_count_with_noun(live.events_received, "event"));
     leaders.chain([Block::Facts(latest.collect()), hint_block(received)]).collect()
 }
 
@@ -152,8 +156,8 @@ mod tests {
             waiting: 44,
             ..LiveSnapshot::default()
         };
-        let throughput = |answers| {
-            live_metric_tiles(&live, Some(&SecondView { answers, ..SecondView::default() }))
+        let throughput = |successes| {
+            live_metric_tiles(&live, Some(&PerSecondView { successes, ..PerSecondView::default() }))
                 .to_label_value_pairs()[0]
                 .1
                 .clone()

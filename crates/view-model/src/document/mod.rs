@@ -281,12 +281,12 @@ fn combined_note_block(tone: ColorTone, lines: &[String]) -> Option<Block> {
 /// A block of the charts that have something to draw.
 pub fn charts_block(
     height: f64,
-    link: ChartSync,
+    sync: ChartSync,
     charts: Vec<Result<OptionalChart, ChartError>>,
 ) -> Block {
     let drawn = charts.into_iter().filter(|chart| !matches!(chart, Ok(None)));
     let drawn = drawn.map(|chart| chart.map_err(|error| error.to_string()));
-    Block::Charts(drawn.map(|chart| ChartPanel { chart, height, link }).collect())
+    Block::Charts(drawn.map(|chart| ChartPanel { chart, height, link: sync }).collect())
 }
 
 fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {

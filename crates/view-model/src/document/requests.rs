@@ -15,7 +15,7 @@ use super::{
 };
 use crate::number_format::{self, format_bytes, format_integer};
 use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
-use crate::run::table_cells::{StatColumn, latency_table_cell, partition_requested_nodes};
+use crate::run::table_cells::{StatColumn, latency_table_cell, used_nodes_and_unused_note};
 use crate::run::{messages, request_errors, slowest_requests};
 use crate::tone::ColorTone;
 use fwit_analysis::run::view::Percentile;
@@ -55,7 +55,7 @@ pub(super) fn latency_table(
         if column == StatColumn::Errors && row.errors() > 0 {
             cell.tone = ColorTone::Bad;
         }
-        if overhead.is_some_and(|overhead| overhead.should_mark(column, row, measure)) {
+        if overhead.is_some_and(|overhead| overhead.is_significant_for_cell(column, row, measure)) {
             cell.text += OVERHEAD_MARK;
             *cell.tooltip.get_or_insert_default() +=
                 &format!(" It is {OVERHEAD_MARK_DESCRIPTION}.");
@@ -94,15 +94,15 @@ pub(super) fn latency_table(
 fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> Option<Block> {
     let overhead = browser_overhead::run_browser_overhead(run)?;
     let is_marked = |row: &StatsRow| {
-        StatColumn::ALL.iter().any(|column| overhead.should_mark(*column, row, measure))
+        StatColumn::ALL.iter().any(|column| overhead.is_significant_for_cell(*column, row, measure))
     };
     rows.iter().chain([&run.total]).any(is_marked).then(|| hint_block(overhead.legend_text()))
 }
 
-pub(super) fn by_operation_blocks(whole: &RunView, filters: RunFilters) -> Vec<Block> {
-    let run = filters.selection.map_or(whole, |part| &part.run);
+pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> Vec<Block> {
+    let run = filters.selection.map_or(whole_run, |part| &part.run);
     let measure = filters.measure.unwrap_or(Measure::Cluster);
-    let by_fwit = whole.file.source.is_none();
+    let by_fwit = whole_run.file.source.is_none();
     let mut table = latency_table(run, &["operation"], &run.by_op, measure);
     if filters.selection.is_some_and(|part| part.selection.seconds.is_some()) {
         // Redirects are not recorded per second, so drop their column, which is the last.
@@ -114,7 +114,7 @@ pub(super) fn by_operation_blocks(whole: &RunView, filters: RunFilters) -> Vec<B
     blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few answers."));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
     blocks.extend(
-        browser_overhead::describe_browser_overhead(whole).filter(|_| by_fwit).map(hint_block),
+        browser_overhead::describe_browser_overhead(whole_run).filter(|_| by_fwit).map(hint_block),
     );
     blocks
         .extend(number_format::censored_requests_note(run.total.latency(measure)).map(hint_block));
@@ -132,7 +132,7 @@ pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
     if run.file.source.is_some() && run.file.nodes.len() < 2 {
         return Vec::new();
     }
-    let (rows, others) = partition_requested_nodes(&run.by_node);
+    let (rows, others) = used_nodes_and_unused_note(&run.by_node);
     let both = latency_table(run, &["operation", "node"], &run.by_op_node, measure);
     let mut blocks = vec![latency_table(run, &["node"], &rows, measure).into_block()];
     blocks.push(Block::Collapsible("By operation and node".into(), vec![both.into_block()]));
@@ -174,7 +174,7 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
     blocks
 }
 
-pub(super) fn traffic_blocks(run: &RunView) -> Vec<Block> {
+pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
     let cells = |row: &StatsRow| {
         let per = |n: u64, divisor: f64| {
             if divisor > 0.0 {

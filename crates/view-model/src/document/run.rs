@@ -3,7 +3,7 @@
 use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::view::{Measure, NodeRecord, RunView};
 use fwit_plan::plan::validate_plan;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 use super::RunFilters;
 use super::table::table_row;
@@ -74,7 +74,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
             ResultTab::Operations,
             "bytes",
             "Bytes sent and received",
-            requests::traffic_blocks(run),
+            requests::bytes_transferred_blocks(run),
         )
         .ignoring_selection(),
         new_section(
@@ -108,8 +108,13 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
             .ignoring_selection(),
         new_section(ResultTab::Errors, "errors", "Errors", requests::error_blocks(run, filters))
             .with_brief(!run.file.errors.is_empty()),
-        new_section(ResultTab::Events, "events", "Leader and events", events::episode_blocks(run))
-            .with_brief(!run.event_impacts.is_empty()),
+        new_section(
+            ResultTab::Events,
+            "events",
+            "Leader and events",
+            events::cluster_event_blocks(run),
+        )
+        .with_brief(!run.event_impacts.is_empty()),
         new_section(
             ResultTab::Events,
             "subscribers",
@@ -142,11 +147,11 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 /// The document without its sections: only the blocks above the tabs.
 pub fn lead_only_document(
     run: &RunView,
-    part: Option<&SelectionView>,
+    selection: Option<&SelectionView>,
     measure: Measure,
 ) -> Document {
-    let lead = lead_blocks(run, part, measure);
-    Document::new(&run.file.name, messages::run_facts(run), &run.file.started_at, lead)
+    let lead = lead_blocks(run, selection, measure);
+    Document::new(&run.file.name, messages::run_byline_parts(run), &run.file.started_at, lead)
 }
 
 /// The first sentence of the document.
@@ -154,7 +159,7 @@ pub fn run_headline(run: &RunView) -> String {
     checks::failed_check_headline(&run.file.checks).unwrap_or_else(|| run_verdict(run).headline)
 }
 
-fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) -> Vec<Block> {
+fn lead_blocks(run: &RunView, selection: Option<&SelectionView>, measure: Measure) -> Vec<Block> {
     let verdict = run_verdict(run);
     let checked = run.file.verification.as_ref();
     let problem = checks::failed_check_headline(&run.file.checks);
@@ -184,11 +189,15 @@ fn lead_blocks(run: &RunView, part: Option<&SelectionView>, measure: Measure) ->
     ));
     blocks.push(Block::Control(PageControl::ImporterChoice));
     blocks.extend(lead::node_status_blocks(run, false));
-    let at_capacity =
-        run.file.capacity.as_ref().filter(|_| part.is_none()).and_then(lead::capacity_metric_tiles);
-    blocks.push(
-        at_capacity.unwrap_or_else(|| lead::key_metric_tiles(part.map_or(run, |part| &part.run))),
-    );
+    let at_capacity = run
+        .file
+        .capacity
+        .as_ref()
+        .filter(|_| selection.is_none())
+        .and_then(lead::capacity_metric_tiles);
+    blocks.push(at_capacity.unwrap_or_else(|| {
+        lead::key_metric_tiles(selection.map_or(run, |selection| &selection.run))
+    }));
     blocks.push(main_chart_block(run, measure));
     blocks.extend((!run.seconds.is_empty()).then_some(Block::Control(PageControl::Selection)));
     blocks
@@ -208,12 +217,15 @@ fn main_chart_block(run: &RunView, measure: Measure) -> Block {
         charts::latency_heatmap(run)
     } else if run.seconds.iter().any(|second| second.cluster_us.is_some()) {
         charts::latency_time_series_chart(
-            charts::complete_seconds(run),
+            charts::without_partial_last_second(run),
             TimelineMarks::from_run(run),
             measure,
         )
     } else {
-        charts::throughput_chart(charts::complete_seconds(run), TimelineMarks::from_run(run))
+        charts::throughput_chart(
+            charts::without_partial_last_second(run),
+            TimelineMarks::from_run(run),
+        )
     };
     charts_block(280.0, ChartSync::Time, vec![over_time])
 }
@@ -224,13 +236,13 @@ pub(super) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block> {
         None => vec![hint_block("The file does not have the parts of these response times.")],
         Some(total) => vec![
             text_block(
-                latency_breakdown::describe_largest_component(total, run.has_browser())
+                latency_breakdown::describe_largest_component(total, run.is_browser_run())
                     .unwrap_or_default(),
             ),
             Block::LatencyBreakdown(latency_breakdown::operation_breakdown_bars(
                 &run.total,
                 &run.by_op,
-                run.has_browser(),
+                run.is_browser_run(),
             )),
         ],
     }
@@ -249,7 +261,7 @@ fn connections_table(run: &RunView) -> Block {
             role,
             &node.http_version,
             timing,
-            format_three_digits(node.in_flight),
+            format_three_significant_digits(node.in_flight),
             if node.slots < UNLIMITED_CONNECTIONS {
                 node.slots.to_string()
             } else {
@@ -309,7 +321,7 @@ fn distribution_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
 }
 
 fn time_series_block(run: &RunView, measure: Measure) -> Block {
-    let (seconds, marks) = (charts::complete_seconds(run), TimelineMarks::from_run(run));
+    let (seconds, marks) = (charts::without_partial_last_second(run), TimelineMarks::from_run(run));
     let mut list = vec![
         charts::throughput_chart(seconds, marks),
         charts::latency_time_series_chart(seconds, marks, measure),
@@ -337,6 +349,6 @@ fn plan_blocks(run: &RunView) -> Vec<Block> {
     if run.file.source.is_some() {
         return Vec::new();
     }
-    let sentence = validate_plan(&run.file.plan).map(|plan| messages::describe_plan(&plan));
-    vec![text_block(sentence.unwrap_or_default()), plan_json_block(&run.file.plan)]
+    let description = validate_plan(&run.file.plan).map(|plan| messages::describe_plan(&plan));
+    vec![text_block(description.unwrap_or_default()), plan_json_block(&run.file.plan)]
 }

@@ -32,7 +32,7 @@ impl DocumentTable {
     /// A column of names, then columns of numbers with these headings and units.
     pub fn from_named_rows(
         label: &str,
-        first: &str,
+        name_header: &str,
         headers: &[(&str, &'static str)],
         rows: Vec<(String, Vec<String>)>,
     ) -> DocumentTable {
@@ -42,7 +42,7 @@ impl DocumentTable {
             .map(|(name, cells)| [name].into_iter().chain(cells).map(TableCell::from).collect());
         DocumentTable::new(
             label,
-            [text_column(first)].into_iter().chain(headers).collect(),
+            [text_column(name_header)].into_iter().chain(headers).collect(),
             rows.collect(),
         )
     }
@@ -52,10 +52,10 @@ impl DocumentTable {
     }
 
     /// The rows for Markdown and the terminal, and a sentence about those that are omitted.
-    pub fn brief_rows(&self) -> (&[Vec<TableCell>], Option<String>) {
-        let shown = self.max_brief_rows.unwrap_or(usize::MAX).min(self.rows.len());
-        let more = self.rows.len() - shown;
-        (&self.rows[..shown], (more > 0).then(|| format!("{more} more are in the page.")))
+    pub fn truncated_rows_and_note(&self) -> (&[Vec<TableCell>], Option<String>) {
+        let visible_count = self.max_brief_rows.unwrap_or(usize::MAX).min(self.rows.len());
+        let more = self.rows.len() - visible_count;
+        (&self.rows[..visible_count], (more > 0).then(|| format!("{more} more are in the page.")))
     }
 
     /// Sorts the rows by a column. Rows without a value come last in both directions.

@@ -45,15 +45,15 @@ impl LibraryEdit {
         }
     }
 
-    /// The card after the change. `bytes`: size of the file.
-    pub fn apply_to_card(&self, mut card: LibraryCard, bytes: usize) -> LibraryCard {
+    /// The card after the change. `file_size_bytes`: size of the file.
+    pub fn apply_to_card(&self, mut card: LibraryCard, file_size_bytes: usize) -> LibraryCard {
         if let Some(name) = &self.name {
             card.name.clone_from(name);
         }
         if let Some(labels) = &self.labels {
             card.labels.clone_from(labels);
         }
-        card.bytes = bytes as u64;
+        card.bytes = file_size_bytes as u64;
         card.expires_at.clear();
         card
     }

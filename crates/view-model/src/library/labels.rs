@@ -97,8 +97,11 @@ pub fn describe_storage_usage(cards: &[LibraryCard], storage: BrowserStorageInfo
 }
 
 /// How long the browser keeps the page's data.
-pub fn describe_storage_persistence(storage: BrowserStorageInfo, secure: bool) -> &'static str {
-    match (storage.persistent, secure) {
+pub fn describe_storage_persistence(
+    storage: BrowserStorageInfo,
+    is_secure_context: bool,
+) -> &'static str {
+    match (storage.persistent, is_secure_context) {
         (Some(true), _) => "The browser keeps them until you delete them.",
         (Some(false), _) => {
             "The browser may delete them when the disk is full, or when the page was not visited \

@@ -41,7 +41,8 @@ pub struct LibraryCard {
     pub about: String,
     /// The headline of the result.
     #[serde(default)]
-    pub answer: String,
+    #[serde(rename = "answer")]
+    pub headline: String,
     /// [`CARD_VERSION`] when it was written.
     pub version: u32,
     /// The run's ID.
@@ -109,15 +110,15 @@ pub struct LibraryCard {
 }
 
 impl LibraryCard {
-    /// `bytes` is the size of the run's file.
-    pub fn from_run(view: &RunView, bytes: u64) -> LibraryCard {
+    /// `file_size_bytes` is the size of the run's file.
+    pub fn from_run(view: &RunView, file_size_bytes: u64) -> LibraryCard {
         let cluster = &view.total.cluster;
         let problems =
             view.file.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
             about: String::new(),
-            answer: crate::document::run::run_headline(view),
+            headline: crate::document::run::run_headline(view),
             version: CARD_VERSION,
             id: view.file.id.clone(),
             name: view.file.name.clone(),
@@ -139,7 +140,7 @@ impl LibraryCard {
                 view.file.health.timing_warnings.len() + view.headlines.len().max(problems),
             )
             .unwrap_or(u32::MAX),
-            bytes,
+            bytes: file_size_bytes,
             tool: view.file.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
             setting: settings_hash(&view.file.plan),
             plan: fwit_plan::json::to_compact_string(&view.file.plan.with_defaults()),
@@ -147,9 +148,9 @@ impl LibraryCard {
             labels: view.file.labels.clone(),
             search_text: plan_search_text(&view.file.plan),
         };
-        match view.file.capacity.as_ref().and_then(crate::run::capacity::representative_step) {
+        match view.file.capacity.as_ref().and_then(crate::run::capacity::step_near_capacity) {
             Some(step) => LibraryCard {
-                rate_per_s: step.answers_per_s,
+                rate_per_s: step.successes_per_s,
                 p50_us: Some(step.p50_us),
                 p95_us: None,
                 p99_us: Some(step.p99_us),
@@ -160,8 +161,9 @@ impl LibraryCard {
         }
     }
 
-    /// `bytes` is the size of the experiment's file. The metrics are those of the first variant.
-    pub fn from_experiment(view: &ExperimentView, bytes: u64) -> LibraryCard {
+    /// `file_size_bytes` is the size of the experiment's file. The metrics are those of the first
+    /// variant.
+    pub fn from_experiment(view: &ExperimentView, file_size_bytes: u64) -> LibraryCard {
         let variants: Vec<&str> = view.variants.iter().map(|a| a.name.as_str()).collect();
         let about = format!(
             "{}: {} of {} pairs count. Numbers: {}",
@@ -174,14 +176,14 @@ impl LibraryCard {
             .variants
             .first()
             .and_then(|a| a.run.as_ref())
-            .map(|run| LibraryCard::from_run(run, bytes));
+            .map(|run| LibraryCard::from_run(run, file_size_bytes));
         let card = LibraryCard {
             kind: LibraryCardKind::Experiment,
             about,
-            answer: view
+            headline: view
                 .comparisons
                 .first()
-                .map(|c| crate::experiment::comparison_verdict(view, c))
+                .map(|c| crate::experiment::recommendation_or_headline(view, c))
                 .unwrap_or_default()
                 .into(),
             version: CARD_VERSION,
@@ -205,7 +207,7 @@ impl LibraryCard {
             setting: 0,
             plan: String::new(),
             tool: String::new(),
-            bytes,
+            bytes: file_size_bytes,
             expires_at: String::new(),
             labels: view.labels.clone(),
             search_text: plan_search_text(&view.plan),
@@ -292,7 +294,7 @@ pub fn sort_newest_first(cards: &mut [LibraryCard]) {
 
 /// The ID of the run with this setting that started closest to `started_at`, skipping `excluded`.
 /// Completed runs are preferred.
-pub fn nearest_run_with_setting(
+pub fn nearest_run_with_settings_hash(
     cards: &[LibraryCard],
     setting: u64,
     excluded: &[&str],

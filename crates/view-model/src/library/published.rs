@@ -23,16 +23,16 @@ pub const MAX_INDEX_BYTES: usize = 1_000_000;
 
 /// The contents of `runs/index.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PublishedRuns {
+pub struct PublishedRunIndex {
     /// Always [`INDEX_VERSION`].
     pub version: u32,
     /// The runs, in the order in which they are shown.
-    pub runs: Vec<PublishedRun>,
+    pub runs: Vec<PublishedRunEntry>,
 }
 
 /// One run in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PublishedRun {
+pub struct PublishedRunEntry {
     pub name: String,
     /// The name of its file, which is in the same folder as the list.
     pub file: String,
@@ -48,25 +48,25 @@ pub struct PublishedRun {
     pub experiment: bool,
 }
 
-impl Default for PublishedRuns {
-    fn default() -> PublishedRuns {
-        PublishedRuns { version: INDEX_VERSION, runs: Vec::new() }
+impl Default for PublishedRunIndex {
+    fn default() -> PublishedRunIndex {
+        PublishedRunIndex { version: INDEX_VERSION, runs: Vec::new() }
     }
 }
 
-impl PublishedRuns {
+impl PublishedRunIndex {
     /// Parses and validates an index.
     ///
     /// # Errors
     /// Its format, version or length is invalid, or it refers to a file in another folder.
-    pub fn from_json(text: &str) -> Result<PublishedRuns, String> {
+    pub fn from_json(text: &str) -> Result<PublishedRunIndex, String> {
         if text.len() > MAX_INDEX_BYTES {
             return Err(format!(
                 "It is longer than {}.",
                 number_format::format_bytes(MAX_INDEX_BYTES as u64)
             ));
         }
-        let list: PublishedRuns = serde_json::from_slice(text.as_bytes())
+        let list: PublishedRunIndex = serde_json::from_slice(text.as_bytes())
             .map_err(|error| format!("It is no such list: {error}."))?;
         if list.version != INDEX_VERSION {
             return Err(format!("It is of version {}, not {INDEX_VERSION}.", list.version));
@@ -81,7 +81,7 @@ impl PublishedRuns {
     }
 
     /// Adds a run, and replaces one with the same file. The newest comes first.
-    pub fn insert_run(&mut self, run: PublishedRun) -> Result<(), String> {
+    pub fn insert_run(&mut self, run: PublishedRunEntry) -> Result<(), String> {
         self.runs.retain(|other| other.file != run.file);
         if self.runs.len() >= MAX_PUBLISHED_RUNS {
             return Err(format!("The list has {MAX_PUBLISHED_RUNS} runs already."));
@@ -97,26 +97,30 @@ impl PublishedRuns {
     }
 }
 
-impl PublishedRun {
-    /// The entry for a run. `bytes`: size of its file.
-    pub fn from_run(view: &RunView, file: &str, bytes: u64) -> PublishedRun {
-        PublishedRun {
+impl PublishedRunEntry {
+    /// The entry for a run. `file_size_bytes`: size of its file.
+    pub fn from_run(view: &RunView, file: &str, file_size_bytes: u64) -> PublishedRunEntry {
+        PublishedRunEntry {
             name: view.file.name.clone(),
             file: file.to_string(),
-            bytes,
+            bytes: file_size_bytes,
             started_at: view.file.started_at.clone(),
             about: describe_run(view),
             experiment: false,
         }
     }
 
-    /// The entry for an experiment. `bytes`: size of its file.
-    pub fn from_experiment(view: &ExperimentView, file: &str, bytes: u64) -> PublishedRun {
-        let card = LibraryCard::from_experiment(view, bytes);
-        PublishedRun {
+    /// The entry for an experiment. `file_size_bytes`: size of its file.
+    pub fn from_experiment(
+        view: &ExperimentView,
+        file: &str,
+        file_size_bytes: u64,
+    ) -> PublishedRunEntry {
+        let card = LibraryCard::from_experiment(view, file_size_bytes);
+        PublishedRunEntry {
             name: card.name,
             file: file.to_string(),
-            bytes,
+            bytes: file_size_bytes,
             started_at: card.started_at,
             about: format!("Experiment, {}", card.about),
             experiment: true,
@@ -125,8 +129,8 @@ impl PublishedRun {
 }
 
 /// The runs that the page offers to compare: all of them, if there are two to four.
-pub fn runs_offered_for_comparison(runs: &[PublishedRun]) -> Vec<&PublishedRun> {
-    let plain: Vec<&PublishedRun> = runs.iter().filter(|run| !run.experiment).collect();
+pub fn runs_offered_for_comparison(runs: &[PublishedRunEntry]) -> Vec<&PublishedRunEntry> {
+    let plain: Vec<&PublishedRunEntry> = runs.iter().filter(|run| !run.experiment).collect();
     if (2..=4).contains(&plain.len()) { plain } else { Vec::new() }
 }
 
@@ -166,24 +170,24 @@ mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
 
-    fn sample_entry(file: &str, started_at: &str) -> PublishedRun {
-        let mut run = PublishedRun::from_run(&sample_run_view("a", 1.0), file, 1_234);
+    fn sample_entry(file: &str, started_at: &str) -> PublishedRunEntry {
+        let mut run = PublishedRunEntry::from_run(&sample_run_view("a", 1.0), file, 1_234);
         run.started_at = started_at.to_string();
         run
     }
 
     #[test]
     fn index_round_trips_and_lists_newest_first() {
-        let mut list = PublishedRuns::default();
+        let mut list = PublishedRunIndex::default();
         list.insert_run(sample_entry("a.json", "2026-11-21T10:00:00Z")).unwrap();
         list.insert_run(sample_entry("b.json.gz", "2026-11-22T10:00:00Z")).unwrap();
         // A run with the same file replaces the first.
-        list.insert_run(PublishedRun {
+        list.insert_run(PublishedRunEntry {
             bytes: 5,
             ..sample_entry("a.json", "2026-11-23T10:00:00Z")
         })
         .unwrap();
-        let read = PublishedRuns::from_json(&list.to_json().unwrap()).unwrap();
+        let read = PublishedRunIndex::from_json(&list.to_json().unwrap()).unwrap();
         assert_eq!(read, list);
         let short: Vec<_> = read.runs.iter().map(|r| (r.file.as_str(), r.bytes)).collect();
         assert_eq!(short, [("a.json", 5), ("b.json.gz", 1_234)]);
@@ -199,21 +203,25 @@ mod tests {
     fn rejects_invalid_index_with_a_reason() {
         let list = |file: &str, version: u32| {
             let runs = vec![sample_entry(file, "2026-11-21T10:00:00Z")];
-            PublishedRuns { version, runs }.to_json().unwrap()
+            PublishedRunIndex { version, runs }.to_json().unwrap()
         };
         for file in ["../a.json", "/a.json", "https://x/a", "", ".hidden", "a b", "index.json"] {
-            let error = PublishedRuns::from_json(&list(file, 1)).unwrap_err();
+            let error = PublishedRunIndex::from_json(&list(file, 1)).unwrap_err();
             assert!(error.contains("no file of its folder"), "{file}: {error}");
         }
-        assert!(PublishedRuns::from_json(&list("a.json", 2)).unwrap_err().contains("version 2"));
-        assert!(PublishedRuns::from_json("<!DOCTYPE html>").unwrap_err().contains("no such list"));
         assert!(
-            PublishedRuns::from_json(&" ".repeat(MAX_INDEX_BYTES + 1))
+            PublishedRunIndex::from_json(&list("a.json", 2)).unwrap_err().contains("version 2")
+        );
+        assert!(
+            PublishedRunIndex::from_json("<!DOCTYPE html>").unwrap_err().contains("no such list")
+        );
+        assert!(
+            PublishedRunIndex::from_json(&" ".repeat(MAX_INDEX_BYTES + 1))
                 .unwrap_err()
                 .contains("longer")
         );
         let runs = vec![sample_entry("a.json", ""); MAX_PUBLISHED_RUNS];
-        let mut full = PublishedRuns { version: INDEX_VERSION, runs };
+        let mut full = PublishedRunIndex { version: INDEX_VERSION, runs };
         for (i, run) in full.runs.iter_mut().enumerate() {
             run.file = format!("{i}.json");
         }

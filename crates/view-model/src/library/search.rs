@@ -88,7 +88,7 @@ fn searchable_text(card: &LibraryCard) -> String {
         &card.search_text,
         &labels::card_plan_summary(card),
         &card.id,
-        &card.answer,
+        &card.headline,
         &card.started_at,
         // The badges.
         if card.kind == LibraryCardKind::Experiment { "experiment" } else { "" },

@@ -30,7 +30,7 @@ impl LibrarySelection {
 
     /// The state of the "select all" checkbox: `Some(true)` if all visible runs are selected,
     /// `Some(false)` if none is, and `None` otherwise.
-    pub fn select_all_state(&self, visible_ids: &[String]) -> Option<bool> {
+    pub fn select_all_checkbox_state(&self, visible_ids: &[String]) -> Option<bool> {
         let selected_count = visible_ids.iter().filter(|id| self.contains(id)).count();
         match selected_count {
             0 => Some(false),
@@ -47,12 +47,12 @@ impl LibrarySelection {
         after.iter().find(|id| !self.contains(id)).or_else(|| before.last()).cloned()
     }
 
-    /// Selects or deselects a run. With `range`, all runs shown between the last one and this get
-    /// the same state.
-    pub fn toggle(&mut self, id: &str, range: bool, visible_ids: &[String]) {
+    /// Selects or deselects a run. With `extend_range`, all runs shown between the last one and
+    /// this get the same state.
+    pub fn toggle(&mut self, id: &str, extend_range: bool, visible_ids: &[String]) {
         let select = !self.contains(id);
         let position_of = |id: &str| visible_ids.iter().position(|other| other == id);
-        let from = self.range_anchor.as_deref().filter(|_| range).and_then(position_of);
+        let from = self.range_anchor.as_deref().filter(|_| extend_range).and_then(position_of);
         let ids = match (from, position_of(id)) {
             (Some(a), Some(b)) => visible_ids.get(a.min(b)..=a.max(b)).unwrap_or_default(),
             _ => &[id.to_string()],
@@ -81,9 +81,9 @@ impl LibrarySelection {
         }
     }
 
-    /// Deselects runs that are not in `all`.
-    pub fn retain(&mut self, all: &[&str]) {
-        self.ids.retain(|id| all.contains(&id.as_str()));
+    /// Deselects runs that are not in `existing_ids`.
+    pub fn retain(&mut self, existing_ids: &[&str]) {
+        self.ids.retain(|id| existing_ids.contains(&id.as_str()));
     }
 }
 
@@ -118,9 +118,9 @@ mod tests {
     #[test]
     fn selecting_visible_runs_leaves_hidden_runs_unchanged() {
         let (visible_ids, mut selection) = (sample_ids(), LibrarySelection::default());
-        assert_eq!(selection.select_all_state(&visible_ids), Some(false));
+        assert_eq!(selection.select_all_checkbox_state(&visible_ids), Some(false));
         selection.toggle("a", false, &visible_ids);
-        assert_eq!(selection.select_all_state(&visible_ids), None);
+        assert_eq!(selection.select_all_checkbox_state(&visible_ids), None);
         selection.set_all_selected(&visible_ids[1..3], true);
         assert_eq!(
             (
@@ -130,7 +130,7 @@ mod tests {
             ),
             (3, 1, "abc".into())
         );
-        assert_eq!(selection.select_all_state(&visible_ids[1..3]), Some(true));
+        assert_eq!(selection.select_all_checkbox_state(&visible_ids[1..3]), Some(true));
         assert_eq!(selection.focus_after_delete(&visible_ids).as_deref(), Some("d"));
         assert_eq!(selection.focus_after_delete(&visible_ids[..3]), None);
         assert_eq!(

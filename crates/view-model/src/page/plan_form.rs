@@ -1,7 +1,7 @@
 //! Helpers for the plan form: field labels, the control that shows each validation problem, presets
 //! and automatic names.
 
-use fwit_plan::plan::name::{self, PlanNameParts};
+use fwit_plan::plan::name::{self, GeneratedNameParts};
 use fwit_plan::plan::{
     BaseUrl, NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem,
     default_nodes, find_plan_field, preset_sim_cluster, sim_cluster_to_json, sim_node_index,
@@ -13,7 +13,7 @@ pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
 
 /// The control that shows a problem of this field. Problems of a single extra address are shown at
 /// the node's list of extra addresses. Problems of fields without a control are shown at the form.
-pub fn control_for_field(field: &str) -> String {
+pub fn control_path_for_field(field: &str) -> String {
     let parts: Vec<&str> = field.split('.').collect();
     match parts.as_slice() {
         ["cluster", "nodes", i, "lanes", _] => format!("cluster.nodes.{i}.lanes"),
@@ -27,10 +27,10 @@ pub fn control_for_field(field: &str) -> String {
     }
 }
 
-/// The ID of a control in the page. `form`: the ID of its form.
-pub fn control_id(form: &str, field: &str) -> String {
-    let mut id = String::from(form);
-    for part in control_for_field(field).split('.').filter(|p| !p.is_empty()) {
+/// The ID of a control in the page. `form_id`: the ID of its form.
+pub fn control_id(form_id: &str, field: &str) -> String {
+    let mut id = String::from(form_id);
+    for part in control_path_for_field(field).split('.').filter(|p| !p.is_empty()) {
         id.push('-');
         id.extend(
             part.chars().map(|c| if c.is_ascii_alphanumeric() || c == '_' { c } else { '-' }),
@@ -95,7 +95,7 @@ pub fn input_mode(kind: PlanFieldKind) -> &'static str {
 }
 
 /// Sorts problems in the order of the form's fields.
-pub fn sort_problems(problems: &mut [ValidationProblem]) {
+pub fn sort_problems_by_field(problems: &mut [ValidationProblem]) {
     const FIELD_ORDER: [&str; 16] = [
         "",
         "cluster.dialect",
@@ -115,7 +115,7 @@ pub fn sort_problems(problems: &mut [ValidationProblem]) {
         "seed",
     ];
     let rank = |problem: &ValidationProblem| {
-        let field = control_for_field(&problem.field);
+        let field = control_path_for_field(&problem.field);
         let exact = FIELD_ORDER.iter().position(|prefix| *prefix == field);
         let begins = || {
             FIELD_ORDER.iter().skip(1).position(|prefix| field.starts_with(prefix)).map(|i| i + 1)
@@ -127,8 +127,8 @@ pub fn sort_problems(problems: &mut [ValidationProblem]) {
 
 /// The messages to show at a control.
 pub fn problem_messages_for_field(problems: &[ValidationProblem], field: &str) -> Vec<String> {
-    let (target, mut list) = (control_for_field(field), Vec::new());
-    for problem in problems.iter().filter(|p| control_for_field(&p.field) == target) {
+    let (target, mut list) = (control_path_for_field(field), Vec::new());
+    for problem in problems.iter().filter(|p| control_path_for_field(&p.field) == target) {
         let text = if problem.field == target {
             problem.message.clone()
         } else {
@@ -148,18 +148,19 @@ pub fn automatic_plan_name(draft: &PlanDraft) -> String {
     let level = if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" };
     let level = draft.field_text(level).unwrap_or_default();
     let stages = stages::parse_stages(&draft.stages).unwrap_or_default();
-    let scenario = || simulated_preset(draft).unwrap_or(name::CUSTOM_SCENARIO_NAME).to_string();
-    let parts = PlanNameParts {
+    let scenario =
+        || simulated_cluster_preset_name(draft).unwrap_or(name::CUSTOM_SCENARIO_NAME).to_string();
+    let parts = GeneratedNameParts {
         scenario: draft.is_simulated().then(scenario),
         load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
         sticky: !draft.is_switch_on(DISABLE_STICKINESS_FIELD),
         nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
     };
-    parts.full_name()
+    parts.name_with_stickiness()
 }
 
 /// Changes a draft. If its name is automatic, it is updated.
-pub fn edit_draft(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
+pub fn edit_draft_updating_name(draft: &mut PlanDraft, change: impl FnOnce(&mut PlanDraft)) {
     let automatic = current_name_if_automatic(draft);
     change(draft);
     if automatic.is_some_and(|name| draft.name == name) {
@@ -174,8 +175,8 @@ fn current_name_if_automatic(draft: &PlanDraft) -> Option<String> {
 }
 
 /// The draft of a preset. It keeps the nodes of `draft`, if there are any.
-pub fn apply_preset(draft: &PlanDraft, name: &str) -> Option<PlanDraft> {
-    let mut new = PlanDraft::from_plan(&fwit_plan::plan::preset_plan(name)?);
+pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
+    let mut new = PlanDraft::from_plan(&fwit_plan::plan::preset_plan(preset_name)?);
     if draft.nodes.iter().any(|n| !n.url.trim().is_empty()) {
         new.nodes.clone_from(&draft.nodes);
     }
@@ -196,9 +197,9 @@ pub fn apply_preset(draft: &PlanDraft, name: &str) -> Option<PlanDraft> {
 
 /// Switches a draft to the simulated cluster with this name. The addresses of the real cluster are
 /// kept in the draft.
-pub fn use_simulated_cluster(draft: &mut PlanDraft, name: &str) {
-    if let Some(sim) = preset_sim_cluster(name) {
-        edit_draft(draft, |draft| {
+pub fn use_simulated_cluster(draft: &mut PlanDraft, preset_name: &str) {
+    if let Some(sim) = preset_sim_cluster(preset_name) {
+        edit_draft_updating_name(draft, |draft| {
             draft.protocol = SIMULATED_PROTOCOL.into();
             draft.apply_protocol_change();
             draft.sim = sim_cluster_to_json(&sim);
@@ -210,7 +211,7 @@ pub fn use_simulated_cluster(draft: &mut PlanDraft, name: &str) {
 /// Switches a draft back to the user's cluster: to its previous addresses, or to those of the local
 /// cluster.
 pub fn use_own_cluster(draft: &mut PlanDraft) {
-    edit_draft(draft, |draft| {
+    edit_draft_updating_name(draft, |draft| {
         draft.protocol = "insi".into();
         draft.apply_protocol_change();
         draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
@@ -227,7 +228,7 @@ pub fn use_own_cluster(draft: &mut PlanDraft) {
 
 /// The name of the simulated cluster in a draft. `None` if its parameters are not those of a
 /// preset.
-pub fn simulated_preset(draft: &PlanDraft) -> Option<&'static str> {
+pub fn simulated_cluster_preset_name(draft: &PlanDraft) -> Option<&'static str> {
     SIM_PRESETS
         .iter()
         .map(|p| p.name)
@@ -240,8 +241,8 @@ pub fn is_loopback_host(host: &str) -> bool {
 }
 
 /// Whether a draft equals the preset, apart from nodes, stickiness and name.
-pub fn is_preset(draft: &PlanDraft, name: &str) -> bool {
-    apply_preset(draft, name).is_some_and(|mut preset| {
+pub fn matches_preset(draft: &PlanDraft, preset_name: &str) -> bool {
+    apply_preset(draft, preset_name).is_some_and(|mut preset| {
         preset.name.clone_from(&draft.name);
         preset == *draft
     })
@@ -249,7 +250,7 @@ pub fn is_preset(draft: &PlanDraft, name: &str) -> bool {
 
 /// Replaces the nodes of a draft. Nodes without a name get one.
 pub fn draft_with_nodes(mut draft: PlanDraft, nodes: &[(String, String)]) -> PlanDraft {
-    edit_draft(&mut draft, |draft| {
+    edit_draft_updating_name(&mut draft, |draft| {
         draft.nodes.clear();
         for (name, url) in nodes {
             let name = if name.is_empty() { next_unused_node_name(draft) } else { name.clone() };
@@ -287,17 +288,17 @@ mod tests {
     #[test]
     fn switching_to_simulation_and_back_preserves_draft() {
         let mut original = quick_preset_draft();
-        edit_draft(&mut original, |_| {});
+        edit_draft_updating_name(&mut original, |_| {});
         let mut changed = original.clone();
         use_simulated_cluster(&mut changed, "busy leader");
         assert_eq!(
-            (changed.is_simulated(), simulated_preset(&changed)),
+            (changed.is_simulated(), simulated_cluster_preset_name(&changed)),
             (true, Some("busy leader"))
         );
         let plan = changed.to_plan().unwrap();
         assert_eq!(plan.cluster.nodes.len(), 3);
         assert_eq!(PlanDraft::from_plan(&plan).to_plan(), Ok(plan.clone()));
-        assert!(is_preset(&changed, "quick"));
+        assert!(matches_preset(&changed, "quick"));
         use_own_cluster(&mut changed);
         assert_eq!(changed.to_plan(), original.to_plan());
         // A simulated plan from a link has no addresses of a real cluster.
@@ -305,7 +306,7 @@ mod tests {
         use_own_cluster(&mut linked);
         assert_eq!(linked.to_plan().unwrap().cluster.nodes, default_nodes());
         linked.sim = "{".into();
-        assert!(linked.to_plan().is_ok() && simulated_preset(&linked).is_none());
+        assert!(linked.to_plan().is_ok() && simulated_cluster_preset_name(&linked).is_none());
         linked.protocol = "sim".into();
         let problems = linked.to_plan().unwrap_err();
         assert_eq!(problem_messages_for_field(&problems, "cluster.sim").len(), 1, "{problems:?}");
@@ -318,7 +319,7 @@ mod tests {
 
     #[test]
     fn maps_fields_to_controls_and_labels() {
-        assert_eq!(control_for_field("cluster.nodes.0.lanes.3"), "cluster.nodes.0.lanes");
+        assert_eq!(control_path_for_field("cluster.nodes.0.lanes.3"), "cluster.nodes.0.lanes");
         assert_eq!(control_id("f", "cluster.nodes.0.lanes.3"), "f-cluster-nodes-0-lanes");
         assert_eq!(control_id("f", "mix.fly \"<"), "f-mix-fly---");
         assert_eq!(control_id("f", ""), "f");
@@ -337,7 +338,7 @@ mod tests {
             "format",
         ];
         let mut problems = fields.map(|f| ValidationProblem::new(f, "is wrong")).to_vec();
-        sort_problems(&mut problems);
+        sort_problems_by_field(&mut problems);
         let sorted: Vec<String> = problems.into_iter().map(|p| p.field).collect();
         assert_eq!(
             sorted,
@@ -377,7 +378,9 @@ mod tests {
     #[test]
     fn edits_update_automatic_name_but_not_custom_name() {
         let mut draft = quick_preset_draft();
-        edit_draft(&mut draft, |d| d.set_field_text(DISABLE_STICKINESS_FIELD, "true"));
+        edit_draft_updating_name(&mut draft, |d| {
+            d.set_field_text(DISABLE_STICKINESS_FIELD, "true");
+        });
         assert_eq!(draft.name, "50 clients, not sticky, 3 nodes");
         use_simulated_cluster(&mut draft, "busy leader");
         assert_eq!(draft.name, "busy leader, 50 clients, not sticky");
@@ -387,13 +390,13 @@ mod tests {
             "as a run of it would be named"
         );
         use_own_cluster(&mut draft);
-        edit_draft(&mut draft, |d| d.name = "mine".into());
-        edit_draft(&mut draft, |d| d.set_field_text("load.entities", "60"));
+        edit_draft_updating_name(&mut draft, |d| d.name = "mine".into());
+        edit_draft_updating_name(&mut draft, |d| d.set_field_text("load.entities", "60"));
         assert_eq!(draft.name, "mine");
-        edit_draft(&mut draft, |d| d.name = String::new());
-        edit_draft(&mut draft, |d| d.set_field_text("load.model", "open"));
+        edit_draft_updating_name(&mut draft, |d| d.name = String::new());
+        edit_draft_updating_name(&mut draft, |d| d.set_field_text("load.model", "open"));
         assert_eq!(draft.name, "100/s, not sticky, 3 nodes");
-        edit_draft(&mut draft, |d| d.stages = "0→300 in 5s, 300 for 15s".into());
+        edit_draft_updating_name(&mut draft, |d| d.stages = "0→300 in 5s, 300 for 15s".into());
         assert_eq!(draft.name, "up to 300/s, not sticky, 3 nodes");
     }
 
@@ -405,10 +408,10 @@ mod tests {
         );
         assert_eq!(draft.nodes.iter().map(|n| n.name.as_str()).collect::<Vec<_>>(), ["n1", "x"]);
         draft.set_field_text(DISABLE_STICKINESS_FIELD, "true");
-        assert!(is_preset(&draft, "quick") && !is_preset(&draft, "fwit-t"));
+        assert!(matches_preset(&draft, "quick") && !matches_preset(&draft, "fwit-t"));
         let long = apply_preset(&draft, "fwit-t").unwrap();
         assert_eq!(long.nodes, draft.nodes);
-        assert!(long.is_switch_on(DISABLE_STICKINESS_FIELD) && is_preset(&long, "fwit-t"));
+        assert!(long.is_switch_on(DISABLE_STICKINESS_FIELD) && matches_preset(&long, "fwit-t"));
         assert!(apply_preset(&draft, "none").is_none());
     }
 

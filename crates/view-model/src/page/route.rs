@@ -6,7 +6,7 @@
 use std::fmt;
 
 use fwit_plan::plan::{BaseUrl, MAX_NODES};
-use fwit_plan::protocol::encode_query;
+use fwit_plan::protocol::encode_query_value;
 
 use crate::comparison::compared_runs::ComparedRuns;
 
@@ -166,14 +166,15 @@ impl fmt::Display for Route {
             Route::Live => write!(f, "#/run"),
             Route::Watch => write!(f, "#/watch"),
             Route::Library(search) if search.is_empty() => write!(f, "#/runs"),
-            Route::Library(search) => write!(f, "#/runs?q={}", encode_query(search)),
+            Route::Library(search) => write!(f, "#/runs?q={}", encode_query_value(search)),
             Route::Open { runs, titles } => {
-                let pair = |name: &str, value: &String| format!("{name}={}", encode_query(value));
+                let pair =
+                    |name: &str, value: &String| format!("{name}={}", encode_query_value(value));
                 let runs = runs.iter().map(|run| pair("run", run));
                 let titles = titles.iter().map(|title| pair("title", title));
                 write!(f, "#/open?{}", runs.chain(titles).collect::<Vec<_>>().join("&"))
             }
-            Route::Linked(run) => write!(f, "#/link?run={}", encode_query(run)),
+            Route::Linked(run) => write!(f, "#/link?run={}", encode_query_value(run)),
             Route::Result(id) => write!(f, "#/run/{id}"),
             Route::Experiment(None) => write!(f, "#/experiment"),
             Route::Experiment(Some(id)) => write!(f, "#/experiment/{id}"),
@@ -183,7 +184,7 @@ impl fmt::Display for Route {
                     if ids.is_empty() { String::new() } else { format!("/{}", ids.join(",")) };
                 let mut pairs = Vec::new();
                 if !search.is_empty() {
-                    pairs.push(format!("q={}", encode_query(search)));
+                    pairs.push(format!("q={}", encode_query_value(search)));
                 }
                 if *by_time {
                     pairs.push("by=time".into());
@@ -251,21 +252,21 @@ fn parse_node(text: &str) -> (String, String) {
 fn format_prefill_query(prefill: &PlanPrefill) -> String {
     let mut pairs = Vec::new();
     if let Some(preset) = &prefill.preset {
-        pairs.push(format!("preset={}", encode_query(preset)));
+        pairs.push(format!("preset={}", encode_query_value(preset)));
     }
     if let Some(plan) = &prefill.plan {
-        pairs.push(format!("plan={}", encode_query(plan)));
+        pairs.push(format!("plan={}", encode_query_value(plan)));
     }
     if !prefill.nodes.is_empty() {
         let list: Vec<_> = prefill
             .nodes
             .iter()
-            .map(|(name, url)| format!("{}={}", encode_query(name), encode_query(url)))
+            .map(|(name, url)| format!("{}={}", encode_query_value(name), encode_query_value(url)))
             .collect();
         pairs.push(format!("nodes={}", list.join(",")));
     }
     if let Some(protocol) = &prefill.protocol {
-        pairs.push(format!("dialect={}", encode_query(protocol)));
+        pairs.push(format!("dialect={}", encode_query_value(protocol)));
     }
     if pairs.is_empty() { String::new() } else { format!("?{}", pairs.join("&")) }
 }
@@ -323,9 +324,9 @@ mod tests {
             Route::Compare(
                 ComparedRuns::from(vec!["a".into(), "b".into()]).with_run_moved(1, 0).with_style(
                     0,
-                    |look| {
-                        look.name = "new, 50 % & more".into();
-                        look.color = 7;
+                    |style| {
+                        style.name = "new, 50 % & more".into();
+                        style.color = 7;
                     },
                 ),
             ),
@@ -376,7 +377,7 @@ mod tests {
             // Some tools encode the list as a whole.
             let text = route.to_string();
             let (before, list) = text.split_once("nodes=").unwrap();
-            let whole = format!("{before}nodes={}", encode_query(list));
+            let whole = format!("{before}nodes={}", encode_query_value(list));
             assert_eq!(Route::parse(&whole), route, "{whole}");
         }
         let nodes = |list: &str| match Route::parse(&format!("#/?nodes={list}")) {

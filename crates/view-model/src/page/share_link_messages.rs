@@ -24,8 +24,11 @@ pub fn describe_link_contents(run: &RunView) -> Vec<String> {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
-        let shown: Vec<&str> = urls.into_iter().take(MAX_LISTED_NODES).collect();
-        lines.push(format!("Its plan names your nodes’ addresses: {}{more}.", shown.join(", ")));
+        let listed_urls: Vec<&str> = urls.into_iter().take(MAX_LISTED_NODES).collect();
+        lines.push(format!(
+            "Its plan names your nodes’ addresses: {}{more}.",
+            listed_urls.join(", ")
+        ));
     }
     if !run.file.labels.is_empty() {
         lines.push("The run’s tags and note are in it, too.".into());

@@ -1,6 +1,6 @@
 //! Merges the live snapshots that arrive between two frames, so that they never queue up.
 
-use fwit_analysis::run::view::{LiveSnapshot, SecondView};
+use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
 
 /// The live charts show at most one day. The run itself retains older data.
 pub const MAX_HISTORY_SECONDS: usize = 86_400;
@@ -9,7 +9,7 @@ pub const MAX_HISTORY_SECONDS: usize = 86_400;
 #[derive(Debug, Default)]
 pub struct SnapshotBuffer {
     latest: Option<LiveSnapshot>,
-    seconds: Vec<SecondView>,
+    seconds: Vec<PerSecondView>,
 }
 
 /// The data for one frame.
@@ -18,7 +18,7 @@ pub struct LiveUpdate {
     /// The newest snapshot, without its seconds.
     pub live: LiveSnapshot,
     /// The seconds of all snapshots since the last frame, in their order.
-    pub seconds: Vec<SecondView>,
+    pub seconds: Vec<PerSecondView>,
 }
 
 impl SnapshotBuffer {
@@ -35,7 +35,7 @@ impl SnapshotBuffer {
 }
 
 /// Appends new seconds in order, and keeps at most [`MAX_HISTORY_SECONDS`].
-pub fn extend_history(history: &mut Vec<SecondView>, seconds: Vec<SecondView>) {
+pub fn extend_history(history: &mut Vec<PerSecondView>, seconds: Vec<PerSecondView>) {
     for second in seconds {
         if history.last().is_none_or(|last| last.t_s < second.t_s) {
             history.push(second);
@@ -52,7 +52,7 @@ mod tests {
 
     fn sample_snapshot(elapsed_us: u64, seconds: &[u32]) -> LiveSnapshot {
         let seconds =
-            seconds.iter().map(|&t_s| SecondView { t_s, ..SecondView::default() }).collect();
+            seconds.iter().map(|&t_s| PerSecondView { t_s, ..PerSecondView::default() }).collect();
         let mut live = LiveSnapshot { elapsed_us, ..LiveSnapshot::default() };
         live.view.seconds = seconds;
         live

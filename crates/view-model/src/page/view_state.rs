@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::Measure;
-use fwit_plan::protocol::encode_query;
+use fwit_plan::protocol::encode_query_value;
 
 use super::route::query_values;
 
@@ -144,7 +144,7 @@ impl ResultViewState {
         let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
         let mut pairs = Vec::new();
         let mut put =
-            |name: &str, value: &str| pairs.push(format!("{name}={}", encode_query(value)));
+            |name: &str, value: &str| pairs.push(format!("{name}={}", encode_query_value(value)));
         if self.tab != ResultTab::default() {
             put("show", self.tab.url_name());
         }

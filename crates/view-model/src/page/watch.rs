@@ -4,9 +4,9 @@ use fwit_analysis::run::remote_progress::{
     BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
 };
 use fwit_analysis::run::view::LiveRunPhase;
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
-use crate::number_format::{format_clock_time, format_integer, format_ms};
+use crate::number_format::{format_integer, format_ms, format_stopwatch_time};
 use crate::run::messages;
 
 /// One browser's cells.
@@ -58,8 +58,8 @@ pub fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
     let time =
         |time: Option<Micros>| time.map_or_else(|| "–".into(), |time| format_ms(time.0 as f64));
     [
-        format_integer(numbers.answers),
-        format_three_digits(numbers.rate_per_s),
+        format_integer(numbers.successes),
+        format_three_significant_digits(numbers.rate_per_s),
         format_integer(numbers.errors),
         time(numbers.p50),
         time(numbers.p99),
@@ -82,7 +82,11 @@ pub fn progress_label(progress: &RemoteProgress) -> String {
         return format!("{period}{phase}");
     }
     let (elapsed, total) = (progress.elapsed.min(progress.total), progress.total);
-    format!("{period}{phase}, {} of {}", format_clock_time(elapsed.0), format_clock_time(total.0))
+    format!(
+        "{period}{phase}, {} of {}",
+        format_stopwatch_time(elapsed.0),
+        format_stopwatch_time(total.0)
+    )
 }
 
 #[cfg(test)]
@@ -94,7 +98,7 @@ mod tests {
     fn formats_browser_rows_and_progress() {
         let numbers = ProgressStats {
             rate_per_s: 12.34,
-            answers: 1_234,
+            successes: 1_234,
             p50: Some(Micros(4_200)),
             in_flight: 3,
             ..ProgressStats::default()

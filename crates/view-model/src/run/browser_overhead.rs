@@ -45,7 +45,12 @@ impl BrowserOverhead {
 
     /// Whether a cell is a percentile that includes the service time and is small enough for the
     /// browser overhead to matter.
-    pub fn should_mark(self, column: StatColumn, row: &StatsRow, measure: Measure) -> bool {
+    pub fn is_significant_for_cell(
+        self,
+        column: StatColumn,
+        row: &StatsRow,
+        measure: Measure,
+    ) -> bool {
         let StatColumn::Percentile(percentile) = column else { return false };
         let summary = row.latency(measure);
         let (p, value) = (percentile.quantile(), summary.at_us[percentile]);
@@ -172,7 +177,8 @@ mod tests {
         let overhead = run_browser_overhead(&run).unwrap();
         // 4, 8, 9, 20 and 50 ms, against 9 ms.
         let marks = |measure| {
-            StatColumn::ALL.map(|column| overhead.should_mark(column, &run.total, measure))
+            StatColumn::ALL
+                .map(|column| overhead.is_significant_for_cell(column, &run.total, measure))
         };
         let marked =
             [StatColumn::Percentile(Percentile::P50), StatColumn::Percentile(Percentile::P90)];
@@ -181,7 +187,7 @@ mod tests {
         // Wait time does not include the browser overhead, and hidden values are not marked.
         assert!(!marks(Measure::Wait).contains(&true));
         let empty = StatsRow::default();
-        assert!(!StatColumn::ALL.iter().any(|c| overhead.should_mark(
+        assert!(!StatColumn::ALL.iter().any(|c| overhead.is_significant_for_cell(
             *c,
             &empty,
             Measure::Service

@@ -1,7 +1,7 @@
 //! The per-browser table of a run that was merged from several browsers.
 
 use fwit_analysis::run::view::{BrowserResult, HealthVerdict, PercentileVisibility, RunView};
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 use crate::number_format::{FormattedValue, format_integer, percentile_cell};
 use fwit_analysis::run::view::Percentile;
@@ -44,7 +44,7 @@ pub fn browser_table_notes(view: &RunView) -> Vec<String> {
         format_integer(browsers.len() as u64)
     )];
     if within > 0.0 {
-        let ms = format_three_digits(within * 1e3);
+        let ms = format_three_significant_digits(within * 1e3);
         sentences.push(format!("Their clocks were compared, to {ms} ms."));
     }
     if !view.file.subscribers.list.is_empty() {
@@ -73,9 +73,9 @@ fn browser_row(b: &BrowserResult) -> BrowserRow {
     let environment = b.environment.iter().map(|(label, text)| format!("{label}: {text}"));
     BrowserRow {
         name: b.name.clone(),
-        rate: format_three_digits(b.rate_per_s()),
+        rate: format_three_significant_digits(b.successes_per_s()),
         errors: format_integer(b.errors),
-        in_flight: format_three_digits(b.in_flight),
+        in_flight: format_three_significant_digits(b.in_flight),
         service: [Percentile::P50, Percentile::P99]
             .map(|p| mark_if_uncertain(percentile_cell(&b.service, p))),
         start_offset: if b.ended.is_some() { format!("{:.2}", b.started_s) } else { "–".into() },
@@ -96,15 +96,15 @@ fn mark_if_uncertain(cell: FormattedValue) -> FormattedValue {
 }
 
 fn browser_status(b: &BrowserResult) -> (String, bool) {
-    let with_error = |text: String| match &b.trouble {
-        Some(trouble) => format!("{text}: {trouble}"),
+    let with_error = |text: String| match &b.problem {
+        Some(problem) => format!("{text}: {problem}"),
         None => text,
     };
     if b.ended.is_none() {
         return (with_error("gave no result".into()), true);
     }
     if !b.is_complete() {
-        let after = format_three_digits(b.measured_s);
+        let after = format_three_significant_digits(b.measured_s);
         return (with_error(format!("broke off after {after} s of measuring")), true);
     }
     let warning = b.health.limits.iter().chain(&b.health.timing_warnings).next();
@@ -141,7 +141,7 @@ mod tests {
             ..GeneratorHealth::default()
         };
         let mut dead = sample_browser(4, Some(RunEndReason::Recovered));
-        dead.trouble = Some("it was killed".into());
+        dead.problem = Some("it was killed".into());
         view.file.browsers = vec![
             sample_browser(1, Some(RunEndReason::Completed)),
             sample_browser(2, None),
@@ -149,9 +149,9 @@ mod tests {
             dead,
         ];
         let rows = browser_rows(&view);
-        let says: Vec<_> = rows.iter().map(|r| (r.status.as_str(), r.is_warning)).collect();
+        let statuses: Vec<_> = rows.iter().map(|r| (r.status.as_str(), r.is_warning)).collect();
         assert_eq!(
-            says,
+            statuses,
             [
                 ("healthy", false),
                 ("gave no result", true),

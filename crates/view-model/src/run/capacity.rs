@@ -8,7 +8,7 @@ use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineChart;
 use fwit_chart::number::AxisQuantity;
 use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use super::messages::format_planned_duration;
 use crate::charts::{OptionalChart, some_chart};
@@ -21,7 +21,11 @@ const SAME_RATE_RATIO: f64 = 1.01;
 
 /// A rate with three digits, or as a whole number from 100 on.
 fn format_rate(per_s: f64) -> String {
-    if per_s >= 100.0 { format_integer(per_s.round() as u64) } else { format_three_digits(per_s) }
+    if per_s >= 100.0 {
+        format_integer(per_s.round() as u64)
+    } else {
+        format_three_significant_digits(per_s)
+    }
 }
 
 /// The result in one sentence.
@@ -53,11 +57,11 @@ pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
     }
     let above = match &capacity.bottleneck {
         None if capacity.found == CapacityFinding::AtLeast => {
-            let most = format_rate(capacity.at_most_per_s);
+            let max_rate = format_rate(capacity.at_most_per_s);
             return Some(if capacity.per_s < capacity.at_most_per_s {
                 "The search ended before a rate was too high.".into()
             } else {
-                format!("{most} requests/s is the highest rate that was allowed.")
+                format!("{max_rate} requests/s is the highest rate that was allowed.")
             });
         }
         None => return None,
@@ -85,7 +89,7 @@ pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
 
 /// The step that best represents the latencies at capacity: the median of the steps just below it,
 /// or else the nearest step. A step above capacity is overloaded, so it is the last choice.
-pub fn representative_step(capacity: &CapacityResult) -> Option<&CapacityStep> {
+pub fn step_near_capacity(capacity: &CapacityResult) -> Option<&CapacityStep> {
     let share = |step: &CapacityStep| step.rate_per_s / capacity.per_s;
     let mut below: Vec<_> =
         capacity.steps.iter().filter(|step| (0.9..=1.0).contains(&share(step))).collect();
@@ -144,7 +148,7 @@ pub fn search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> 
 /// Latency by request rate, with the confidence interval of the capacity marked.
 pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart, ChartError> {
     let mut steps: Vec<CapacityStep> = capacity.steps.clone();
-    steps.retain(|step| step.rate_per_s.is_finite() && step.answers_per_s > 0.0);
+    steps.retain(|step| step.rate_per_s.is_finite() && step.successes_per_s > 0.0);
     steps.sort_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s));
     // Steps near the estimate differ by chance, so those with almost the same rate are shown as
     // their median.
@@ -176,12 +180,12 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
         ChartAxis::log("latency", AxisQuantity::Micros),
         steps.iter().map(|step| step.rate_per_s).collect(),
     )?
-    .with_values("p50", steps.iter().map(|step| us(step.p50_us)))?
-    .with_values("p99", steps.iter().map(|step| us(step.p99_us)))?
+    .with_series_from_values("p50", steps.iter().map(|step| us(step.p50_us)))?
+    .with_series_from_values("p99", steps.iter().map(|step| us(step.p99_us)))?
     .with_annotations(marks);
     Ok(some_chart(match parse_threshold(&capacity.limit, &[]) {
         Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => {
-            chart.with_values("limit", steps.iter().map(|_| Some(limit)))?
+            chart.with_series_from_values("limit", steps.iter().map(|_| Some(limit)))?
         }
         _ => chart,
     }))
@@ -236,12 +240,12 @@ mod tests {
         let steps =
             [(100.0, 5), (540.0, 300), (550.0, 900), (555.0, 400), (559.0, 3_441)].map(step).into();
         let capacity = CapacityResult { per_s: 558.0, steps, ..CapacityResult::default() };
-        assert_eq!(representative_step(&capacity).unwrap().p99_us, 400);
+        assert_eq!(step_near_capacity(&capacity).unwrap().p99_us, 400);
         let far = |share: f64| CapacityStep {
             rate_per_s: share * capacity.per_s,
             ..CapacityStep::default()
         };
         let coarse = CapacityResult { steps: vec![far(0.6), far(1.2)], ..capacity };
-        assert_eq!(representative_step(&coarse), coarse.steps.first());
+        assert_eq!(step_near_capacity(&coarse), coarse.steps.first());
     }
 }

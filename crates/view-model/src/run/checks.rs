@@ -3,12 +3,12 @@
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_quantities::units::capitalize;
 
-use crate::number_format::{format_count, format_integer};
+use crate::number_format::{format_count_with_noun, format_integer};
 
 /// How many checks have each status: `1 of 7 checks failed, 2 not checked.`
 pub fn summarize_checks(checks: &[Check]) -> String {
     let number = |status| checks.iter().filter(|check| check.status == status).count() as u64;
-    let all = format_count(checks.len() as u64, "check");
+    let all = format_count_with_noun(checks.len() as u64, "check");
     let others = [CheckStatus::Failed, CheckStatus::NotChecked, CheckStatus::Inconclusive];
     let mut others = others.into_iter().filter(|status| number(*status) > 0);
     let Some(worst) = others.next() else {
@@ -26,7 +26,7 @@ pub fn summarize_checks(checks: &[Check]) -> String {
 pub fn describe_check(check: &Check) -> String {
     let waiver = check.waiver.filter(|_| check.status != CheckStatus::Passed);
     let waiver = waiver.map(|waiver| format!(" ({})", waiver.label())).unwrap_or_default();
-    format!("{}: {}{waiver}", check.full_name(), check.detail)
+    format!("{}: {}{waiver}", check.name_with_variant(), check.detail)
 }
 
 /// Describes the most serious check that failed or was not checked. Checks that are not waived take
@@ -43,9 +43,9 @@ pub fn describe_worst_problem<'a>(
 /// The headline of a result if a check matters more than the latency: a fault that was not
 /// injected, or incorrect data.
 pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
-    let in_variant = |check: &Check, sentence: &str| match &check.variant {
-        Some(variant) => format!("With {variant}, {sentence}."),
-        None => format!("{}.", capitalize(sentence)),
+    let in_variant = |check: &Check, message: &str| match &check.variant {
+        Some(variant) => format!("With {variant}, {message}."),
+        None => format!("{}.", capitalize(message)),
     };
     if let Some(fault) = checks.iter().find(|c| c.is_failed_fault()) {
         return Some(in_variant(fault, &format!("“{}”: {}", fault.name, fault.detail)));
@@ -63,10 +63,10 @@ pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
         (CheckKind::ReadsAreFresh, "the cluster returns wrong data"),
         (CheckKind::EventsDelivered, "the cluster loses events"),
     ];
-    failures.into_iter().find_map(|(kind, sentence)| {
+    failures.into_iter().find_map(|(kind, message)| {
         // The last variant comes first, because a failure of the baseline does not count.
         let failed = checks.iter().rfind(|c| c.kind == kind && c.status == CheckStatus::Failed)?;
-        Some(in_variant(failed, sentence))
+        Some(in_variant(failed, message))
     })
 }
 

@@ -1,7 +1,7 @@
 //! Selection of clients: the groups that can be selected at once, and the selected clients'
 //! statistics compared with the rest.
 
-use fwit_analysis::run::client_selection::{ClientSelectionRow, client_selection_rows};
+use fwit_analysis::run::client_selection::{SelectedVsOtherClients, client_selection_rows};
 use fwit_analysis::run::view::{ClientOpStats, ClientView, RunView};
 
 use crate::number_format;
@@ -33,7 +33,8 @@ pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
         }
     }
     for node in &run.file.nodes {
-        let members = run.clients.iter().enumerate().filter(|(_, e)| *client_node(e) == node.name);
+        let members =
+            run.clients.iter().enumerate().filter(|(_, e)| *sticky_or_home_node(e) == node.name);
         members.for_each(|(i, _)| add_to_group(format!("at {}", node.name), i));
     }
     // A group with all clients would select nothing.
@@ -42,13 +43,13 @@ pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
 }
 
 /// The node that a client sticks to, or else its home node.
-pub(crate) fn client_node(client: &ClientView) -> &String {
-    client.latched.as_ref().unwrap_or(&client.home)
+pub(crate) fn sticky_or_home_node(client: &ClientView) -> &String {
+    client.sticky_node.as_ref().unwrap_or(&client.home)
 }
 
-pub fn describe_client_selection(run: &RunView, chosen: &[u32]) -> String {
+pub fn describe_client_selection(run: &RunView, selected_clients: &[u32]) -> String {
     let name = |i: &u32| run.clients.get(*i as usize).map(|e| e.name.clone());
-    match chosen {
+    match selected_clients {
         [] => "Select clients in the chart to compare them with the others.".into(),
         [one] => format!("{} of {} clients.", name(one).unwrap_or_default(), run.clients.len()),
         more => format!("{} of {} clients.", more.len(), run.clients.len()),
@@ -83,7 +84,7 @@ impl ClientComparisonRow {
 /// The table's rows, for these operations or for all.
 pub fn client_comparison_rows(
     run: &RunView,
-    chosen: &[u32],
+    selected_clients: &[u32],
     ops: &[String],
 ) -> Vec<ClientComparisonRow> {
     let format_cells = |summary: ClientOpStats| {
@@ -96,19 +97,19 @@ pub fn client_comparison_rows(
             format_ms(2, summary.sd_us),
         ]
     };
-    let line = |row: ClientSelectionRow| {
+    let line = |row: SelectedVsOtherClients| {
         let ([a, b, c], [d, e, f]) = (format_cells(row.selected), format_cells(row.others));
         let name = row.op.unwrap_or_else(|| "all".into());
         ClientComparisonRow { name, cells: [a, b, c, d, e, f] }
     };
-    client_selection_rows(run, chosen, ops).into_iter().map(line).collect()
+    client_selection_rows(run, selected_clients, ops).into_iter().map(line).collect()
 }
 
 /// States how many requests failed for the selected clients and for the rest.
-pub fn describe_client_failures(run: &RunView, chosen: &[u32]) -> String {
+pub fn describe_client_failures(run: &RunView, selected_clients: &[u32]) -> String {
     let (mut selected, mut others) = (0_u64, 0_u64);
     for (i, client) in run.clients.iter().enumerate() {
-        let sum = if chosen.contains(&(i as u32)) { &mut selected } else { &mut others };
+        let sum = if selected_clients.contains(&(i as u32)) { &mut selected } else { &mut others };
         *sum = sum.saturating_add(client.errors);
     }
     let count = number_format::format_integer;
@@ -142,7 +143,7 @@ mod tests {
         let client = |home: &str, latched: Option<&str>, mean_us| ClientView {
             name: format!("of {home}"),
             home: home.into(),
-            latched: latched.map(Into::into),
+            sticky_node: latched.map(Into::into),
             ops: vec![ClientOpStats { count: 3, mean_us, sd_us: 1.0 }],
             errors: 2,
         };
@@ -153,9 +154,9 @@ mod tests {
             .to_vec();
         let groups = selectable_client_groups(&run);
         assert_eq!(groups[0], ClientGroup { name: "at n1".into(), clients: vec![0, 2] });
-        let chosen = toggle_clients(&[1], &groups[0].clients);
-        assert_eq!(chosen, [0, 1, 2]);
-        assert_eq!(toggle_clients(&chosen, &groups[0].clients), [1]);
+        let selected_clients = toggle_clients(&[1], &groups[0].clients);
+        assert_eq!(selected_clients, [0, 1, 2]);
+        assert_eq!(toggle_clients(&selected_clients, &groups[0].clients), [1]);
         let lines = client_comparison_rows(&run, &[1], &[]);
         assert_eq!(lines[0].cells[..2], ["3", "8.00"]);
         assert_eq!(lines[0].cells[3..5], ["6", "4.00"]);

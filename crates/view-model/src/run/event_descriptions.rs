@@ -5,9 +5,9 @@ use fwit_analysis::run::view::{
     EventImpact, LeaderElection, LeadershipHistory, RunView, ThroughputRecovery, TimeRangeStats,
     TimelineEventKind,
 };
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
-use crate::number_format::{format_clock_time, format_integer, format_percent};
+use crate::number_format::{format_integer, format_percent, format_stopwatch_time};
 
 /// A write outage is attributed to a fault if it begins at most this long after the fault ends.
 const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
@@ -58,7 +58,7 @@ pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
     (!effects.is_empty()).then(|| {
         format!(
             "After “{}” at {}, {}.{others}",
-            worst.words,
+            worst.description,
             format_elapsed(worst.at_s),
             effects.join(", and ")
         )
@@ -126,12 +126,12 @@ fn describe_leader_sequence(leadership: &LeadershipHistory) -> Option<String> {
     } else if rest.is_empty() {
         format!("{first} led{term}{leaderless_text}.")
     } else {
-        let shown: Vec<&str> = rest.iter().take(8).map(|name| name.as_str()).collect();
+        let listed_names: Vec<&str> = rest.iter().take(8).map(|name| name.as_str()).collect();
         let more = match rest.len().saturating_sub(8) {
             0 => String::new(),
             n => format!(" and so on, {n} more times"),
         };
-        format!("{first} led first, then {}{more}{term}{leaderless_text}.", shown.join(", "))
+        format!("{first} led first, then {}{more}{term}{leaderless_text}.", listed_names.join(", "))
     })
 }
 
@@ -180,7 +180,7 @@ pub fn describe_redirect_cost(run: &RunView) -> Option<String> {
 
 /// A time since the start.
 pub fn format_elapsed(s: f64) -> String {
-    format_clock_time(1_000_000 * (s.max(0.0) as u64))
+    format_stopwatch_time(1_000_000 * (s.max(0.0) as u64))
 }
 
 fn format_duration(s: f64) -> String {
@@ -193,7 +193,7 @@ fn format_approximate_duration(s: f64) -> String {
 }
 
 /// The time of an episode: `0:08 to 0:11`.
-pub fn format_episode_time(e: &EventImpact) -> String {
+pub fn format_event_time_range(e: &EventImpact) -> String {
     if e.until_s - e.at_s < 0.5 {
         format_elapsed(e.at_s)
     } else {
@@ -212,7 +212,11 @@ pub fn format_range_metrics(s: Option<&TimeRangeStats>) -> String {
         1 => ", 1 error".into(),
         n => format!(", {} errors", format_integer(n)),
     };
-    format!("{}/s{}{errors}", format_three_digits(s.rate_per_s), latency.unwrap_or_default())
+    format!(
+        "{}/s{}{errors}",
+        format_three_significant_digits(s.rate_per_s),
+        latency.unwrap_or_default()
+    )
 }
 
 /// How the throughput recovered, for a table.
@@ -290,7 +294,7 @@ mod tests {
         assert_eq!(format_range_metrics(None), "–");
         let mut e = EventImpact { at_s: 8.0, until_s: 11.0, ..EventImpact::default() };
         assert_eq!(
-            (format_episode_time(&e).as_str(), recovery_label(&e).as_str()),
+            (format_event_time_range(&e).as_str(), recovery_label(&e).as_str()),
             ("0:08 to 0:11", "–")
         );
         e.recovery = ThroughputRecovery::After(3.5);

@@ -29,9 +29,9 @@ pub fn source_badges(source: &ImportSource) -> Vec<SourceBadge> {
 }
 
 /// The label of the button that imports a file again with another interpretation, identified by
-/// `name`.
-pub fn reimport_button_label(name: &str) -> Option<&'static str> {
-    Some(match name {
+/// `interpretation`.
+pub fn reimport_button_label(interpretation: &str) -> Option<&'static str> {
+    Some(match interpretation {
         "s" => "Read times as seconds",
         "ms" => "Read times as milliseconds",
         "us" => "Read times as microseconds",
@@ -44,8 +44,8 @@ pub fn reimport_button_label(name: &str) -> Option<&'static str> {
     })
 }
 
-fn detail_level_badge(carries: LatencyDetail) -> SourceBadge {
-    let (text, explanation) = match carries {
+fn detail_level_badge(detail: LatencyDetail) -> SourceBadge {
+    let (text, explanation) = match detail {
         LatencyDetail::Samples => ("every request", "The file lists each request."),
         LatencyDetail::Histogram => ("histogram", "The file has the latencies as a histogram."),
         LatencyDetail::Percentiles => {
@@ -130,14 +130,14 @@ mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
 
-    fn imported_run(carries: LatencyDetail) -> RunView {
+    fn imported_run(detail: LatencyDetail) -> RunView {
         let source = ImportSource {
             tool: "k6".into(),
             version: Some("1.1.0".into()),
             form: "summary".into(),
             file: "a.json".into(),
             unit: "ms".into(),
-            carries,
+            carries: detail,
             corrected: OmissionCorrection::Uncorrected,
             latency: "from the first byte sent to the last byte received".into(),
             warnings: Vec::new(),

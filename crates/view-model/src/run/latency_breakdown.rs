@@ -1,7 +1,7 @@
 //! "Where the time goes": the components of the mean response time, as stacked bars and as text.
 
 use fwit_analysis::run::view::{LatencyBreakdown, RunView, StatsRow};
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 /// The largest component is mentioned only if it is at least this fraction of the response time.
 const MIN_NOTABLE_FRACTION: f64 = 0.05;
@@ -92,7 +92,7 @@ impl LatencyBreakdownBar {
             label: label.into(),
             response_us: view.response_us(),
             segments: parts.collect(),
-            successes: view.answers,
+            successes: view.successes,
             unsplit_count: view.not_split,
         }
     }
@@ -120,7 +120,7 @@ impl LatencyBreakdownBar {
 
 /// Milliseconds with three digits.
 pub fn format_segment_ms(us: f64) -> String {
-    format_three_digits(us / 1e3)
+    format_three_significant_digits(us / 1e3)
 }
 
 /// One segment for each of the bars' colours, in order of time. If both real
@@ -160,7 +160,7 @@ pub fn run_breakdown_bars<'a>(
         run.total
             .parts
             .as_ref()
-            .map(|parts| LatencyBreakdownBar::new(label, parts, run.has_browser()))
+            .map(|parts| LatencyBreakdownBar::new(label, parts, run.is_browser_run()))
     };
     runs.into_iter().filter_map(bar).collect()
 }
@@ -217,7 +217,7 @@ mod tests {
 
     fn sample_breakdown() -> LatencyBreakdown {
         LatencyBreakdown {
-            answers: 100,
+            successes: 100,
             not_split: 0,
             wait_us: 45_000.0,
             redirect_us: 7_000.0,

@@ -11,7 +11,7 @@ use fwit_plan::plan::{
     ArrivalDistribution, LoadModel, Plan, SIM_PRESETS, preset_sim_cluster, stages,
 };
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::warning::WarningKind;
 
 /// Asks whether to send the API key to these origins, where the nodes report a leader. Returns the
@@ -62,7 +62,10 @@ pub fn describe_plan(plan: &Plan) -> String {
                 ArrivalDistribution::Poisson => "Poisson",
                 ArrivalDistribution::Constant => "constant",
             };
-            format!("{} requests/s ({spacing} arrivals)", format_three_digits(rate_per_s))
+            format!(
+                "{} requests/s ({spacing} arrivals)",
+                format_three_significant_digits(rate_per_s)
+            )
         }
     };
     let warmup = if load.warmup == Micros::ZERO {
@@ -221,7 +224,7 @@ pub fn health_label_and_reason(
 }
 
 /// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.
-pub fn run_facts(run: &RunView) -> Vec<String> {
+pub fn run_byline_parts(run: &RunView) -> Vec<String> {
     let mut facts = Vec::new();
     if let Some(source) = &run.file.source {
         let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
@@ -260,7 +263,7 @@ pub fn describe_calibration(c: &BrowserCalibration) -> String {
         "This browser: {}/s at most, {} at a time on one address, against a server that does \
          nothing.{} One request alone takes {} by the page's clock (p99 {}). This is saved with \
          your next runs. Keep the load below half of that rate.",
-        format_three_digits(c.requests_per_s),
+        format_three_significant_digits(c.requests_per_s),
         c.in_flight,
         service.unwrap_or_default(),
         Micros(c.overhead_p50_us),
@@ -330,7 +333,7 @@ pub fn describe_run_totals(view: &RunView) -> String {
     };
     // Files of other tools may lack the duration of a run.
     let rate = if view.file.window.measured_s > 0.0 {
-        let rate = format_three_digits(view.total.rate_per_s);
+        let rate = format_three_significant_digits(view.total.rate_per_s);
         format!(" in {}: {rate} a second", Micros::from_secs(view.file.window.measured_s))
     } else {
         String::new()

@@ -4,7 +4,7 @@
 use fwit_analysis::run::view::{NodeRecord, RunView, StatsRow};
 use fwit_quantities::units::Micros;
 
-use crate::number_format::{format_count, format_percent};
+use crate::number_format::{format_count_with_noun, format_percent};
 use crate::tone::ColorTone;
 use fwit_analysis::run::view::Percentile;
 
@@ -47,8 +47,9 @@ pub fn notable_slowdown_factor(us: u64, all: impl Iterator<Item = u64>) -> Optio
 pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
     // Other tools also log samples without an address, such as scripts. These are not a node.
     let is_node = |node: &&NodeRecord| run.file.source.is_none() || !node.url.is_empty();
-    let comparable =
-        |node| row_for_node(run, node).filter(|row| row.successes() >= SLOW_NODE_MIN_SUCCESSES);
+    let comparable = |node| {
+        stats_row_for_node(run, node).filter(|row| row.successes() >= SLOW_NODE_MIN_SUCCESSES)
+    };
     let rows = || run.file.nodes.iter().filter(is_node).filter_map(comparable);
     let row = Some(node).filter(is_node).and_then(comparable)?;
     let rtts = run.file.nodes.iter().filter_map(|node| node.rtt_us);
@@ -73,7 +74,7 @@ pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
     Some(format!("{} {problem}{slowest_note}.", node.name))
 }
 
-fn row_for_node<'a>(run: &'a RunView, node: &NodeRecord) -> Option<&'a StatsRow> {
+fn stats_row_for_node<'a>(run: &'a RunView, node: &NodeRecord) -> Option<&'a StatsRow> {
     run.by_node.iter().find(|row| row.node.as_ref() == Some(&node.name))
 }
 
@@ -82,7 +83,7 @@ pub fn is_unresponsive(run: &RunView, node: &NodeRecord) -> bool {
     node.status_requests > 0
         && node.rtt_us.is_none()
         && run.file.nodes.iter().any(|other| other.rtt_us.is_some())
-        && row_for_node(run, node).is_none_or(|row| row.successes() == 0)
+        && stats_row_for_node(run, node).is_none_or(|row| row.successes() == 0)
 }
 
 /// `n1`, `n1 and n2`, `n1, n2 and 3 more`.
@@ -102,7 +103,7 @@ pub fn format_node_names(nodes: &[&NodeRecord]) -> String {
 /// responded yet is not reported as failing.
 pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>, usize) {
     let line = |node: &NodeRecord| {
-        let row = row_for_node(run, node).cloned().unwrap_or_default();
+        let row = stats_row_for_node(run, node).cloned().unwrap_or_default();
         let is_slow = node.leads != Some(true) && describe_slow_node(run, node).is_some();
         let (tone, state) = match node.rtt_us {
             Some(us) => (
@@ -118,11 +119,12 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
         let mut requests = if row.issued == 0 {
             "no requests".into()
         } else {
-            format_count(row.issued, "request")
+            format_count_with_noun(row.issued, "request")
         };
         if row.issued == 0 && tone == ColorTone::Plain && run.total.issued > 0 && run.is_sticky() {
-            let has_all =
-                |node| row_for_node(run, node).is_some_and(|row| row.issued == run.total.issued);
+            let has_all = |node| {
+                stats_row_for_node(run, node).is_some_and(|row| row.issued == run.total.issued)
+            };
             if run.file.nodes.iter().any(|other| other.leads == Some(true) && has_all(other)) {
                 requests += ": all clients use the leader";
             }
@@ -164,8 +166,8 @@ mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
 
-    fn node_with_rtt(name: String, away_us: Option<u64>) -> NodeRecord {
-        NodeRecord { name, rtt_us: away_us, status_requests: 1, ..NodeRecord::default() }
+    fn node_with_rtt(name: String, rtt_us: Option<u64>) -> NodeRecord {
+        NodeRecord { name, rtt_us, status_requests: 1, ..NodeRecord::default() }
     }
 
     #[test]
@@ -173,25 +175,23 @@ mod tests {
         let mut run = sample_run_view("a", 1.0);
         run.file.nodes = (0..20).map(|i| node_with_rtt(format!("n{i}"), Some(1_000))).collect();
         run.file.nodes[19].rtt_us = None;
-        let (shown, more) = node_status_rows(&run, false);
-        assert_eq!((shown.len(), more), (8, 12));
+        let (rows, more) = node_status_rows(&run, false);
+        assert_eq!((rows.len(), more), (8, 12));
         assert!(
             node_status_rows(&run, true).0.iter().all(|line| line.tone != ColorTone::Bad),
             "it may still answer"
         );
         assert!(
-            shown[0].tone == ColorTone::Bad
-                && shown[0].name == "n19"
-                && shown[0].state == "no answer"
+            rows[0].tone == ColorTone::Bad && rows[0].name == "n19" && rows[0].state == "no answer"
         );
-        assert_eq!(shown[1].state, "1.00 ms away");
+        assert_eq!(rows[1].state, "1.00 ms away");
     }
 
     #[test]
     fn older_files_show_no_rtt() {
         let mut run = sample_run_view("a", 1.0);
         run.file.nodes = vec![node_with_rtt("n1".into(), None), node_with_rtt("n2".into(), None)];
-        let (shown, _) = node_status_rows(&run, false);
-        assert!(shown.iter().all(|line| line.state.is_empty() && line.tone == ColorTone::Plain));
+        let (rows, _) = node_status_rows(&run, false);
+        assert!(rows.iter().all(|line| line.state.is_empty() && line.tone == ColorTone::Plain));
     }
 }

@@ -2,7 +2,7 @@
 //! selection.
 
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{ErrorGroup, RunView, SecondView};
+use fwit_analysis::run::view::{ErrorGroup, PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
@@ -11,7 +11,9 @@ use fwit_chart::number::AxisQuantity;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
-use crate::charts::time_series::{TimelineMarks, complete_seconds, new_time_series_chart};
+use crate::charts::time_series::{
+    TimelineMarks, new_time_series_chart, without_partial_last_second,
+};
 use crate::charts::{OptionalChart, some_chart};
 use crate::number_format::format_integer;
 
@@ -20,7 +22,7 @@ const MAX_NAMES_PER_CELL: usize = 3;
 
 /// Failures per second, with one line and colour per kind. Without failures, a line at zero.
 pub fn errors_by_kind_chart(
-    seconds: &[SecondView],
+    seconds: &[PerSecondView],
     marks: TimelineMarks,
 ) -> Result<OptionalChart, ChartError> {
     if seconds.is_empty() {
@@ -28,7 +30,7 @@ pub fn errors_by_kind_chart(
     }
     let axis = ChartAxis::linear("failed", AxisQuantity::PerSecond);
     let mut chart = new_time_series_chart("Errors by kind", axis, seconds, marks)?;
-    let count_of = |s: &SecondView, kind: RequestOutcome| {
+    let count_of = |s: &PerSecondView, kind: RequestOutcome| {
         let matching = s.kinds.iter().find(|(k, _)| *k == kind);
         matching.map_or(0.0, |(_, n)| f64::from(*n))
     };
@@ -47,7 +49,7 @@ pub fn errors_by_kind_chart(
     }
     if known.is_empty() {
         let all = seconds.iter().map(|s| Some(f64::from(s.errors)));
-        chart = chart.with_values("all kinds", all)?;
+        chart = chart.with_series_from_values("all kinds", all)?;
     }
     Ok(some_chart(chart))
 }
@@ -55,27 +57,30 @@ pub fn errors_by_kind_chart(
 /// [`errors_by_kind_chart`] for a run, restricted to `ops` unless it is empty.
 pub fn run_errors_chart(run: &RunView, ops: &[String]) -> Result<OptionalChart, ChartError> {
     if ops.is_empty() {
-        return errors_by_kind_chart(complete_seconds(run), TimelineMarks::from_run(run));
+        return errors_by_kind_chart(
+            without_partial_last_second(run),
+            TimelineMarks::from_run(run),
+        );
     }
     if run.op_seconds.is_empty() {
         return Ok(None);
     }
     let series: Vec<_> = run.op_seconds.iter().filter(|s| ops.contains(&s.op)).collect();
-    let selected_second = |(i, second): (usize, &SecondView)| {
+    let selected_second = |(i, second): (usize, &PerSecondView)| {
         let op_seconds = || series.iter().filter_map(|s| s.seconds.get(i));
         let kinds = RequestOutcome::ALL.into_iter().map(|kind| {
             let all = op_seconds().flat_map(|s| &s.kinds).filter(|(k, _)| *k == kind);
             (kind, all.map(|(_, n)| *n).sum::<u32>())
         });
-        SecondView {
+        PerSecondView {
             t_s: second.t_s,
             errors: op_seconds().map(|s| s.errors).sum(),
             kinds: kinds.filter(|(_, n)| *n > 0).collect(),
-            ..SecondView::default()
+            ..PerSecondView::default()
         }
     };
-    let seconds: Vec<SecondView> =
-        complete_seconds(run).iter().enumerate().map(selected_second).collect();
+    let seconds: Vec<PerSecondView> =
+        without_partial_last_second(run).iter().enumerate().map(selected_second).collect();
     errors_by_kind_chart(&seconds, TimelineMarks::from_run(run))
 }
 
@@ -147,10 +152,10 @@ pub(crate) fn format_counts_by_name<'a>(list: impl Iterator<Item = (&'a str, u64
     }
     sums.sort_by_key(|(_, n)| std::cmp::Reverse(*n));
     let text = |(name, n): &(&str, u64)| format!("{name} {}", format_integer(*n));
-    let shown: Vec<String> = sums.iter().take(MAX_NAMES_PER_CELL).map(text).collect();
+    let listed: Vec<String> = sums.iter().take(MAX_NAMES_PER_CELL).map(text).collect();
     let more = sums.len().saturating_sub(MAX_NAMES_PER_CELL);
     let rest = if more > 0 { format!(" and {more} more") } else { String::new() };
-    format!("{}{rest}", shown.join(", "))
+    format!("{}{rest}", listed.join(", "))
 }
 
 #[cfg(test)]
@@ -217,11 +222,11 @@ mod tests {
     #[test]
     fn each_error_kind_has_own_series_and_colour() {
         let mut run = sample_run_view("a", 1.0);
-        let second = |t_s, kinds: &[(RequestOutcome, u32)]| SecondView {
+        let second = |t_s, kinds: &[(RequestOutcome, u32)]| PerSecondView {
             t_s,
             errors: kinds.iter().map(|k| k.1).sum(),
             kinds: kinds.to_vec(),
-            ..SecondView::default()
+            ..PerSecondView::default()
         };
         let (network, timeout) = ((RequestOutcome::Network, 2), (RequestOutcome::Timeout, 1));
         run.seconds = vec![second(0, &[]), second(1, &[network, timeout]), second(2, &[])];

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{Measure, RunView, StatsRow};
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 use crate::number_format;
 use fwit_analysis::run::view::Percentile;
@@ -106,10 +106,10 @@ fn selection_table_row(name: String, row: &StatsRow, measure: Measure) -> Select
     let summary = row.latency(measure);
     let percentile = |p| number_format::percentile_cell(summary, p).text;
     let ms = |known: bool, us: f64| if known { number_format::format_ms(us) } else { "–".into() };
-    let max = ms(summary.sample_count() > 0, summary.max_us as f64);
+    let max = ms(summary.count_including_censored() > 0, summary.max_us as f64);
     let cells = [
         number_format::format_integer(row.successes()),
-        format_three_digits(row.rate_per_s),
+        format_three_significant_digits(row.rate_per_s),
         number_format::format_integer(row.errors()),
         // If seconds are selected, nodes have only a mean.
         ms(summary.mean_us > 0.0, summary.mean_us),

@@ -74,7 +74,7 @@ pub fn server_metric_chart(
     let scale = if metric == ServerMetric::Memory { 1e-6 } else { 1.0 };
     for node in &vitals.nodes {
         let values = metric.node_values(node).iter().map(|v| v.map(|v| v * scale));
-        chart = chart.with_values(&node.node, values)?;
+        chart = chart.with_series_from_values(&node.node, values)?;
     }
     Ok(some_chart(chart))
 }

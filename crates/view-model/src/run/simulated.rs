@@ -8,7 +8,7 @@
 use fwit_analysis::experiment::Experiment;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::{LoadModel, Plan};
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use super::messages::format_planned_duration;
 use crate::number_format::format_percent;
@@ -47,7 +47,7 @@ fn format_whole_seconds(t: Micros) -> String {
 
 /// The wall-clock duration of a simulated plan. `None` for other plans, which take their planned
 /// duration.
-pub fn describe_simulation_duration(plan: &Plan) -> Option<String> {
+pub fn describe_simulation_wall_time(plan: &Plan) -> Option<String> {
     plan.cluster.sim.as_ref()?;
     let simulated = plan.load.total_duration();
     Some(format!(
@@ -103,10 +103,10 @@ fn concurrency_fact(run: &RunView) -> Option<(String, String)> {
         format!(
             " of {} clients; {} waited for a connection",
             c.clients,
-            format_three_digits(c.waiting)
+            format_three_significant_digits(c.waiting)
         )
     });
-    let text = format_three_digits(c.effective)
+    let text = format_three_significant_digits(c.effective)
         + &waiting.unwrap_or_default()
         + &littles_law.unwrap_or_default();
     (c.effective > 0.0).then(|| ("requests in flight, mean".to_string(), text))
@@ -142,29 +142,29 @@ mod tests {
     use fwit_analysis::experiment::stickiness_experiment;
     use fwit_plan::plan::{ArrivalDistribution, preset_plan};
 
-    fn experiment_for_preset(plan: &str) -> Experiment {
-        Experiment::from_file(&stickiness_experiment(&preset_plan(plan).unwrap())).unwrap()
+    fn experiment_for_preset(preset_name: &str) -> Experiment {
+        Experiment::from_file(&stickiness_experiment(&preset_plan(preset_name).unwrap())).unwrap()
     }
 
     #[test]
     fn describes_wall_time_and_simulated_time() {
         let mut plan = preset_plan("three regions").unwrap();
         assert_eq!(
-            describe_simulation_duration(&plan).unwrap(),
+            describe_simulation_wall_time(&plan).unwrap(),
             "about 2 s (10 min 10 s simulated)"
         );
         plan.load.clients = 10_000;
         assert_eq!(
-            describe_simulation_duration(&plan).unwrap(),
+            describe_simulation_wall_time(&plan).unwrap(),
             "about 3 min (10 min 10 s simulated)"
         );
         plan.load.model =
             LoadModel::Open { rate_per_s: 100.0, arrivals: ArrivalDistribution::Poisson };
         assert_eq!(
-            describe_simulation_duration(&plan).unwrap(),
+            describe_simulation_wall_time(&plan).unwrap(),
             "about 1 s (10 min 10 s simulated)"
         );
-        assert_eq!(describe_simulation_duration(&preset_plan("quick").unwrap()), None);
+        assert_eq!(describe_simulation_wall_time(&preset_plan("quick").unwrap()), None);
         assert_eq!(
             describe_experiment_duration(&experiment_for_preset("three regions")),
             "about 1 s (3 min simulated)"

@@ -8,7 +8,7 @@ use fwit_quantities::units::Micros;
 
 use super::event_descriptions;
 use super::event_descriptions::format_elapsed;
-use crate::number_format::format_clock_time;
+use crate::number_format::format_stopwatch_time;
 
 /// Each column's heading, and whether it is numeric.
 pub const SLOWEST_REQUEST_COLUMNS: [(&str, bool); 7] = [
@@ -36,7 +36,7 @@ pub fn slowest_requests<'a>(
 
 /// The cells of a request.
 pub fn slow_request_cells(slow: &SlowRequest) -> [String; 7] {
-    let node = match (slow.node.as_str(), slow.answered.as_str()) {
+    let node = match (slow.node.as_str(), slow.responding_node.as_str()) {
         (requested, "") => requested.to_string(),
         (requested, responder) => format!("{requested}, then {responder}"),
     };
@@ -54,19 +54,20 @@ pub fn slow_request_cells(slow: &SlowRequest) -> [String; 7] {
 }
 
 /// The trace ID in a request's ID: the whole of it, or a part of a `traceparent`.
-pub fn extract_trace_id(id: &str) -> Option<&str> {
-    let trace = id.split('-').find(|part| part.len() == 32)?;
+pub fn extract_trace_id(request_id: &str) -> Option<&str> {
+    let trace = request_id.split('-').find(|part| part.len() == 32)?;
     trace.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(trace)
 }
 
 /// The address of a trace. `None` unless the viewer's address is http or https and contains
 /// `{trace_id}`.
-pub fn trace_viewer_url(viewer: &str, id: &str) -> Option<String> {
-    let viewer = viewer.trim();
-    let is_web = ["http://", "https://"].iter().any(|scheme| viewer.starts_with(scheme));
+pub fn trace_viewer_url(url_template: &str, request_id: &str) -> Option<String> {
+    let url_template = url_template.trim();
+    let is_web = ["http://", "https://"].iter().any(|scheme| url_template.starts_with(scheme));
     // Hexadecimal digits need no encoding in an address.
-    (is_web && viewer.contains("{trace_id}"))
-        .then(|| extract_trace_id(id).map(|trace| viewer.replace("{trace_id}", trace)))?
+    (is_web && url_template.contains("{trace_id}")).then(|| {
+        extract_trace_id(request_id).map(|trace| url_template.replace("{trace_id}", trace))
+    })?
 }
 
 /// The part that took most of the time, or how the request failed.
@@ -101,7 +102,7 @@ pub fn describe_slowest_in_second(run: &RunView, second: u32) -> Option<String> 
     let destination = if node.is_empty() { String::new() } else { format!(" to {node}") };
     Some(format!(
         "Slowest request at {}: “{op}”{destination}, {}.{then}",
-        format_clock_time(1_000_000 * u64::from(second)),
+        format_stopwatch_time(1_000_000 * u64::from(second)),
         Micros(u64::from(*us))
     ))
 }
@@ -110,7 +111,7 @@ pub fn describe_slowest_in_second(run: &RunView, second: u32) -> Option<String> 
 mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{SecondView, TimelineEvent, TimelineEventKind};
+    use fwit_analysis::run::view::{PerSecondView, TimelineEvent, TimelineEventKind};
 
     fn sample_slow_request(op: &str, took_us: u64) -> SlowRequest {
         SlowRequest {
@@ -119,7 +120,7 @@ mod tests {
             took_us,
             client: Some(3),
             node: "n2".into(),
-            answered: "n1".into(),
+            responding_node: "n1".into(),
             key: "k".into(),
             outcome: RequestOutcome::Ok,
             id: "req-7".into(),
@@ -174,12 +175,12 @@ mod tests {
     fn second_description_lists_its_events() {
         let mut run = sample_run_view("a", 1.0);
         let slowest = Some(("set".into(), "n1".into(), 900_000));
-        run.seconds = vec![SecondView { t_s: 12, slowest, ..SecondView::default() }];
-        let event = |at_s, words: &str| TimelineEvent {
+        run.seconds = vec![PerSecondView { t_s: 12, slowest, ..PerSecondView::default() }];
+        let event = |at_s, description: &str| TimelineEvent {
             at_s,
             until_s: at_s + 1.0,
             kind: TimelineEventKind::Fault,
-            description: words.into(),
+            description: description.into(),
         };
         run.file.timeline = vec![event(12.5, "pause n1"), event(20.0, "pause n2")];
         assert_eq!(

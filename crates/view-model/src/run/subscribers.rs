@@ -96,23 +96,23 @@ mod tests {
     use super::*;
     use fwit_analysis::run::view::SubscriberStats;
 
-    fn subscribers_file(list: Vec<SubscriberStats>, published: u64) -> SubscriberResults {
+    fn sample_subscriber_results(list: Vec<SubscriberStats>, published: u64) -> SubscriberResults {
         SubscriberResults { list, published, ..SubscriberResults::default() }
     }
 
     #[test]
     fn reports_zero_loss_only_when_verified() {
         let good = SubscriberStats { received: 900, ..SubscriberStats::default() };
-        let v = subscribers_file(vec![good.clone(), good.clone()], 900);
+        let v = sample_subscriber_results(vec![good.clone(), good.clone()], 900);
         assert_eq!(
             describe_event_delivery(&v),
             ["No event was lost: of 900 acknowledged events, all that were published while each \
               of the 2 subscribers listened were delivered (1800 deliveries)."]
         );
-        let nothing = subscribers_file(vec![SubscriberStats::default()], 900);
+        let nothing = sample_subscriber_results(vec![SubscriberStats::default()], 900);
         assert!(describe_event_delivery(&nothing)[0].ends_with("so loss can't be checked."));
         assert!(
-            describe_event_delivery(&subscribers_file(vec![good], 0))[0]
+            describe_event_delivery(&sample_subscriber_results(vec![good], 0))[0]
                 .starts_with("No event was acknowledged")
         );
     }
@@ -127,7 +127,7 @@ mod tests {
             down_s: 2.0,
             ..SubscriberStats::default()
         };
-        let v = subscribers_file(vec![s], 100);
+        let v = sample_subscriber_results(vec![s], 100);
         assert_eq!(
             describe_event_delivery(&v),
             [

@@ -3,10 +3,12 @@
 use crate::number_format::{self, FormattedValue};
 pub use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::columns::ValueUnit;
-use fwit_analysis::run::compare::{ComparedMetric, PlanDifference, RunComparison, SimulationMix};
+use fwit_analysis::run::compare::{
+    MetricAcrossRuns, PlanDifference, RealOrSimulated, RunComparison,
+};
 use fwit_analysis::run::view::{Measure, NodeRecord, PercentileVisibility, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) -> FormattedValue {
     let summary = row.latency(measure);
@@ -18,7 +20,9 @@ pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) 
         StatColumn::Rate if row.rate_per_s == 0.0 && row.completed > 0 => {
             FormattedValue::without_caveat("–".into())
         }
-        StatColumn::Rate => FormattedValue::without_caveat(format_three_digits(row.rate_per_s)),
+        StatColumn::Rate => {
+            FormattedValue::without_caveat(format_three_significant_digits(row.rate_per_s))
+        }
         StatColumn::Mean => {
             FormattedValue::without_caveat(number_format::format_mean_and_max(summary).0)
         }
@@ -37,24 +41,24 @@ pub fn latency_table_cell(column: StatColumn, row: &StatsRow, measure: Measure) 
     }
 }
 
-/// A metric's value in the `i`-th compared run, with its unit. It is prefixed with “≈” if there are
-/// too few samples.
-pub fn format_compared_metric(metric: &ComparedMetric, i: usize) -> String {
-    let Some(v) = metric.values.get(i).copied().flatten() else { return "–".into() };
+/// A metric's value in the `run_index`-th compared run, with its unit. It is prefixed with “≈” if
+/// there are too few samples.
+pub fn format_compared_metric(metric: &MetricAcrossRuns, run_index: usize) -> String {
+    let Some(v) = metric.values.get(run_index).copied().flatten() else { return "–".into() };
     let text = match metric.unit {
-        ValueUnit::PerSecond => format!("{}/s", format_three_digits(v)),
-        ValueUnit::Micros if metric.is_lower_bound.get(i) == Some(&true) => {
+        ValueUnit::PerSecond => format!("{}/s", format_three_significant_digits(v)),
+        ValueUnit::Micros if metric.is_lower_bound.get(run_index) == Some(&true) => {
             format!("> {} ms", number_format::format_ms(v))
         }
         ValueUnit::Micros => format!("{} ms", number_format::format_ms(v)),
         ValueUnit::Share => number_format::format_percent(v),
-        ValueUnit::Count => format_three_digits(v),
+        ValueUnit::Count => format_three_significant_digits(v),
     };
-    if metric.reliable.get(i) == Some(&false) { format!("≈{text}") } else { text }
+    if metric.reliable.get(run_index) == Some(&false) { format!("≈{text}") } else { text }
 }
 
 /// The nodes that received requests, and a sentence about the others.
-pub fn partition_requested_nodes(nodes: &[StatsRow]) -> (Vec<StatsRow>, Option<String>) {
+pub fn used_nodes_and_unused_note(nodes: &[StatsRow]) -> (Vec<StatsRow>, Option<String>) {
     let was_requested = |row: &&StatsRow| row.issued + row.completed > 0;
     let (requested, others): (Vec<&StatsRow>, Vec<&StatsRow>) =
         nodes.iter().partition(was_requested);
@@ -117,10 +121,10 @@ pub fn format_error_outcomes(row: &StatsRow) -> String {
 /// The differences between plans: first those that are collapsed, then those that are shown. If
 /// simulated runs are compared with real ones, the parameters of the simulation are collapsed,
 /// because real runs have none.
-pub fn partition_plan_differences(
+pub fn collapsed_and_visible_differences(
     c: &RunComparison,
 ) -> (Vec<&PlanDifference>, Vec<&PlanDifference>) {
-    let both = c.simulation_mix() == SimulationMix::Both;
+    let both = c.real_or_simulated() == RealOrSimulated::Both;
     c.plan_differences.iter().partition(|d| both && d.field.starts_with("cluster.sim."))
 }
 
@@ -164,11 +168,11 @@ mod tests {
         let (real, sim, other) =
             (sample_run_view("a", 1.0), simulated("three regions"), simulated("busy leader"));
         let both = build_run_comparison(&[&real, &sim], &[], Measure::Cluster);
-        let (hidden, shown) = partition_plan_differences(&both);
-        assert!(hidden.len() > 50 && shown.iter().any(|d| d.field == "cluster.dialect"));
-        assert!(shown.iter().all(|d| !d.field.starts_with("cluster.sim.")), "{shown:?}");
+        let (hidden, visible) = collapsed_and_visible_differences(&both);
+        assert!(hidden.len() > 50 && visible.iter().any(|d| d.field == "cluster.dialect"));
+        assert!(visible.iter().all(|d| !d.field.starts_with("cluster.sim.")), "{visible:?}");
         assert_eq!(
-            partition_plan_differences(&build_run_comparison(
+            collapsed_and_visible_differences(&build_run_comparison(
                 &[&sim, &other],
                 &[],
                 Measure::Cluster

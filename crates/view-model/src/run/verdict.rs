@@ -107,7 +107,7 @@ fn describe_latency_shift(run: &RunView) -> Option<String> {
             let (before, after) = (Micros(before.into()), Micros(after.into()));
             format!(
                 "Requests took {before} before “{}”, and {after} after it (medians).",
-                episode.words
+                episode.description
             )
         })
     })
@@ -142,7 +142,7 @@ pub fn comparison_headline(runs: &[&RunView], labels: &[String]) -> Option<Strin
     let ([first, second], [_, label]) = (runs, labels) else {
         return describe_fastest_and_slowest(runs, labels);
     };
-    let sentence = |(run, label): (&&RunView, &String)| {
+    let describe_run = |(run, label): (&&RunView, &String)| {
         let part = |(kind, name): (OperationKind, &str)| {
             let (a, b) = (median_us_for_kind(first, kind)?, median_us_for_kind(run, kind)?);
             Some(if (b as f64 / a as f64 - 1.0).abs() < SAME_MEDIAN_TOLERANCE {
@@ -161,7 +161,7 @@ pub fn comparison_headline(runs: &[&RunView], labels: &[String]) -> Option<Strin
         let parts: Vec<String> = fail.into_iter().chain(medians).collect();
         (!parts.is_empty()).then(|| format!("With “{label}”, {}.", parts.join(", ")))
     };
-    sentence((second, label)).or_else(|| describe_fastest_and_slowest(runs, labels))
+    describe_run((second, label)).or_else(|| describe_fastest_and_slowest(runs, labels))
 }
 
 /// Names the runs whose timing may be inaccurate or whose load generator was overloaded.
@@ -184,7 +184,8 @@ pub fn inaccurate_timing_message(runs: &[&RunView], labels: &[String]) -> Option
 }
 
 fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
-    let known = percentile_visibility(0.5, summary.sample_count()) != PercentileVisibility::Hidden
+    let known = percentile_visibility(0.5, summary.count_including_censored())
+        != PercentileVisibility::Hidden
         && summary.has_percentile(Percentile::P50);
     (known && !summary.is_percentile_lower_bound(Percentile::P50))
         .then(|| summary.at_us[Percentile::P50])
@@ -198,14 +199,14 @@ fn describe_failing_nodes(run: &RunView) -> Option<String> {
         return Some(format!("{} did not answer.", format_node_names(&silent)));
     }
     let errors = run.total.errors();
-    let most = run.by_node.iter().max_by_key(|row| row.errors())?;
-    let name = most.node.as_ref()?;
-    let has_most_errors = 2 * most.errors() > errors && errors > 0 && run.by_node.len() > 1;
-    (has_most_errors && errors > 2 && most.error_share() > 0.05).then(|| {
+    let worst_node = run.by_node.iter().max_by_key(|row| row.errors())?;
+    let name = worst_node.node.as_ref()?;
+    let has_most_errors = 2 * worst_node.errors() > errors && errors > 0 && run.by_node.len() > 1;
+    (has_most_errors && errors > 2 && worst_node.error_share() > 0.05).then(|| {
         format!(
             "Most errors are at {name}: {} of its {} requests failed.",
-            format_integer(most.errors()),
-            format_integer(most.issued)
+            format_integer(worst_node.errors()),
+            format_integer(worst_node.issued)
         )
     })
 }
@@ -275,7 +276,7 @@ fn describe_distant_leader(
     run: &RunView,
     leader: &NodeRecord,
     leader_rtt_us: u64,
-    slowest: u64,
+    slowest_median_us: u64,
 ) -> (String, bool) {
     let near: Vec<&NodeRecord> = run
         .file
@@ -300,7 +301,7 @@ fn describe_distant_leader(
             .and_then(|(_, summary)| reliable_median_us(summary))
             .is_none_or(|us| us as f64 > RTT_ROUNDING_FACTOR * leader_rtt_us as f64)
     };
-    let text = if leader_rtt_us < slowest {
+    let text = if leader_rtt_us < slowest_median_us {
         let scope = match (longer(OperationKind::Read), longer(OperationKind::Write)) {
             (true, false) => "Of a read, ",
             (false, true) => "Of a write, ",
@@ -320,10 +321,10 @@ mod tests {
     use fwit_analysis::run::view::StatsRow;
     use fwit_quantities::sample::RequestOutcome;
 
-    fn node_with_rtt(name: &str, away_us: Option<u64>, leads: bool) -> NodeRecord {
+    fn node_with_rtt(name: &str, rtt_us: Option<u64>, leads: bool) -> NodeRecord {
         NodeRecord {
             name: name.into(),
-            rtt_us: away_us,
+            rtt_us,
             leads: Some(leads),
             status_requests: 3,
             ..NodeRecord::default()
@@ -368,10 +369,10 @@ mod tests {
             comparison_headline(&[&good, &good], &labels),
             Some(format!("With “B”, {both}"))
         );
-        let sentence = &comparison_headline(&[&good, &bad], &labels).unwrap();
+        let headline = &comparison_headline(&[&good, &bad], &labels).unwrap();
         assert!(
-            sentence.contains("of the requests fail instead of 0") && sentence.ends_with(both),
-            "{sentence}"
+            headline.contains("of the requests fail instead of 0") && headline.ends_with(both),
+            "{headline}"
         );
     }
 
@@ -424,12 +425,16 @@ mod tests {
     #[test]
     fn reports_medians_before_and_after_fault_separately() {
         use fwit_analysis::run::view::{EventImpact, TimeRangeStats};
-        let stretch =
+        let range_stats =
             |p50| Some(TimeRangeStats { cluster_us: Some([p50; 2]), ..TimeRangeStats::default() });
-        let (before, after) = (stretch(406_000), stretch(24_000));
+        let (before, after) = (range_stats(406_000), range_stats(24_000));
         let mut run = run_with_distant_leader();
-        run.event_impacts =
-            vec![EventImpact { words: "pause n1".into(), before, after, ..EventImpact::default() }];
+        run.event_impacts = vec![EventImpact {
+            description: "pause n1".into(),
+            before,
+            after,
+            ..EventImpact::default()
+        }];
         let headline =
             "Requests took 406 ms before “pause n1”, and 24.0 ms after it (medians).".into();
         assert_eq!(run_verdict(&run), RunVerdict { headline, ..RunVerdict::default() });
@@ -445,7 +450,7 @@ mod tests {
             let (label, until_s) = (label.to_string(), at_s);
             let kind = Some(kind);
             run.event_impacts.push(EventImpact {
-                words: label,
+                description: label,
                 kind,
                 at_s,
                 until_s,

@@ -77,7 +77,7 @@ fn describe_key_read_back(v: &VerificationResult) -> (VerificationSeverity, Stri
             .map(|(n, problem)| format!("{} {problem}", format_integer(*n)))
             .collect();
         if wrong.is_empty() && v.not_compared > 0 {
-            message.push_str(&format!(": {}.", v.existence_only_message()));
+            message.push_str(&format!(": {}.", v.existence_only_check_message()));
         } else if wrong.is_empty() {
             message.push_str(if checked == 1 {
                 ": it is as the acknowledged writes leave it."
@@ -154,7 +154,7 @@ fn describe_checked_reads(v: &VerificationResult) -> Option<(VerificationSeverit
         v.reads.iter().map(count_of).sum::<u64>()
     };
     let (checked, stale, foreign) = (sum(|r| r.checked), v.stale_read_count(), sum(|r| r.foreign));
-    if checked + sum(|r| r.unjudged) == 0 {
+    if checked + sum(|r| r.unchecked) == 0 {
         return None;
     }
     let max_staleness_us = v.reads.iter().map(|r| r.stale_max_us).max().unwrap_or_default();
@@ -188,7 +188,7 @@ fn describe_checked_reads(v: &VerificationResult) -> Option<(VerificationSeverit
         let found = format_count_with_noun(refused, "read");
         message.push_str(&format!(" {found} found a value whose write was refused."));
     }
-    let unchecked = sum(|r| r.unjudged);
+    let unchecked = sum(|r| r.unchecked);
     if unchecked > 0 {
         let found = format!(
             " {} found a value too old to be remembered.",
@@ -214,7 +214,7 @@ fn describe_unchecked(reasons: &[UncheckedCount], total: u64) -> String {
         return String::new();
     }
     let reasons: Vec<String> =
-        reasons.iter().map(|u| format!("{}: {}", u.why, format_integer(u.count))).collect();
+        reasons.iter().map(|u| format!("{}: {}", u.description, format_integer(u.count))).collect();
     let details =
         if reasons.is_empty() { String::new() } else { format!(" ({})", reasons.join("; ")) };
     format!(" {} could not be checked{details}.", format_integer(total))
@@ -278,7 +278,7 @@ mod tests {
             outdated: 1,
             unchecked: 3,
             reasons: vec![UncheckedCount {
-                why: "no answer from the leader".into(),
+                description: "no answer from the leader".into(),
                 count: 3,
                 reason: Default::default(),
             }],

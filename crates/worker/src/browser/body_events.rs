@@ -11,8 +11,8 @@ use std::task::{Poll, Waker};
 use wasm_bindgen::prelude::*;
 use web_sys::{Headers, Performance};
 
-use fwit_engine::environment::{EventStream, StreamItem, TransportError};
-use fwit_plan::protocol::stream_splitter::{SplitterOutput, StreamSplitter};
+use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
+use fwit_plan::protocol::stream_splitter::{MessageOrPosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
@@ -42,7 +42,7 @@ extern "C" {
 /// Events that have arrived and were not read yet.
 #[derive(Default)]
 struct StreamInbox {
-    items: VecDeque<Result<StreamItem, TransportError>>,
+    items: VecDeque<Result<EventStreamItem, TransportError>>,
     waker: Option<Waker>,
 }
 
@@ -81,13 +81,13 @@ impl HttpBodyEventStream {
             let now = Micros::from_millis(performance.now());
             let mut inbox = shared_inbox.borrow_mut();
             match kind {
-                EVENT_OPENED => inbox.items.push_back(Ok(StreamItem::Open)),
+                EVENT_OPENED => inbox.items.push_back(Ok(EventStreamItem::Open)),
                 EVENT_CHUNK => {
                     let clean = splitter.push_chunk(&text).into_iter().map(|part| match part {
-                        SplitterOutput::Message(text) => {
-                            Ok(StreamItem::Message(redactor.redact_owned(text), now))
+                        MessageOrPosition::Message(text) => {
+                            Ok(EventStreamItem::Message(redactor.redact_owned(text), now))
                         }
-                        SplitterOutput::Position(text) => Ok(StreamItem::Position(text)),
+                        MessageOrPosition::Position(text) => Ok(EventStreamItem::Position(text)),
                     });
                     let capacity = MAX_QUEUED_ITEMS.saturating_sub(inbox.items.len());
                     let before = inbox.items.len();
@@ -101,10 +101,10 @@ impl HttpBodyEventStream {
                 EVENT_COMPLETE if poll => match splitter.finish_response() {
                     Ok(message) => {
                         let message = message.map(|text| redactor.redact_owned(text));
-                        inbox.items.extend(message.map(|m| Ok(StreamItem::Message(m, now))));
+                        inbox.items.extend(message.map(|m| Ok(EventStreamItem::Message(m, now))));
                         let position = Some(text).filter(|text| !text.is_empty());
-                        inbox.items.extend(position.map(|at| Ok(StreamItem::Position(at))));
-                        inbox.items.push_back(Ok(StreamItem::PollCompleted));
+                        inbox.items.extend(position.map(|at| Ok(EventStreamItem::Position(at))));
+                        inbox.items.push_back(Ok(EventStreamItem::PollCompleted));
                     }
                     Err(reason) => inbox.items.push_back(Err(TransportError(reason))),
                 },
@@ -138,7 +138,7 @@ impl Drop for HttpBodyEventStream {
 }
 
 impl EventStream for HttpBodyEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         let inbox = &self.inbox;
         poll_fn(|cx| {
             let mut inbox = inbox.borrow_mut();

@@ -11,7 +11,7 @@ use gloo_timers::future::TimeoutFuture;
 use web_sys::Performance;
 
 use super::body_events::HttpBodyEventStream;
-use fwit_engine::environment::{EventStream, StreamItem, TransportError};
+use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
 use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
@@ -26,7 +26,7 @@ pub enum BrowserEventStream {
 }
 
 impl EventStream for BrowserEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         match self {
             BrowserEventStream::Socket(events) => events.next().await,
             BrowserEventStream::Body(events) => events.next().await,
@@ -53,7 +53,7 @@ impl WebSocketEventStream {
     /// the error.
     pub fn open(
         url: &str,
-        send: &str,
+        subscribe_message: &str,
         performance: Performance,
         redactor: ApiKeyRedactor,
     ) -> WebSocketEventStream {
@@ -63,7 +63,7 @@ impl WebSocketEventStream {
         WebSocketEventStream {
             socket,
             opened: false,
-            subscribe_message: send.to_string(),
+            subscribe_message: subscribe_message.to_string(),
             buffered_message: None,
             performance,
             redactor,
@@ -72,7 +72,7 @@ impl WebSocketEventStream {
 }
 
 impl EventStream for WebSocketEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         let socket = self.socket.as_mut().map_err(|e| TransportError(e.clone()))?;
         if !self.opened {
             // A WebSocket can be written to as soon as it is open.
@@ -98,17 +98,17 @@ impl EventStream for WebSocketEventStream {
                         self.buffered_message = Some(text);
                     }
                 }
-                return Ok(StreamItem::Open);
+                return Ok(EventStreamItem::Open);
             }
         }
         if let Some(text) = self.buffered_message.take() {
             let now = Micros::from_millis(self.performance.now());
-            return Ok(StreamItem::Message(self.redactor.redact_owned(text), now));
+            return Ok(EventStreamItem::Message(self.redactor.redact_owned(text), now));
         }
         loop {
             match socket.next().await {
                 Some(Ok(Message::Text(text))) => {
-                    return Ok(StreamItem::Message(
+                    return Ok(EventStreamItem::Message(
                         self.redactor.redact_owned(text),
                         Micros::from_millis(self.performance.now()),
                     ));

@@ -73,7 +73,7 @@ impl ResourceTimingCollector {
             move |entries: PerformanceObserverEntryList| {
                 let mut state = shared_state.borrow_mut();
                 for entry in entries.get_entries().iter() {
-                    state.process_entry(entry.unchecked_ref());
+                    state.record_timing_entry(entry.unchecked_ref());
                 }
                 if state.entries_since_clear >= CLEAR_AFTER_ENTRIES {
                     state.entries_since_clear = 0;
@@ -93,14 +93,14 @@ impl ResourceTimingCollector {
     pub fn track_request(
         &self,
         url: String,
-        parameter: Option<&str>,
+        query_parameter: Option<&str>,
         now_ms: f64,
     ) -> TrackedRequest {
         let mut state = self.state.borrow_mut();
-        state.may_be_cached |= parameter.is_some();
+        state.may_be_cached |= query_parameter.is_some();
         state.next_ticket += 1;
         let ticket = state.next_ticket;
-        let (name, lost) = state.matcher.register_request(url, parameter, ticket, now_ms);
+        let (name, lost) = state.matcher.register_request(url, query_parameter, ticket, now_ms);
         state.finished.extend(lost.map(|lost| (lost, None)));
         state.in_flight.insert(ticket);
         TrackedRequest { state: self.state.clone(), name, ticket }
@@ -124,7 +124,7 @@ impl Drop for ResourceTimingCollector {
 }
 
 impl ResourceTimingState {
-    fn process_entry(&mut self, entry: &PerformanceResourceTiming) {
+    fn record_timing_entry(&mut self, entry: &PerformanceResourceTiming) {
         self.entries_since_clear += 1;
         let name = entry.name();
         let EntryMatch { ticket, lost } = self.matcher.match_entry(&name, entry.start_time());

@@ -18,7 +18,7 @@ use fwit_engine::environment::{
     TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
-use fwit_plan::protocol::{EventStreamKind, EventSubscription, HeaderSet, HttpMethod};
+use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, RequestHeaders};
 use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::{Micros, parse_decimal};
@@ -133,7 +133,7 @@ impl FetchTransportState {
     /// body.
     fn cached_js_headers(
         &self,
-        set: &HeaderSet,
+        set: &RequestHeaders,
         with_key: bool,
     ) -> Result<Option<Headers>, TransportError> {
         let auth = self.auth.as_ref().filter(|_| with_key);
@@ -144,9 +144,9 @@ impl FetchTransportState {
         if let Some(headers) = cache.get(&(set.index, with_key)) {
             return Ok(Some(headers.clone()));
         }
-        let headers = Headers::new().map_err(|e| fetch_error(&e))?;
+        let headers = Headers::new().map_err(|e| transport_error_from_js(&e))?;
         for (name, value) in &set.list {
-            headers.set(name, value).map_err(|e| fetch_error(&e))?;
+            headers.set(name, value).map_err(|e| transport_error_from_js(&e))?;
         }
         if let Some((name, value)) = auth {
             // The browser's message may quote the API key, so it is not shown.
@@ -267,7 +267,7 @@ fn seconds_until_http_date(date: &str) -> Option<f64> {
 
 /// Returns the browser's message for a failed fetch. It has no details, because the page may not
 /// know them.
-fn fetch_error(error: &JsValue) -> TransportError {
+fn transport_error_from_js(error: &JsValue) -> TransportError {
     let message = error.dyn_ref::<js_sys::Error>().map(|e| String::from(e.message()));
     TransportError(message.unwrap_or_else(|| "the browser gave no reason".into()))
 }

@@ -21,7 +21,7 @@ use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportReq
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::units::Micros;
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 use fwit_view_model::run::browser_overhead;
 
 /// How long the first requests are sent, to open connections and wake the machine up.
@@ -68,7 +68,7 @@ pub(super) async fn calibrate_browser(
     // Never fails, because the histogram grows with its values.
     let count = |into: &RefCell<Histogram<u64>>, us: Micros| into.borrow_mut().record(us.0).ok();
     // Service times from the timing entries.
-    let entries = RefCell::new(new_histogram());
+    let entries = RefCell::new(new_latency_histogram());
     let collect_entries = || {
         let timings =
             transport.drain_resource_timings().into_iter().filter_map(|(_, timing)| timing);
@@ -91,7 +91,7 @@ pub(super) async fn calibrate_browser(
     };
     let in_flight = ConcurrencyLimits::BROWSER.per_address;
     let send_concurrently = async |length: Micros| {
-        let (until, page) = (clock.now() + length, RefCell::new(new_histogram()));
+        let (until, page) = (clock.now() + length, RefCell::new(new_latency_histogram()));
         join_all((0..in_flight).map(|_| send_until(until, &page))).await;
         page.into_inner()
     };
@@ -101,7 +101,7 @@ pub(super) async fn calibrate_browser(
         collect_entries();
     };
     send_concurrently(WARM_UP_DURATION).await;
-    let sequential = RefCell::new(new_histogram());
+    let sequential = RefCell::new(new_latency_histogram());
     send_until(clock.now() + SEQUENTIAL_DURATION, &sequential).await;
     await_late_entries().await;
     entries.borrow_mut().reset();

@@ -70,7 +70,7 @@ pub(super) async fn probe_extra_addresses(
 }
 
 /// Requests a node's status twice, because the first round trip includes the connection setup.
-pub(super) async fn identify_node(
+pub(super) async fn probe_node_status(
     port: PagePort,
     plan_json: String,
     api_key: Option<String>,

@@ -12,8 +12,8 @@ use crate::browser::clock::BrowserClock;
 use crate::browser::event_stream::BrowserEventStream;
 use crate::browser::transport::FetchTransport;
 use fwit_engine::environment::{
-    Clock, ConcurrencyLimits, EventStream, StreamItem, Transport, TransportError, TransportRequest,
-    TransportResponse,
+    Clock, ConcurrencyLimits, EventStream, EventStreamItem, Transport, TransportError,
+    TransportRequest, TransportResponse,
 };
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::{SimEventStream, SimTransport};
@@ -99,7 +99,7 @@ pub(super) enum WorkerEventStream {
 }
 
 impl EventStream for WorkerEventStream {
-    async fn next(&mut self) -> Result<StreamItem, TransportError> {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         match self {
             WorkerEventStream::Fetch(events) => events.next().await,
             WorkerEventStream::Simulated(events) => events.next().await,

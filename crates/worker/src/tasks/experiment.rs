@@ -10,7 +10,7 @@ use super::{PagePort, RunHandle};
 use crate::browser::clock::BrowserClock;
 use crate::browser::clock::now_rfc3339;
 use crate::browser::transport::FetchTransport;
-use fwit_analysis::experiment::format::PeriodFile;
+use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::{
     self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
 };
@@ -20,7 +20,7 @@ use fwit_engine::live_run::TICK_INTERVAL;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::variants::transports_for_variants;
 use fwit_plan::plan::ClusterConfig;
-use fwit_quantities::units::{Micros, format_three_digits};
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_worker_protocol::{FromWorker, OpenedExperiment, RunFailure, StartRequest};
 
@@ -126,8 +126,8 @@ async fn execute_experiment(
         run_simulation_in_slices(&virtual_clock, &clock, work).await??
     };
     about.finished_at = now_rfc3339();
-    let (file, view) =
-        experiment::finish_experiment(&experiment, outcome, about).map_err(|e| e.to_string())?;
+    let (file, view) = experiment::assemble_experiment_result(&experiment, outcome, about)
+        .map_err(|e| e.to_string())?;
     let json = fwit_plan::json::to_compact_string(&file);
     port.send_message(&FromWorker::ExperimentFinished(Box::new(OpenedExperiment { json, view })));
     Ok(())
@@ -137,17 +137,18 @@ async fn execute_experiment(
 fn send_experiment_checkpoint(
     port: &PagePort,
     experiment: &Experiment,
-    periods: &[PeriodFile],
-    about: &ExperimentMetadata,
+    periods: &[PeriodRecord],
+    metadata: &ExperimentMetadata,
 ) {
     let outcome = ExperimentOutcome {
         periods: periods.to_vec(),
         ended: RunEndReason::Stopped,
         error: Some("the page was closed or reloaded before its end".into()),
     };
-    let mut about = about.clone();
-    about.finished_at = now_rfc3339();
-    if let Ok((file, view)) = experiment::finish_experiment(experiment, outcome, about) {
+    let mut metadata = metadata.clone();
+    metadata.finished_at = now_rfc3339();
+    if let Ok((file, view)) = experiment::assemble_experiment_result(experiment, outcome, metadata)
+    {
         let json = fwit_plan::json::to_compact_string(&file);
         port.send_message(&FromWorker::ExperimentCheckpoint(Box::new(OpenedExperiment {
             json,
@@ -164,7 +165,10 @@ fn first_variant_cluster(experiment: &Experiment) -> Option<&ClusterConfig> {
 fn describe_calibration(calibration: &Result<BrowserCalibration, String>) -> Vec<(String, String)> {
     let mut list = match calibration {
         Ok(c) => vec![
-            ("most requests a second".to_string(), format_three_digits(c.requests_per_s)),
+            (
+                "most requests a second".to_string(),
+                format_three_significant_digits(c.requests_per_s),
+            ),
             ("requests at a time".into(), c.in_flight.to_string()),
             ("one request alone, p50".into(), Micros(c.overhead_p50_us).to_string()),
             ("one request alone, p99".into(), Micros(c.overhead_p99_us).to_string()),

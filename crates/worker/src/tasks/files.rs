@@ -3,9 +3,11 @@
 use std::cell::RefCell;
 
 use fwit_analysis::run::operation_aliases::{OperationAliases, rename_operations};
-use fwit_analysis::run::select::{RunSelection, SelectionView, extract_selection, view_selection};
+use fwit_analysis::run::select::{
+    RunSelection, SelectionView, build_selection_view, extract_selection,
+};
 use fwit_analysis::run::{link, summary};
-use fwit_export::{ExportFormat, ExportOutput, ExportSelection, export_run};
+use fwit_export::{ExportFormat, ExportSelection, RunExportFile, export_run};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::read_run_file;
 use fwit_worker_protocol::run_cache::RunCache;
@@ -26,7 +28,7 @@ impl RunFileCache {
         json: Option<String>,
         selection: &RunSelection,
     ) -> Result<SelectionView, String> {
-        self.with_cached_run(key, json, |file| Ok(view_selection(file, selection)))
+        self.with_cached_run(key, json, |file| Ok(build_selection_view(file, selection)))
     }
 
     /// Extracts a part of a run as a new run.
@@ -46,10 +48,10 @@ impl RunFileCache {
         &self,
         key: &RunKey,
         json: Option<String>,
-        pairs: &OperationAliases,
+        aliases: &OperationAliases,
     ) -> Result<OpenedRun, String> {
         let mut file = self.with_cached_run(key, json, |file| Ok(file.clone()))?;
-        rename_operations(&mut file, pairs);
+        rename_operations(&mut file, aliases);
         Ok(super::to_opened_run(&file))
     }
 
@@ -61,20 +63,20 @@ impl RunFileCache {
         &self,
         key: &RunKey,
         json: Option<String>,
-        form: &str,
+        format: &str,
     ) -> Result<ExportedFile, String> {
-        if form == LINK_FORMAT {
+        if format == LINK_FORMAT {
             return self.with_cached_run(key, json, |file| {
                 let text = link::encode_run_link(file).map_err(|error| error.to_string())?;
                 Ok(ExportedFile { name: String::new(), mime: "text/plain".into(), text })
             });
         }
-        let form = ExportFormat::from_name(form)
-            .ok_or_else(|| format!("“{form}” is no form of a run."))?;
+        let format = ExportFormat::from_name(format)
+            .ok_or_else(|| format!("“{format}” is no form of a run."))?;
         self.with_cached_run(key, json, |file| {
             let view = summary::build_run_view(file);
-            let document = export_run(form, file, &view, &ExportSelection::default());
-            let ExportOutput { name, mime, text } = document.map_err(|error| error.to_string())?;
+            let document = export_run(format, file, &view, &ExportSelection::default());
+            let RunExportFile { name, mime, text } = document.map_err(|error| error.to_string())?;
             Ok(ExportedFile { name, mime: mime.into(), text })
         })
     }

@@ -5,14 +5,19 @@ use web_sys::Blob;
 
 use super::PagePort;
 use crate::browser::blob::BlobReader;
-use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, Interpretation};
+use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_worker_protocol::{FromWorker, OpenedExperiment, OpenedItem};
 
 /// Sends the page each item of the file, and a last message at the end. A page that needs no more
 /// items ends the worker.
-pub(super) fn import_file(port: &PagePort, name: &str, readings: &[String], file: Option<Blob>) {
-    let readings = ImportOverrides(
-        readings.iter().filter_map(|name| Interpretation::from_name(name)).collect(),
+pub(super) fn import_file(
+    port: &PagePort,
+    name: &str,
+    interpretations: &[String],
+    file: Option<Blob>,
+) {
+    let interpretations = ImportOverrides(
+        interpretations.iter().filter_map(|name| ValueInterpretation::from_name(name)).collect(),
     );
     let reader =
         file.ok_or("There is no file.".to_string()).and_then(|file| BlobReader::new(&file));
@@ -23,7 +28,7 @@ pub(super) fn import_file(port: &PagePort, name: &str, readings: &[String], file
                 true
             };
             fwit_import::import_file_with_overrides(
-                &readings,
+                &interpretations,
                 name,
                 reader,
                 &mut report_progress,
@@ -43,8 +48,8 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
     let item = item.map_err(|error| error.to_string()).and_then(|item| match item {
         ImportedItem::Run(file) => Ok(OpenedItem::Run(Box::new(super::to_opened_run(&file)))),
         ImportedItem::Experiment(bytes) => {
-            let (file, view) =
-                fwit_analysis::experiment::open_experiment(&bytes).map_err(|e| e.to_string())?;
+            let (file, view) = fwit_analysis::experiment::read_and_analyze_experiment(&bytes)
+                .map_err(|e| e.to_string())?;
             let json = fwit_plan::json::to_compact_string(&file);
             Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))
         }

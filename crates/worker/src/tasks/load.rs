@@ -20,9 +20,9 @@ use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan;
 use fwit_quantities::units::Micros;
-use fwit_runner::early_stop::EarlyStopState;
-use fwit_runner::report::{RunMetadata, RunReport};
-use fwit_worker_protocol::{FromWorker, RunCheckpointData, RunFailure, StartRequest};
+use fwit_runner::early_stop::ThresholdCheckHistory;
+use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_worker_protocol::{FromWorker, RunFailure, SerializedRunCheckpoint, StartRequest};
 
 /// Time between two checkpoints of a run. They are sent with the next snapshot, which comes once
 /// per second.
@@ -78,8 +78,8 @@ async fn execute_plan(
         let may_end = run.shared.plan.thresholds.iter().any(|t| t.abort);
         let work = run.execute(|run| {
             if may_end {
-                let live = RunReport::new(run).live_snapshot(usize::MAX);
-                RunReport::new(run)
+                let live = RunReporter::new(run).live_snapshot(usize::MAX);
+                RunReporter::new(run)
                     .enforce_abort_thresholds(&live, &mut snapshots.early_stop.borrow_mut());
             }
             if clock.now().since(last.get()) >= TICK_INTERVAL {
@@ -95,7 +95,7 @@ async fn execute_plan(
         ]);
         let about =
             RunMetadata { started_at: start.started_at, finished_at: now_rfc3339(), environment };
-        RunReport::new(&run).to_run_file(ended, &about)
+        RunReporter::new(&run).to_run_file(ended, &about)
     } else {
         environment.push(("clock step".into(), clock.measure_resolution().to_string()));
         let fetch = FetchTransport::new(performance, &plan.cluster, start.api_key.as_deref());
@@ -118,7 +118,7 @@ async fn execute_plan(
         port.send_message(&FromWorker::Started { run_id: start.run_id });
         let snapshots = SnapshotSender::default();
         let checkpoints = CheckpointSender {
-            about: RefCell::new(RunMetadata {
+            metadata: RefCell::new(RunMetadata {
                 started_at: start.started_at,
                 environment,
                 finished_at: String::new(),
@@ -138,8 +138,8 @@ async fn execute_plan(
                 checkpoints.send_checkpoint_if_due(port, run);
             })
             .await?;
-        let about = RunMetadata { finished_at: now_rfc3339(), ..checkpoints.about.take() };
-        RunReport::new(&run).to_run_file(ended, &about)
+        let about = RunMetadata { finished_at: now_rfc3339(), ..checkpoints.metadata.take() };
+        RunReporter::new(&run).to_run_file(ended, &about)
     };
     port.send_message(&FromWorker::Finished(Box::new(super::to_opened_run(&file))));
     Ok(())
@@ -148,7 +148,7 @@ async fn execute_plan(
 /// Sends the page a checkpoint of a running load every five seconds. The page saves it for
 /// recovery.
 struct CheckpointSender {
-    about: RefCell<RunMetadata>,
+    metadata: RefCell<RunMetadata>,
     has_load_started: Cell<bool>,
     /// Whether the next checkpoint must have all seconds again, because the page lacks the earlier
     /// ones.
@@ -166,7 +166,7 @@ impl CheckpointSender {
         if has_started && !self.has_load_started.replace(true) {
             // The start of the run's second 0, so that a node's log can be compared with the run.
             let start = run.shared.windows.get().start;
-            self.about.borrow_mut().started_at = rfc3339_ago(now.since(start));
+            self.metadata.borrow_mut().started_at = rfc3339_ago(now.since(start));
         }
         if !has_started || !(due || self.needs_full_checkpoint.get()) {
             return;
@@ -176,13 +176,13 @@ impl CheckpointSender {
             self.seconds_sent.set(0);
         }
         let from = self.seconds_sent.get().saturating_sub(CHECKPOINT_OVERLAP_S);
-        let mut about = self.about.borrow().clone();
+        let mut about = self.metadata.borrow().clone();
         about.finished_at = now_rfc3339();
-        let file = RunReport::new(run).to_recovery_file(&about, from);
+        let file = RunReporter::new(run).to_recovery_file(&about, from);
         self.seconds_sent.set(from + file.series.seconds.len());
         let RunCheckpoint { head, seconds } = RunCheckpoint::from_run(file);
         let checkpoint =
-            RunCheckpointData { head, part: seconds, starts_at_first_second: from == 0 };
+            SerializedRunCheckpoint { head, part: seconds, starts_at_first_second: from == 0 };
         port.send_message(&FromWorker::RunCheckpoint(Box::new(checkpoint)));
     }
 }
@@ -193,14 +193,14 @@ struct SnapshotSender {
     /// Number of seconds that the page has.
     seconds_sent: Cell<usize>,
     /// The state of the thresholds that may end the run.
-    early_stop: RefCell<EarlyStopState>,
+    early_stop: RefCell<ThresholdCheckHistory>,
 }
 
 impl SnapshotSender {
     fn send_snapshot(&self, port: &PagePort, run: &LiveRun<WorkerTransport, WorkerClock>) {
-        let live = RunReport::new(run).live_snapshot(self.seconds_sent.get());
+        let live = RunReporter::new(run).live_snapshot(self.seconds_sent.get());
         self.seconds_sent.set(self.seconds_sent.get() + live.view.seconds.len());
-        RunReport::new(run).enforce_abort_thresholds(&live, &mut self.early_stop.borrow_mut());
+        RunReporter::new(run).enforce_abort_thresholds(&live, &mut self.early_stop.borrow_mut());
         port.send_message(&FromWorker::Snapshot(Box::new(live)));
     }
 }

@@ -26,7 +26,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
 
-use fwit_analysis::experiment::ExperimentError;
+use fwit_analysis::experiment::ExperimentReadError;
 use fwit_analysis::run::view::DisturbanceKind;
 use fwit_analysis::run::{self};
 use fwit_engine::live_run::StopHandle;
@@ -69,23 +69,26 @@ impl PagePort {
         sent.is_some()
     }
 
-    fn send_reply<Q: WorkerQuery>(&self, number: u32, reply: Result<Q::Reply, String>) {
-        if !self
-            .try_post_message(&FromWorker::QueryResponse { number, reply: Q::wrap_reply(reply) })
-        {
+    fn send_reply<Q: WorkerQuery>(&self, query_id: u32, reply: Result<Q::Reply, String>) {
+        if !self.try_post_message(&FromWorker::QueryResponse {
+            number: query_id,
+            reply: Q::wrap_reply(reply),
+        }) {
             let response = Q::wrap_reply(Err(TOO_LARGE_MESSAGE.into()));
-            self.try_post_message(&FromWorker::QueryResponse { number, reply: response });
+            self.try_post_message(&FromWorker::QueryResponse { number: query_id, reply: response });
         }
     }
 
     /// Sends the reply when the work is done.
     fn spawn_and_reply<Q: WorkerQuery>(
         &self,
-        number: u32,
+        query_id: u32,
         work: impl Future<Output = Result<Q::Reply, String>> + 'static,
     ) {
         let port = self.clone();
-        wasm_bindgen_futures::spawn_local(async move { port.send_reply::<Q>(number, work.await) });
+        wasm_bindgen_futures::spawn_local(
+            async move { port.send_reply::<Q>(query_id, work.await) },
+        );
     }
 
     fn send_failure(&self, messages: Vec<String>) {
@@ -148,8 +151,8 @@ fn handle_page_message(
     message: ToWorker,
 ) {
     match message {
-        ToWorker::Query { number, request: query } => {
-            handle_query(port, comparisons, files, number, query);
+        ToWorker::Query { number: query_id, request: query } => {
+            handle_query(port, comparisons, files, query_id, query);
         }
         ToWorker::Start(start) => {
             if let Some((run, controls)) = register_run(port, running) {
@@ -225,71 +228,80 @@ fn handle_query(
     port: &PagePort,
     comparisons: &run_comparisons::RunComparisonQueue,
     files: &files::RunFileCache,
-    number: u32,
+    query_id: u32,
     query: QueryRequest,
 ) {
     match query {
         QueryRequest::CalibrateBrowser(CalibrateBrowser { plan_json }) => {
             port.spawn_and_reply::<CalibrateBrowser>(
-                number,
+                query_id,
                 calibrate::calibrate_from_plan_json(port.clone(), plan_json),
             );
         }
         QueryRequest::CheckConnections(CheckConnections { plan_json, api_key }) => {
             port.spawn_and_reply::<CheckConnections>(
-                number,
+                query_id,
                 check::check_connections(port.clone(), plan_json, api_key),
             );
         }
         QueryRequest::FindAddresses(FindAddresses { plan_json, api_key }) => {
             let search = check::probe_extra_addresses(port.clone(), plan_json, api_key);
-            port.spawn_and_reply::<FindAddresses>(number, search);
+            port.spawn_and_reply::<FindAddresses>(query_id, search);
         }
         QueryRequest::IdentifyNode(IdentifyNode { plan_json, api_key }) => {
             port.spawn_and_reply::<IdentifyNode>(
-                number,
-                check::identify_node(port.clone(), plan_json, api_key),
+                query_id,
+                check::probe_node_status(port.clone(), plan_json, api_key),
             );
         }
         QueryRequest::TryProtocol(TryProtocol { plan_json, api_key }) => {
             port.spawn_and_reply::<TryProtocol>(
-                number,
+                query_id,
                 trial::run_protocol_trial(port.clone(), plan_json, api_key),
             );
         }
         QueryRequest::ImportProtocol(ImportProtocol { draft_json, text }) => {
-            port.send_reply::<ImportProtocol>(number, import::import_protocol(&draft_json, &text));
+            port.send_reply::<ImportProtocol>(
+                query_id,
+                import::import_protocol(&draft_json, &text),
+            );
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
-            port.send_reply::<ExportK6Script>(number, files::export_k6_script(&plan_json));
+            port.send_reply::<ExportK6Script>(query_id, files::export_k6_script(&plan_json));
         }
         QueryRequest::OpenFile(OpenFile { bytes }) => {
-            port.send_reply::<OpenFile>(number, open_saved_file(comparisons, &bytes));
+            port.send_reply::<OpenFile>(query_id, open_saved_file(comparisons, &bytes));
         }
         QueryRequest::RecoverRun(RecoverRun { head, parts }) => {
             let file = run::recovery::recover_run(&head, &parts).map_err(|error| error.to_string());
-            port.send_reply::<RecoverRun>(number, file.map(|file| Box::new(to_opened_run(&file))));
+            port.send_reply::<RecoverRun>(
+                query_id,
+                file.map(|file| Box::new(to_opened_run(&file))),
+            );
         }
         QueryRequest::SummarizeSelection(SummarizeSelection { run, json, selection }) => {
             port.send_reply::<SummarizeSelection>(
-                number,
+                query_id,
                 files.summarize_selection(&run, json, &selection).map(Box::new),
             );
         }
         QueryRequest::ExtractPartialRun(ExtractPartialRun { run, json, selection }) => {
             port.send_reply::<ExtractPartialRun>(
-                number,
+                query_id,
                 files.extract_partial_run(&run, json, &selection).map(Box::new),
             );
         }
         QueryRequest::RenameOperations(RenameOperations { run, json, pairs }) => {
             port.send_reply::<RenameOperations>(
-                number,
+                query_id,
                 files.rename_operations(&run, json, &pairs).map(Box::new),
             );
         }
         QueryRequest::ExportRun(ExportRun { run, json, form }) => {
-            port.send_reply::<ExportRun>(number, files.export_run(&run, json, &form).map(Box::new));
+            port.send_reply::<ExportRun>(
+                query_id,
+                files.export_run(&run, json, &form).map(Box::new),
+            );
         }
     }
 }
@@ -311,19 +323,20 @@ fn open_saved_file(
     comparisons: &run_comparisons::RunComparisonQueue,
     bytes: &[u8],
 ) -> Result<OpenedItem, String> {
-    match run::open_run(bytes) {
+    match run::read_run_with_view(bytes) {
         Ok((file, view)) => {
             let opened = OpenedRun::new(fwit_plan::json::to_compact_string(&file), view);
-            comparisons.cache_run_seconds(fwit_worker_protocol::RunKey::from_run(&opened), &file);
+            comparisons
+                .cache_per_second_latencies(fwit_worker_protocol::RunKey::from_run(&opened), &file);
             Ok(OpenedItem::Run(Box::new(opened)))
         }
         Err(RunFileError::NotARun(reason)) => {
-            match fwit_analysis::experiment::open_experiment(bytes) {
+            match fwit_analysis::experiment::read_and_analyze_experiment(bytes) {
                 Ok((file, view)) => {
                     let json = fwit_plan::json::to_compact_string(&file);
                     Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))
                 }
-                Err(ExperimentError::NotAnExperiment(_)) => {
+                Err(ExperimentReadError::NotAnExperiment(_)) => {
                     Err(RunFileError::NotARun(reason).to_string())
                 }
                 Err(error) => Err(error.to_string()),

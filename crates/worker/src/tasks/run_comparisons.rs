@@ -10,7 +10,9 @@ use std::rc::Rc;
 use gloo_timers::future::TimeoutFuture;
 
 use super::PagePort;
-use fwit_analysis::run::intervals::{IntervalJob, PerSecondLatencies, RunIntervals};
+use fwit_analysis::run::intervals::{
+    ComparisonIntervals, ConfidenceIntervalJob, PerSecondLatencies,
+};
 use fwit_analysis::run::view::Measure;
 use fwit_run_file::format::RunFile;
 use fwit_worker_protocol::{FromWorker, RunKey};
@@ -21,7 +23,7 @@ const SLICE_MS: f64 = 50.0;
 const MAX_CACHED_CELLS: usize = 16_000_000;
 
 /// A run's per-second histograms: cluster latency first, then response time.
-type SecondsByMeasure = [Rc<PerSecondLatencies>; 2];
+type PerSecondLatenciesByMeasure = [Rc<PerSecondLatencies>; 2];
 
 /// Comparisons in progress, and the seconds of the last runs.
 #[derive(Clone, Debug, Default)]
@@ -32,7 +34,7 @@ pub(super) struct RunComparisonQueue {
 #[derive(Debug, Default)]
 struct ComparisonQueueState {
     pending: Vec<PendingComparison>,
-    cached_runs: VecDeque<(RunKey, SecondsByMeasure)>,
+    cached_runs: VecDeque<(RunKey, PerSecondLatenciesByMeasure)>,
 }
 
 /// A comparison that the page waits for.
@@ -41,7 +43,7 @@ struct PendingComparison {
     request: u32,
     measure: Measure,
     keys: Vec<RunKey>,
-    runs: Vec<Option<SecondsByMeasure>>,
+    runs: Vec<Option<PerSecondLatenciesByMeasure>>,
 }
 
 impl ComparisonQueueState {
@@ -56,13 +58,17 @@ impl ComparisonQueueState {
 
 impl RunComparisonQueue {
     /// Caches the seconds of a run, and returns them.
-    pub(super) fn cache_run_seconds(&self, key: RunKey, file: &RunFile) -> SecondsByMeasure {
+    pub(super) fn cache_per_second_latencies(
+        &self,
+        key: RunKey,
+        file: &RunFile,
+    ) -> PerSecondLatenciesByMeasure {
         let seconds = [Measure::Cluster, Measure::Response]
             .map(|m| Rc::new(PerSecondLatencies::from_run(file, m)));
         let mut inner = self.inner.borrow_mut();
         inner.cached_runs.retain(|(other, _)| *other != key);
         inner.cached_runs.push_back((key, seconds.clone()));
-        let cells = |(_, seconds): &(RunKey, SecondsByMeasure)| {
+        let cells = |(_, seconds): &(RunKey, PerSecondLatenciesByMeasure)| {
             seconds.iter().map(|s| s.stored_cell_count()).sum::<usize>()
         };
         while inner.cached_runs.len() > 1
@@ -89,7 +95,7 @@ impl RunComparisonQueue {
         let mut inner = self.inner.borrow_mut();
         let cached =
             |key: &RunKey| inner.cached_runs.iter().find(|s| s.0 == *key).map(|s| s.1.clone());
-        let runs: Vec<Option<SecondsByMeasure>> = keys.iter().map(cached).collect();
+        let runs: Vec<Option<PerSecondLatenciesByMeasure>> = keys.iter().map(cached).collect();
         let missing = runs.iter().enumerate().filter(|(_, r)| r.is_none()).map(|(i, _)| i as u32);
         let missing: Vec<u32> = missing.collect();
         inner.pending.retain(|w| w.request != request);
@@ -112,7 +118,7 @@ impl RunComparisonQueue {
         // The comparison was cancelled in the meantime.
         let Some(key) = key else { return };
         let seconds = match fwit_run_file::read_run_file(json.as_bytes()) {
-            Ok(file) => self.cache_run_seconds(key, &file),
+            Ok(file) => self.cache_per_second_latencies(key, &file),
             Err(error) => {
                 self.cancel_comparison(request);
                 let result = Err(error.to_string());
@@ -145,11 +151,11 @@ impl RunComparisonQueue {
             .flatten()
             .filter_map(|seconds| seconds.get(which).cloned())
             .collect();
-        let job = IntervalJob::new(runs, waiting.measure);
+        let job = ConfidenceIntervalJob::new(runs, waiting.measure);
         drop(inner);
         let (queue, port) = (self.clone(), port.clone());
         wasm_bindgen_futures::spawn_local(async move {
-            if let Some(intervals) = queue.compute_in_slices(&port, request, job).await {
+            if let Some(intervals) = queue.compute_intervals_in_slices(&port, request, job).await {
                 queue.cancel_comparison(request);
                 let result = Ok(Box::new(intervals));
                 port.send_message(&FromWorker::ComparisonResult {
@@ -162,12 +168,12 @@ impl RunComparisonQueue {
     }
 
     /// Returns the complete confidence intervals; `None` if the comparison was cancelled.
-    async fn compute_in_slices(
+    async fn compute_intervals_in_slices(
         &self,
         port: &PagePort,
         request: u32,
-        mut job: IntervalJob,
-    ) -> Option<RunIntervals> {
+        mut job: ConfidenceIntervalJob,
+    ) -> Option<ComparisonIntervals> {
         let mut reported = false;
         let now = || port.scope.performance().map_or(0.0, |p| p.now());
         let mut since = now();

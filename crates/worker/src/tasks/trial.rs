@@ -3,14 +3,14 @@
 use super::PagePort;
 use crate::browser::clock::BrowserClock;
 use crate::browser::transport::FetchTransport;
-use fwit_engine::diagnostics::trial::{TrialStep, send_trial_requests};
+use fwit_engine::diagnostics::trial::{TrialRequestResult, send_trial_requests};
 
 /// Sends the requests, and returns the responses.
 pub(super) async fn run_protocol_trial(
     port: PagePort,
     plan_json: String,
     api_key: Option<String>,
-) -> Result<Vec<TrialStep>, String> {
+) -> Result<Vec<TrialRequestResult>, String> {
     let plan = super::parse_plan(&plan_json)?;
     if plan.cluster.sim.is_some() {
         return Err("A simulated cluster is always there: nothing to try.".into());

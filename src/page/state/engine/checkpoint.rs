@@ -2,12 +2,12 @@
 
 use crate::browser::locks::{WebLockGuard, acquire_in_background};
 use crate::page::state::LibraryItem;
-use fwit_worker_protocol::RunCheckpointData;
+use fwit_worker_protocol::SerializedRunCheckpoint;
 
 /// A checkpoint of the run or experiment in progress.
 pub enum ProgressCheckpoint {
     /// The state of a run, every five seconds.
-    Run(RunCheckpointData),
+    Run(SerializedRunCheckpoint),
     /// The experiment so far, after each pair.
     Experiment(LibraryItem),
 }

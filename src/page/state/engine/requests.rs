@@ -8,7 +8,7 @@ use super::{AddressSearchCallback, CalibrationCallback, EngineClient, EngineClie
 use crate::browser::document;
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_engine::diagnostics::trial::TrialStep;
+use fwit_engine::diagnostics::trial::TrialRequestResult;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_view_model::run::browser_overhead;
 use fwit_worker_protocol::{CalibrateBrowser, FindAddresses, TryProtocol};
@@ -48,7 +48,7 @@ pub enum TrialState {
     NotStarted,
     Running,
     /// The requests and their responses.
-    Done(Vec<TrialStep>),
+    Done(Vec<TrialRequestResult>),
     /// No request could be sent, for this reason.
     Failed(String),
 }
@@ -81,7 +81,7 @@ impl EngineClient {
     }
 
     /// Sends one request of each operation of the plan.
-    pub fn run_trial(self, plan: &Plan, api_key: Option<String>) {
+    pub fn run_protocol_trial(self, plan: &Plan, api_key: Option<String>) {
         if self.status.get_untracked().is_busy()
             || self.trial.get_untracked() == TrialState::Running
         {

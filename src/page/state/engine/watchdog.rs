@@ -80,7 +80,7 @@ impl EngineClient {
 
     /// Called when the user presses Stop. If the worker is already unresponsive, terminates it
     /// after [`STOP_TIMEOUT`].
-    pub(super) fn schedule_forced_stop(self) {
+    pub(super) fn force_stop_if_unresponsive(self) {
         if self.unresponsive_s.with_untracked(Option::is_none) {
             return;
         }

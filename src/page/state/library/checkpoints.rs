@@ -1,11 +1,11 @@
 //! Saves checkpoints of runs in progress, and recovers interrupted runs from them.
 
 use super::RunLibrary;
-use crate::browser::environment::{now_rfc3339, rfc3339_in_days, seconds_since};
+use crate::browser::environment::{now_rfc3339, rfc3339_days_from_now, seconds_since};
 use crate::browser::locks;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredCheckpoint};
 use crate::page::state::{LibraryItem, run_name_from_lock};
-use fwit_worker_protocol::RunCheckpointData;
+use fwit_worker_protocol::SerializedRunCheckpoint;
 
 use leptos::prelude::*;
 
@@ -29,7 +29,7 @@ fn checkpoint_saved_at(head: &str) -> Option<String> {
 
 impl RunLibrary {
     /// Resets the checkpoint counters for a new run.
-    pub fn reset_checkpoint_state(self) {
+    pub fn reset_checkpoint_counters(self) {
         self.inner.update_value(|inner| (inner.checkpoint_parts, inner.warned) = (0, false));
     }
 
@@ -40,7 +40,7 @@ impl RunLibrary {
     pub async fn save_checkpoint(
         self,
         id: &str,
-        checkpoint: &RunCheckpointData,
+        checkpoint: &SerializedRunCheckpoint,
     ) -> Result<(), RunStoreError> {
         let number = self.inner.try_update_value(|inner| {
             inner.checkpoint_parts += 1;
@@ -75,16 +75,17 @@ impl RunLibrary {
         }
     }
 
-    /// Returns a run's checkpoint without its first `known_parts` parts, or `None` if it has none.
+    /// Returns a run's checkpoint without its first `parts_to_skip` parts, or `None` if it has
+    /// none.
     pub async fn load_checkpoint(
         self,
         id: &str,
-        known_parts: u32,
+        parts_to_skip: u32,
     ) -> Result<Option<StoredCheckpoint>, String> {
         let store = self.get_or_open_store().await.map_err(|error| error.to_string())?;
         // Parts are numbered from 1.
         store
-            .load_checkpoint(id, known_parts.saturating_add(1))
+            .load_checkpoint(id, parts_to_skip.saturating_add(1))
             .await
             .map_err(|error| error.to_string())
     }
@@ -92,7 +93,7 @@ impl RunLibrary {
     /// Builds a run from a checkpoint that covers it from its first second.
     pub async fn build_run_from_full_checkpoint(
         self,
-        checkpoint: RunCheckpointData,
+        checkpoint: SerializedRunCheckpoint,
     ) -> Result<LibraryItem, String> {
         let analysis = self.inner.with_value(|inner| inner.analysis.clone());
         analysis.recover_from_checkpoint(checkpoint.head, vec![checkpoint.part]).await
@@ -109,19 +110,19 @@ impl RunLibrary {
 
     /// Returns the ids of runs that have a checkpoint. Some may still be in progress in another
     /// tab.
-    pub async fn checkpoint_ids(self) -> Vec<String> {
+    pub async fn run_ids_with_checkpoint(self) -> Vec<String> {
         let Ok(store) = self.get_or_open_store().await else { return Vec::new() };
         let ids = store.checkpoint_ids().await.unwrap_or_default();
         if locks::held_lock_names().await.is_some() {
             ids
         } else {
-            self.filter_stale_checkpoints(&store, ids).await
+            self.stale_checkpoint_ids(&store, ids).await
         }
     }
 
     /// Returns the ids whose checkpoints are stale. Used when the browser does not report other
     /// tabs' locks.
-    async fn filter_stale_checkpoints(self, store: &RunStore, ids: Vec<String>) -> Vec<String> {
+    async fn stale_checkpoint_ids(self, store: &RunStore, ids: Vec<String>) -> Vec<String> {
         let mut stale = Vec::new();
         for id in ids {
             let head = store
@@ -148,14 +149,14 @@ impl RunLibrary {
     }
 
     /// Adds a recovered run. It is deleted after 30 days, unless the user keeps it.
-    pub async fn add_recovered(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let mut card = item.card();
-        card.expires_at = rfc3339_in_days(RECOVERED_RETENTION_DAYS);
+    pub async fn add_recovered_run(self, item: LibraryItem) -> Result<(), RunStoreError> {
+        let mut card = item.summary_card();
+        card.expires_at = rfc3339_days_from_now(RECOVERED_RETENTION_DAYS);
         self.save_and_refresh(item, card, true).await
     }
 
     /// Returns when a recovered run will be deleted, RFC 3339; `None` if it is kept.
-    pub fn expiry_time(self, id: &str) -> Option<String> {
+    pub fn recovered_run_expiry(self, id: &str) -> Option<String> {
         self.cards.with(|cards| {
             let card = cards.iter().flatten().find(|card| card.id == id)?;
             let is_expired = card.expires_at.as_str() <= now_rfc3339().as_str();

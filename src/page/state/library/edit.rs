@@ -34,17 +34,21 @@ pub enum LibraryEditError {
 impl RunLibrary {
     pub async fn rename_run(self, id: &str, name: &str) -> Result<Arc<OpenedRun>, String> {
         let edit = LibraryEdit { name: Some(name.to_string()), ..LibraryEdit::default() };
-        self.edit_item(id, edit).await.map_err(|error| error.to_string())?;
+        self.edit_name_or_labels(id, edit).await.map_err(|error| error.to_string())?;
         self.open_run(id).await
     }
 
     /// Keeps a recovered item, which would otherwise be deleted after 30 days.
     pub async fn keep_permanently(self, id: &str) -> Result<(), LibraryEditError> {
-        self.edit_item(id, LibraryEdit::default()).await
+        self.edit_name_or_labels(id, LibraryEdit::default()).await
     }
 
     /// Changes the name or labels of a run or experiment.
-    pub async fn edit_item(self, id: &str, edit: LibraryEdit) -> Result<(), LibraryEditError> {
+    pub async fn edit_name_or_labels(
+        self,
+        id: &str,
+        edit: LibraryEdit,
+    ) -> Result<(), LibraryEditError> {
         let (mut is_missing, mut conflict) = (true, None);
         let change = |before: &StoredRun| {
             is_missing = false;
@@ -75,8 +79,9 @@ impl RunLibrary {
                 })
             }
             (_, Some(item)) => {
-                let json = edit.apply_to_file(item.json()).ok_or(LibraryEditError::Nameless)?;
-                let card = edit.apply_to_card(item.card(), json.len());
+                let json =
+                    edit.apply_to_file(item.file_json()).ok_or(LibraryEditError::Nameless)?;
+                let card = edit.apply_to_card(item.summary_card(), json.len());
                 let item = item.with_name_and_labels(json, card.name, card.labels);
                 self.inner.update_value(|inner| {
                     inner.unsaved.retain(|other| other.id() != id);
@@ -114,28 +119,29 @@ impl RunLibrary {
             .update_run(&card.id, |before| {
                 let names =
                     LibraryCard::from_json(&before.card).map(|old| LibraryEdit::from_card(&old));
-                let (run, card) =
-                    match names.and_then(|edit| Some((edit.apply_to_file(item.json())?, edit))) {
-                        Some((run, edit)) => {
-                            let until = card.expires_at.clone();
-                            let card = LibraryCard {
-                                expires_at: until,
-                                ..edit.apply_to_card(card.clone(), run.len())
-                            };
-                            written = item.clone().with_name_and_labels(
-                                run.clone(),
-                                card.name.clone(),
-                                card.labels.clone(),
-                            );
-                            (run, card)
-                        }
-                        None => (item.json().to_string(), card.clone()),
-                    };
+                let (run, card) = match names
+                    .and_then(|edit| Some((edit.apply_to_file(item.file_json())?, edit)))
+                {
+                    Some((run, edit)) => {
+                        let until = card.expires_at.clone();
+                        let card = LibraryCard {
+                            expires_at: until,
+                            ..edit.apply_to_card(card.clone(), run.len())
+                        };
+                        written = item.clone().with_name_and_labels(
+                            run.clone(),
+                            card.name.clone(),
+                            card.labels.clone(),
+                        );
+                        (run, card)
+                    }
+                    None => (item.file_json().to_string(), card.clone()),
+                };
                 Some(StoredRun { run, card: card.to_json() })
             })
             .await?;
         if saved.is_none() {
-            store.save_run(&card.id, item.json(), &card.to_json(), false).await?;
+            store.save_run(&card.id, item.file_json(), &card.to_json(), false).await?;
         }
         Ok(written)
     }

@@ -34,9 +34,9 @@ pub(crate) struct BenchmarkedPage {
 pub(crate) fn serve_all_pages() -> Result<Vec<BenchmarkedPage>> {
     let run = encode_run_link(&simulated::sample_run_file(600.0))?;
     let mut pages =
-        Vec::from(fwit_build_pages("fwit", &fwit_e2e::PageServer::dist_folder()?, &run)?);
+        Vec::from(serve_fwit_pages("fwit", &fwit_e2e::PageServer::dist_folder()?, &run)?);
     if let Some(before) = fwit_e2e::PageServer::baseline_dist_folder() {
-        pages.extend(fwit_build_pages("the build before", &before, &run)?);
+        pages.extend(serve_fwit_pages("the build before", &before, &run)?);
         return Ok(pages);
     }
     let cache = tools::tools_cache_dir()?.join("load-time");
@@ -69,9 +69,9 @@ fn benchmarked_page(name: &str, url: String, ready: &'static str) -> Benchmarked
 
 /// The pages to measure in a build of fwit: the form, and a run's link up to its first chart and up
 /// to its controls.
-fn fwit_build_pages(name: &str, folder: &Path, run: &str) -> Result<[BenchmarkedPage; 3]> {
+fn serve_fwit_pages(name: &str, folder: &Path, encoded_run: &str) -> Result<[BenchmarkedPage; 3]> {
     let url = host::serve_gzipped(folder, None)?;
-    let link = format!("{url}#/link?run={run}");
+    let link = format!("{url}#/link?run={encoded_run}");
     let controls = "window.fwit && document.querySelector('#main button')";
     Ok([
         benchmarked_page(&format!("{name}: the form"), url, controls),

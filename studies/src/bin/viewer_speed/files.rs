@@ -41,12 +41,16 @@ pub(crate) struct ResultViewer {
 }
 
 /// The viewer for a run's file in a build of fwit.
-pub(crate) fn fwit_build_viewer(name: &'static str, page: &PageServer, run: &str) -> ResultViewer {
+pub(crate) fn fwit_result_viewer(
+    name: &'static str,
+    page: &PageServer,
+    run_json: &str,
+) -> ResultViewer {
     ResultViewer {
         name,
-        bytes: run.len(),
+        bytes: run_json.len(),
         url: page.url("#/runs"),
-        file_text: Some(run.into()),
+        file_text: Some(run_json.into()),
         ready_condition: "window.fwit && document.querySelector('main input[type=file]')",
         rendered_condition: "document.querySelector('.result .chart-data-canvas')?.width > 300",
         drag_target: Some("document.querySelector('.chart-plot')"),
@@ -79,7 +83,7 @@ impl ResultFiles {
         }
         let report = cache.join("fwit.html");
         let (file, view) =
-            fwit_analysis::run::open_run(run.as_bytes()).context("the run is none")?;
+            fwit_analysis::run::read_run_with_view(run.as_bytes()).context("the run is none")?;
         fs::write(
             &report,
             export_run(ExportFormat::HtmlReport, &file, &view, &ExportSelection::default())?.text,
@@ -112,7 +116,7 @@ impl ResultFiles {
         };
         let canvas = "!!document.querySelector('canvas')?.width";
         vec![
-            fwit_build_viewer("fwit, its page open, given the run's file", page, &self.run),
+            fwit_result_viewer("fwit, its page open, given the run's file", page, &self.run),
             ResultViewer {
                 name: "speedscope, its page open, given a profile of that size",
                 bytes: self.profile.len(),

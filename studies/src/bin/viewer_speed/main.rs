@@ -66,7 +66,7 @@ fn main() -> Result<()> {
         None => {
             let builds =
                 ["fwit", "the build before"].into_iter().zip([&page].into_iter().chain(&before));
-            builds.map(|(name, page)| files::fwit_build_viewer(name, page, &run)).collect()
+            builds.map(|(name, page)| files::fwit_result_viewer(name, page, &run)).collect()
         }
     };
     let mut times = vec![Vec::new(); viewers.len()];

@@ -32,14 +32,14 @@ pub struct BenchConfig {
 
 /// Results of one round, in completed requests per second.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct RoundResult {
+pub struct BenchRoundRates {
     /// The engine, in the whole page as users see it, including the live view.
     pub engine_rate: f64,
     /// The hand-written loop.
     pub loop_rate: f64,
 }
 
-impl RoundResult {
+impl BenchRoundRates {
     /// The engine's rate divided by the loop's.
     pub fn engine_to_loop_ratio(&self) -> f64 {
         self.engine_rate / self.loop_rate
@@ -49,26 +49,26 @@ impl RoundResult {
 /// Runs all rounds, and calls `on_round` with the result of each.
 pub fn run_rounds(
     config: &BenchConfig,
-    mut on_round: impl FnMut(u32, RoundResult),
-) -> Result<Vec<RoundResult>> {
+    mut on_round: impl FnMut(u32, BenchRoundRates),
+) -> Result<Vec<BenchRoundRates>> {
     let page = PageServer::serve()?;
     let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Immediate))?;
     let browser = Browser::start()?;
     let mut rounds = Vec::new();
     for number in 0..config.rounds {
         // The engine and the loop take turns in going first.
-        let mut round = RoundResult { engine_rate: 0.0, loop_rate: 0.0 };
+        let mut round = BenchRoundRates { engine_rate: 0.0, loop_rate: 0.0 };
         for engine in [number % 2 == 0, number % 2 == 1] {
             // Both start on a page that was just opened and is idle.
             browser.open(&page.url(""))?;
             browser.wait_for("window.fwit", PAGE_READY_TIMEOUT)?;
             browser
                 .eval("return new Promise((done) => requestIdleCallback(() => done(0)));", &[])?;
-            server.reset();
+            server.clear_records_and_counts();
             if engine {
                 round.engine_rate = measure_engine_rate(&browser, &server, config)?;
             } else {
-                round.loop_rate = measure_loop_rate(&browser, &server, config)?;
+                round.loop_rate = measure_reference_loop_rate(&browser, &server, config)?;
             }
         }
         on_round(number + 1, round);
@@ -96,15 +96,19 @@ fn measure_engine_rate(
         "mix": if config.writes { json!({ "get": 1, "set": 1 }) } else { json!({ "get": 1 }) },
     });
     let run = browser.eval("return fwit.start(args[0]);", &[plan])?;
-    let (_, view) =
-        fwit_analysis::run::open_run(run.to_string().as_bytes()).context("the run is none")?;
+    let (_, view) = fwit_analysis::run::read_run_with_view(run.to_string().as_bytes())
+        .context("the run is none")?;
     if view.total.errors() > 0 {
         bail!("requests failed: {:?}", view.file.errors);
     }
     Ok(view.total.rate_per_s)
 }
 
-fn measure_loop_rate(browser: &Browser, server: &MockServer, config: &BenchConfig) -> Result<f64> {
+fn measure_reference_loop_rate(
+    browser: &Browser,
+    server: &MockServer,
+    config: &BenchConfig,
+) -> Result<f64> {
     let message = json!({ "bases": base_urls(server, config), "concurrency": config.concurrency,
         "warmup_ms": config.warmup_s * 1000, "measured_ms": config.measured_s * 1000,
         "post_share": if config.writes { 0.5 } else { 0.0 } });

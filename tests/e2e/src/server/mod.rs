@@ -67,7 +67,7 @@ impl MockServerOptions {
 
 /// Options that can be changed while the server runs.
 #[derive(Debug, Clone)]
-pub struct ServerBehaviour {
+pub struct MockServerBehaviour {
     /// Whether the status reports this node as the leader. With `None`, the status does not include
     /// it.
     pub is_leader: Option<bool>,
@@ -114,7 +114,7 @@ pub enum RedirectMode {
     WithoutLocation,
 }
 
-impl Default for ServerBehaviour {
+impl Default for MockServerBehaviour {
     fn default() -> Self {
         Self {
             is_leader: Some(true),
@@ -147,15 +147,15 @@ pub struct RequestCounters {
 #[derive(Debug)]
 pub struct MockServer {
     port: u16,
-    state: Arc<ServerState>,
+    state: Arc<MockServerShared>,
     stop: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
 }
 
 #[derive(Debug)]
-struct ServerState {
+struct MockServerShared {
     options: MockServerOptions,
-    behaviour: Mutex<ServerBehaviour>,
+    behaviour: Mutex<MockServerBehaviour>,
     counts: Mutex<RequestCounters>,
     timer: PreciseTimer,
     started: Instant,
@@ -193,7 +193,7 @@ impl MockServer {
             in_flight: 0,
             peak_in_flight: 0,
         };
-        let state = Arc::new(ServerState {
+        let state = Arc::new(MockServerShared {
             options,
             behaviour: Mutex::default(),
             counts: Mutex::default(),
@@ -221,7 +221,7 @@ impl MockServer {
         format!("{scheme}://{host}:{}", self.port)
     }
 
-    pub fn update_behaviour(&self, change: impl FnOnce(&mut ServerBehaviour)) {
+    pub fn update_behaviour(&self, change: impl FnOnce(&mut MockServerBehaviour)) {
         change(&mut lock_ignoring_poison(&self.state.behaviour));
     }
 
@@ -231,7 +231,7 @@ impl MockServer {
     }
 
     /// Records of the requests completed since the start or the last [`MockServer::reset`].
-    pub fn records(&self) -> RequestRecords {
+    pub fn request_records(&self) -> RequestRecords {
         RequestRecords(self.state.lock_log().records.clone())
     }
 
@@ -240,12 +240,12 @@ impl MockServer {
         self.state.lock_log().peak_in_flight
     }
 
-    pub fn open_connections(&self) -> usize {
+    pub fn open_connection_count(&self) -> usize {
         self.state.connections.load(Ordering::Relaxed)
     }
 
     /// Deletes all records and counts. The next request is the first one again.
-    pub fn reset(&self) {
+    pub fn clear_records_and_counts(&self) {
         let mut log = self.state.lock_log();
         (log.first_arrival, log.peak_in_flight) = (None, 0);
         log.records.clear();
@@ -264,7 +264,7 @@ impl Drop for MockServer {
 }
 
 async fn accept_connections(
-    state: Arc<ServerState>,
+    state: Arc<MockServerShared>,
     listener: TcpListener,
     tls: Option<TlsAcceptor>,
 ) {
@@ -282,7 +282,7 @@ async fn accept_connections(
 }
 
 async fn handle_connection(
-    state: &Arc<ServerState>,
+    state: &Arc<MockServerShared>,
     stream: TcpStream,
     tls: Option<TlsAcceptor>,
 ) -> io::Result<()> {
@@ -293,7 +293,11 @@ async fn handle_connection(
     }
 }
 
-async fn serve_http<S>(state: &Arc<ServerState>, stream: S, multiplexed: bool) -> io::Result<()>
+async fn serve_http<S>(
+    state: &Arc<MockServerShared>,
+    stream: S,
+    multiplexed: bool,
+) -> io::Result<()>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -311,7 +315,7 @@ where
     served.map_err(io::Error::other)
 }
 
-impl ServerState {
+impl MockServerShared {
     fn lock_log(&self) -> MutexGuard<'_, RequestLog> {
         lock_ignoring_poison(&self.log)
     }
@@ -337,7 +341,7 @@ impl ServerState {
             return self.build_response(404, "404 page not found", None, &behaviour);
         };
         if is_status && behaviour.redirects_status {
-            return self.load_response(path, None, &behaviour);
+            return self.response_to_load_request(path, None, &behaviour);
         }
         if is_status {
             if behaviour.status_delay > Duration::ZERO {
@@ -358,7 +362,9 @@ impl ServerState {
         let responded = Instant::now();
         guard.responded = Some(responded);
         match behaviour.hostile {
-            HostileMode::Off => self.load_response(path, Some(responded - arrived), &behaviour),
+            HostileMode::Off => {
+                self.response_to_load_request(path, Some(responded - arrived), &behaviour)
+            }
             HostileMode::EchoApiKey => {
                 self.build_response(500, &body_echoing_key(key.as_ref()), None, &behaviour)
             }
@@ -371,11 +377,11 @@ impl ServerState {
     }
 
     /// The response to a load request, which may be a redirect.
-    fn load_response(
+    fn response_to_load_request(
         &self,
         path: &str,
         server_time: Option<Duration>,
-        behaviour: &ServerBehaviour,
+        behaviour: &MockServerBehaviour,
     ) -> Response<ResponseBody> {
         let (target, cors) = match &behaviour.redirect {
             RedirectMode::Off => {
@@ -401,7 +407,7 @@ impl ServerState {
         status: u16,
         text: &str,
         server_time: Option<Duration>,
-        behaviour: &ServerBehaviour,
+        behaviour: &MockServerBehaviour,
     ) -> Response<ResponseBody> {
         let body = Full::from(Bytes::copy_from_slice(text.as_bytes()));
         let mut response = Response::new(ResponseBody::Left(body));
@@ -434,7 +440,7 @@ impl ServerState {
     }
 }
 
-impl ServerBehaviour {
+impl MockServerBehaviour {
     /// The node's status, in the format of insi's ping.
     fn status_json(&self) -> String {
         let mut status = serde_json::json!({ "status": "ok", "node": "n1" });
@@ -488,7 +494,7 @@ fn body_echoing_key(key: Option<&HeaderValue>) -> String {
 /// A request in progress. If it is dropped without a response because its connection broke, nothing
 /// is recorded.
 struct InFlightGuard<'a> {
-    state: &'a ServerState,
+    state: &'a MockServerShared,
     arrived: Instant,
     responded: Option<Instant>,
 }

@@ -105,7 +105,7 @@ pub(super) fn visit_connection_check_states(walker: &mut StateWalker<'_>) -> Res
     let closed = tokio::net::TcpSocket::new_v4()?;
     closed.bind(([127, 0, 0, 1], 0).into())?;
     let dead = format!("http://{}", closed.local_addr()?);
-    walker.add_replacement(&dead, "http://dead");
+    walker.add_text_replacement(&dead, "http://dead");
     walker.load_with_empty_storage(&format!("#/?nodes=n1={dead}"))?;
     // Results for the previous nodes disappear when the form has the nodes of the link.
     walker.wait_for(&format!(
@@ -129,7 +129,7 @@ pub(super) fn visit_connection_check_states(walker: &mut StateWalker<'_>) -> Res
     nodes.sort_by_key(|node| node.role != "leader");
     let mut link = Vec::new();
     for (node, name) in nodes.iter().zip(["first", "second", "third"]) {
-        walker.add_replacement(&node.url, &format!("http://{name}"));
+        walker.add_text_replacement(&node.url, &format!("http://{name}"));
         link.push(format!("{name}={}", node.url));
     }
     walker.load_with_empty_storage(&format!("#/?nodes={}", link.join(",")))?;

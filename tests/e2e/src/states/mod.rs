@@ -42,7 +42,7 @@ const STATE_GROUPS: [StateGroup; 9] = [
 
 /// One state of the page.
 #[derive(Debug)]
-pub struct PageState<'a> {
+pub struct VisitedPageState<'a> {
     /// The name of its group.
     pub group: &'static str,
     /// Its number in the group, from 1.
@@ -56,7 +56,7 @@ pub struct PageState<'a> {
 }
 
 /// A function that is called in each state. It may resize the page, but must restore it.
-pub type StateVisitor<'a> = dyn FnMut(&Browser, &PageState<'_>) -> Result<()> + 'a;
+pub type StateVisitor<'a> = dyn FnMut(&Browser, &VisitedPageState<'_>) -> Result<()> + 'a;
 
 /// The page in a browser, and the function to call in each state.
 struct StateWalker<'a> {
@@ -112,7 +112,7 @@ impl<'a> StateWalker<'a> {
     }
 
     /// Replaces a text that differs between runs, such as an address, from now on.
-    fn add_replacement(&mut self, from: &str, to: &str) {
+    fn add_text_replacement(&mut self, from: &str, to: &str) {
         self.replacements.push((from.to_owned(), to.to_owned()));
     }
 
@@ -162,28 +162,29 @@ impl<'a> StateWalker<'a> {
     }
 
     /// Waits until the page contains a text, then calls the visitor.
-    fn capture_when_text(&mut self, name: &str, text: &str) -> Result<()> {
-        self.capture_when(name, &format!("states.says({})", json!(text)))
+    fn capture_when_text(&mut self, state_name: &str, text: &str) -> Result<()> {
+        self.capture_when(state_name, &format!("states.says({})", json!(text)))
     }
 
     /// Waits for a condition and until the page no longer changes, then calls the visitor.
-    fn capture_when(&mut self, name: &str, condition: &str) -> Result<()> {
-        self.wait_for(condition).with_context(|| format!("before `{name}`"))?;
+    fn capture_when(&mut self, state_name: &str, condition: &str) -> Result<()> {
+        self.wait_for(condition).with_context(|| format!("before `{state_name}`"))?;
         self.browser.eval("return states.settled();", &[])?;
-        self.call_visitor(name, false)
+        self.call_visitor(state_name, false)
     }
 
     /// Waits for a condition, then calls the visitor while the page keeps changing.
-    fn capture_dynamic_when(&mut self, name: &str, condition: &str) -> Result<()> {
-        self.wait_for(condition).with_context(|| format!("before `{name}`"))?;
-        self.call_visitor(name, true)
+    fn capture_dynamic_when(&mut self, state_name: &str, condition: &str) -> Result<()> {
+        self.wait_for(condition).with_context(|| format!("before `{state_name}`"))?;
+        self.call_visitor(state_name, true)
     }
 
     fn call_visitor(&mut self, name: &str, is_dynamic: bool) -> Result<()> {
         self.number_in_group += 1;
         self.total_visited += 1;
         let (group, number) = (self.group, self.number_in_group);
-        let state = PageState { group, number, name, is_dynamic, replacements: &self.replacements };
+        let state =
+            VisitedPageState { group, number, name, is_dynamic, replacements: &self.replacements };
         (self.visitor)(&self.browser, &state).with_context(|| format!("at `{group}/{name}`"))?;
         let errors =
             if self.browser.has_console() { self.browser.console_errors()? } else { Vec::new() };
@@ -217,7 +218,12 @@ impl<'a> StateWalker<'a> {
 
     /// Calls a function of `window.fwit`, and returns the resulting file with this id and fixed
     /// times.
-    fn execute_with_fixed_metadata(&self, call: &str, plan: &Value, id: &str) -> Result<String> {
+    fn execute_with_fixed_metadata(
+        &self,
+        api_function: &str,
+        plan: &Value,
+        id: &str,
+    ) -> Result<String> {
         let script = "
             const [call, what, id] = args;
             const file = await fwit[call](what);
@@ -225,7 +231,7 @@ impl<'a> StateWalker<'a> {
             file.started_at = '2026-01-02T03:04:05.678Z';
             if ('finished_at' in file) file.finished_at = '2026-01-02T03:05:05.678Z';
             return JSON.stringify(file);";
-        let text = self.browser.eval(script, &[json!(call), plan.clone(), json!(id)])?;
+        let text = self.browser.eval(script, &[json!(api_function), plan.clone(), json!(id)])?;
         Ok(text.as_str().context("no file")?.to_owned())
     }
 

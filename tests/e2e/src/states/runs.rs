@@ -20,7 +20,7 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
         Duration::from_secs(600),
     )))?;
     let url = server.url("127.0.0.1");
-    walker.add_replacement(&url, "http://server");
+    walker.add_text_replacement(&url, "http://server");
     let node = json!({ "name": "n1", "url": url });
     let plan = json!({ "name": "warms up", "cluster": { "dialect": "insi", "nodes": [node] }, "mix": { "get": 1 },
         "load": { "entities": 20, "warmup_s": 3000, "duration_s": 1, "timeout_ms": 100_000 } });
@@ -53,7 +53,7 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
         Duration::from_millis(20),
     )))?;
     let url = fast_server.url("127.0.0.1");
-    walker.add_replacement(&url, "http://server");
+    walker.add_text_replacement(&url, "http://server");
     let node = json!({ "name": "n1", "url": url });
     let plan = json!({ "name": "answers", "cluster": { "dialect": "insi", "nodes": [node] }, "mix": { "get": 1, "set": 1 },
         "load": { "entities": 4, "warmup_s": 3000, "duration_s": 1 } });
@@ -77,11 +77,11 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
 }
 
 /// Starts a run or an experiment without waiting for its end.
-fn start_in_background(walker: &StateWalker<'_>, call: &str, plan: &Value) -> Result<()> {
+fn start_in_background(walker: &StateWalker<'_>, api_function: &str, plan: &Value) -> Result<()> {
     walker
         .run_user_script(
             "window.over = fwit[args[0]](args[1]).catch(() => {});",
-            &[json!(call), plan.clone()],
+            &[json!(api_function), plan.clone()],
         )
         .map(drop)
 }

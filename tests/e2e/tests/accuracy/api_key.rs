@@ -36,12 +36,13 @@ impl KeyLeakFixture {
         self.untrusted.url("127.0.0.1")
     }
 
-    /// Makes the untrusted server the leader. If `named`, the node's status includes its URL.
-    fn elect_untrusted_server(&self, named: bool) {
+    /// Makes the untrusted server the leader. If `is_url_in_status`, the node's status includes its
+    /// URL.
+    fn elect_untrusted_server(&self, is_url_in_status: bool) {
         let origin = self.untrusted_origin();
         self.node.update_behaviour(|behaviour| {
-            behaviour.is_leader = named.then_some(false);
-            behaviour.leader_url = named.then(|| origin.clone());
+            behaviour.is_leader = is_url_in_status.then_some(false);
+            behaviour.leader_url = is_url_in_status.then(|| origin.clone());
             behaviour.redirect = RedirectMode::To(origin.clone());
         });
     }
@@ -121,7 +122,7 @@ fn script_sends_key_to_unlisted_leader_only_if_origin_is_trusted() {
     start_run_with_options(&browser, &fixture.plan_json(), &json!({ "apiKey": API_KEY }));
     fixture.assert_untrusted_leader_message(&await_start_error(&browser));
     fixture.assert_key_not_leaked();
-    assert!(fixture.node.records().0.is_empty(), "no load was sent");
+    assert!(fixture.node.request_records().0.is_empty(), "no load was sent");
 
     start_experiment(&browser, &fixture.experiment_json(), &json!({ "apiKey": API_KEY }));
     fixture.assert_untrusted_leader_message(&await_start_error(&browser));
@@ -143,14 +144,14 @@ fn script_sends_key_to_unlisted_leader_only_if_origin_is_trusted() {
     assert_eq!(file.plan.cluster.trusted_origins, [fixture.untrusted_origin()]);
     assert!(!text.contains(API_KEY), "the key is in no file");
 
-    fixture.untrusted.reset();
+    fixture.untrusted.clear_records_and_counts();
     start_experiment(&browser, &fixture.experiment_json(), &trusting);
     KeyLeakFixture::wait_for_requests_with_key(&fixture.untrusted, 20);
     browser.eval("fwit.stop(); await over;", &[]).unwrap();
 }
 
 /// Runs with a key. The untrusted server is elected during the run.
-fn run_with_untrusted_leader_elected(named: bool) -> (KeyLeakFixture, RunView) {
+fn run_with_untrusted_leader_elected(is_url_in_status: bool) -> (KeyLeakFixture, RunView) {
     let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
     let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
@@ -158,7 +159,7 @@ fn run_with_untrusted_leader_elected(named: bool) -> (KeyLeakFixture, RunView) {
     plan["load"]["duration_s"] = json!(60);
     start_run_with_options(&browser, &plan, &json!({ "apiKey": API_KEY }));
     KeyLeakFixture::wait_for_requests_with_key(&fixture.node, 100);
-    fixture.elect_untrusted_server(named);
+    fixture.elect_untrusted_server(is_url_in_status);
     KeyLeakFixture::wait_for_requests_with_key(
         &fixture.node,
         fixture.node.request_counts().with_key + 40,
@@ -223,7 +224,7 @@ fn page_asks_before_sending_key_to_untrusted_leader() {
     browser.eval(&format!("{}.click();", button("Cancel")), &[]).unwrap();
     browser.wait_for(&format!("!{}", button("Cancel")), RUN_TIMEOUT).unwrap();
     fixture.assert_key_not_leaked();
-    assert!(fixture.node.records().0.is_empty(), "no load was sent");
+    assert!(fixture.node.request_records().0.is_empty(), "no load was sent");
 
     browser.eval("location.hash = '#/';", &[]).unwrap();
     start();

@@ -70,7 +70,7 @@ fn run_small_load(nodes: &[&MockServer]) -> RunView {
     open_page(&browser, &page);
     let mut seconds = ROUND_MEASURED.as_secs_f64();
     loop {
-        nodes.iter().for_each(|node| node.reset());
+        nodes.iter().for_each(|node| node.clear_records_and_counts());
         let load = json!({ "load": { "entities": 3, "think_ms": 50, "duration_s": seconds } });
         start_run(&browser, &non_sticky_write_plan(nodes, load));
         let view = wait_for_run(&browser).2;
@@ -114,7 +114,7 @@ fn unfollowable_redirects_are_reported_as_not_leader() {
         assert!(view.errors[0].text.contains(expected_text), "{:?}", view.errors);
         // A load request causes at most six hops. Requests that look for the leader are counted
         // separately.
-        let hits = server.records().0.len() as u64;
+        let hits = server.request_records().0.len() as u64;
         let status_requests = view.nodes[0].status_requests;
         assert!(hits <= 6 * (total.issued + 10) + status_requests, "{hits} hits, {}", total.issued);
     }

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::run::view::{LatencyDetail, OmissionCorrection, RunView, TimeSourceCounts};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 
 /// Identifies and describes a run in a comparison.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -31,7 +31,7 @@ pub struct ComparedRunHeader {
 
 /// Whether the compared runs are real or simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SimulationMix {
+pub enum RealOrSimulated {
     /// All runs are real.
     Real,
     /// All runs are simulated.
@@ -40,11 +40,11 @@ pub enum SimulationMix {
     Both,
 }
 
-pub(super) fn classify_simulation_mix(headers: &[ComparedRunHeader]) -> SimulationMix {
+pub(super) fn classify_real_or_simulated(headers: &[ComparedRunHeader]) -> RealOrSimulated {
     match (headers.iter().any(|h| h.simulated), headers.iter().any(|h| !h.simulated)) {
-        (false, _) => SimulationMix::Real,
-        (true, false) => SimulationMix::Simulated,
-        (true, true) => SimulationMix::Both,
+        (false, _) => RealOrSimulated::Real,
+        (true, false) => RealOrSimulated::Simulated,
+        (true, true) => RealOrSimulated::Both,
     }
 }
 
@@ -66,10 +66,10 @@ pub(super) fn build_comparison_notes(
             headers.iter().filter(|h| h.simulated == simulated).map(|h| h.label.as_str()).collect();
         labels.join(", ")
     };
-    let mut notes = match classify_simulation_mix(headers) {
-        SimulationMix::Real => vec![WEAK_EVIDENCE_NOTE.to_string()],
-        SimulationMix::Simulated => vec![SIMULATED_RUNS_NOTE.to_string()],
-        SimulationMix::Both => vec![format!(
+    let mut notes = match classify_real_or_simulated(headers) {
+        RealOrSimulated::Real => vec![WEAK_EVIDENCE_NOTE.to_string()],
+        RealOrSimulated::Simulated => vec![SIMULATED_RUNS_NOTE.to_string()],
+        RealOrSimulated::Both => vec![format!(
             "Simulated runs ({}) are compared with real ones ({}): a difference shows how far the \
              model is from the cluster, not what a setting changes. Compare a simulated run with \
              simulated ones, and a real run with real ones.",
@@ -78,7 +78,7 @@ pub(super) fn build_comparison_notes(
         )],
     };
     let real_headers = || headers.iter().filter(|h| !h.simulated);
-    if classify_simulation_mix(headers) == SimulationMix::Both && real_headers().count() > 1 {
+    if classify_real_or_simulated(headers) == RealOrSimulated::Both && real_headers().count() > 1 {
         notes.push(format!("{}: {WEAK_EVIDENCE_NOTE}", labels_of(false)));
     }
     if have_different_clocks(runs) {
@@ -113,8 +113,8 @@ pub(super) fn build_comparison_notes(
         notes.push(format!(
             "The measured windows differ in length ({} s to {} s): the shorter has less to say \
              about high percentiles.",
-            format_three_digits(shortest),
-            format_three_digits(longest)
+            format_three_significant_digits(shortest),
+            format_three_significant_digits(longest)
         ));
     }
     for (run, header) in runs.iter().zip(headers) {

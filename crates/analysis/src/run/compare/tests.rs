@@ -7,7 +7,7 @@ use crate::run::view::TimeSourceCounts;
 use fwit_plan::plan::{preset_plan, serialization};
 use fwit_quantities::sample::RequestOutcome;
 
-fn find_metric<'a>(c: &'a RunComparison, op: Option<&str>, name: &str) -> &'a ComparedMetric {
+fn find_metric<'a>(c: &'a RunComparison, op: Option<&str>, name: &str) -> &'a MetricAcrossRuns {
     c.metrics.iter().find(|m| m.op.as_deref() == op && m.name == name).unwrap()
 }
 
@@ -19,18 +19,18 @@ fn reports_changes_relative_to_the_first_run() {
     let change = throughput.changes[1].as_ref().unwrap();
     assert_eq!((change.difference, change.ratio), (100.0, Some(2.0)));
     assert_eq!(
-        (change.tendency, change.words.as_str()),
+        (change.assessment, change.description.as_str()),
         (ChangeAssessment::Better, "2.00 times as high")
     );
     let p99 = find_metric(&c, Some("get"), "p99").changes[1].as_ref().unwrap();
     assert_eq!(
-        (p99.tendency, p99.words.as_str()),
+        (p99.assessment, p99.description.as_str()),
         (ChangeAssessment::Better, "2.00 times as fast")
     );
     assert_eq!(throughput.changes[0], None);
     let swapped = build_run_comparison(&[&b, &a], &[], Measure::Cluster);
     assert_eq!(
-        find_metric(&swapped, None, "p50").changes[1].as_ref().unwrap().tendency,
+        find_metric(&swapped, None, "p50").changes[1].as_ref().unwrap().assessment,
         ChangeAssessment::Worse
     );
 }
@@ -46,7 +46,7 @@ fn percentile_changes_with_few_samples_are_neutral() {
     let c = build_run_comparison(&[&a, &few], &[], Measure::Cluster);
     let p99 = find_metric(&c, None, "p99");
     assert_eq!(p99.reliable, [true, false]);
-    assert_eq!(p99.changes[1].as_ref().unwrap().tendency, ChangeAssessment::Neutral);
+    assert_eq!(p99.changes[1].as_ref().unwrap().assessment, ChangeAssessment::Neutral);
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn compared_percentiles_match_the_run_table() {
         StatColumn::Percentile(Percentile::P50).table_value(&run.total, Measure::Cluster)
     });
     assert_eq!((&p50.values[..], table), (&table[..], [Some(4_000.0), Some(4_400.0)]));
-    assert_eq!(p50.changes[1].as_ref().unwrap().words, "10.0 % slower");
+    assert_eq!(p50.changes[1].as_ref().unwrap().description, "10.0 % slower");
 }
 
 #[test]
@@ -104,15 +104,15 @@ fn distinguishes_simulated_from_real_runs() {
     };
     let (a, b, real) = (simulated("a"), simulated("b"), sample_run_view("c", 0.5));
     let only = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
-    assert_eq!(only.simulation_mix(), SimulationMix::Simulated);
+    assert_eq!(only.real_or_simulated(), RealOrSimulated::Simulated);
     assert!(only.notes[0].starts_with("These runs are simulated"), "{:?}", only.notes);
     assert!(only.notes.iter().all(|n| !n.contains("hour") && !n.contains("wire")));
     assert_eq!(only.runs[0].time_source, "simulated");
     assert!(only.metrics.iter().all(|m| !m.name.contains("browser")));
     let both = build_run_comparison(&[&a, &real], &[], Measure::Cluster);
     assert_eq!(
-        (both.simulation_mix(), both.notes.len()),
-        (SimulationMix::Both, 1),
+        (both.real_or_simulated(), both.notes.len()),
+        (RealOrSimulated::Both, 1),
         "{:?}",
         both.notes
     );
@@ -133,15 +133,15 @@ fn reports_share_changes_in_points_even_from_zero() {
     let c = build_run_comparison(&[&a, &b], &[], Measure::Response);
     let errors = find_metric(&c, None, "errors").changes[1].clone().unwrap();
     assert_eq!(
-        (errors.ratio, errors.tendency, errors.words.as_str()),
+        (errors.ratio, errors.assessment, errors.description.as_str()),
         (None, ChangeAssessment::Worse, "+0.99 points")
     );
     assert_eq!(
-        find_metric(&c, Some("get"), "errors").changes[1].as_ref().unwrap().words,
+        find_metric(&c, Some("get"), "errors").changes[1].as_ref().unwrap().description,
         "the same"
     );
     let waiting = compute_change(0.0, 3.0, ValueUnit::Count, BetterDirection::Lower, true);
-    assert_eq!((waiting.ratio, waiting.words.as_str()), (None, "up from 0"));
+    assert_eq!((waiting.ratio, waiting.description.as_str()), (None, "up from 0"));
 }
 
 #[test]
@@ -156,14 +156,14 @@ fn run_with_more_errors_is_not_reported_as_better() {
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     for name in ["throughput", "p50", "p99"] {
         let change = find_metric(&c, None, name).changes[1].as_ref().unwrap();
-        assert_eq!(change.tendency, ChangeAssessment::Neutral, "{name}");
-        assert!(change.words.ends_with(", but more failed"), "{}", change.words);
+        assert_eq!(change.assessment, ChangeAssessment::Neutral, "{name}");
+        assert!(change.description.ends_with(", but more failed"), "{}", change.description);
     }
     let errors = find_metric(&c, None, "errors").changes[1].as_ref().unwrap();
-    assert_eq!(errors.tendency, ChangeAssessment::Worse);
+    assert_eq!(errors.assessment, ChangeAssessment::Worse);
     let back = build_run_comparison(&[&b, &a], &[], Measure::Cluster);
     assert_eq!(
-        find_metric(&back, None, "p50").changes[1].as_ref().unwrap().tendency,
+        find_metric(&back, None, "p50").changes[1].as_ref().unwrap().assessment,
         ChangeAssessment::Neutral
     );
 }

@@ -4,20 +4,22 @@
 //! The wording is cautious: an interval from two separate runs never proves that a setting made a
 //! difference, and one that includes “no change” never proves that there is none.
 
-use super::view::{IntervalEstimate, OperationIntervals, RunIntervals, interval_quantile_index};
+use super::view::{
+    ComparisonIntervals, IntervalEstimate, OperationIntervals, interval_quantile_index,
+};
 use crate::run::columns::ValueUnit;
 use crate::run::compare::{
-    ChangeAssessment, ComparedMetric, ControlRun, RunComparison, ShiftPoint, run_letter,
+    ChangeAssessment, ControlRun, MetricAcrossRuns, PercentileRatio, RunComparison, run_letter,
 };
 use crate::run::view::PERCENTILES;
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
-use fwit_quantities::units::format_three_digits;
+use fwit_quantities::units::format_three_significant_digits;
 use fwit_stats::verdict::{ChangeVersusControl, compare_with_control};
 
 /// The interval of a metric's ratio. For latencies, only if it was computed for the same measure.
 fn metric_ratio_interval(
     scope: &OperationIntervals,
-    metric: &ComparedMetric,
+    metric: &MetricAcrossRuns,
     run: usize,
     same_measure: bool,
 ) -> Option<IntervalEstimate> {
@@ -38,7 +40,7 @@ fn metric_ratio_interval(
 /// show. `intervals` has the comparison's runs, followed by the control if that is another run.
 pub fn add_intervals_to_comparison(
     c: &mut RunComparison,
-    intervals: &RunIntervals,
+    intervals: &ComparisonIntervals,
     control: Option<ControlRun>,
 ) {
     let (runs, same) = (c.runs.len(), intervals.measure == c.measure);
@@ -61,15 +63,15 @@ pub fn add_intervals_to_comparison(
             if !ends.iter().all(|e| e.is_finite()) {
                 continue;
             }
-            if ends[0] <= 1.0 && ends[1] >= 1.0 && change.tendency != ChangeAssessment::Same {
-                change.tendency = ChangeAssessment::Neutral;
+            if ends[0] <= 1.0 && ends[1] >= 1.0 && change.assessment != ChangeAssessment::Same {
+                change.assessment = ChangeAssessment::Neutral;
             }
             change.interval = Some(ends);
             change.control = control_ratio.map(|s| s.value);
             change.control_interval = control_ratio.map(|s| [s.low, s.high]);
         }
     }
-    c.shift = (0..runs).map(|i| latency_shift_points(intervals, i)).collect();
+    c.shift = (0..runs).map(|i| percentile_ratios(intervals, i)).collect();
     c.findings = (1..runs).filter_map(|i| describe_run_difference(c, i)).collect();
     c.findings.extend(describe_largest_difference(c));
     // The worker refers to the runs by letters.
@@ -88,20 +90,20 @@ pub fn add_intervals_to_comparison(
 }
 
 /// The ratio of the latencies at every percentile.
-fn latency_shift_points(intervals: &RunIntervals, run: usize) -> Vec<ShiftPoint> {
+fn percentile_ratios(intervals: &ComparisonIntervals, run: usize) -> Vec<PercentileRatio> {
     let ratios =
         intervals.for_operation(None).and_then(|s| s.ratios.get(run)).and_then(Option::as_ref);
     ratios
         .into_iter()
         .flat_map(|r| super::INTERVAL_QUANTILES.iter().zip(&r.at))
         .filter_map(|(p, s)| {
-            s.map(|s| ShiftPoint { p: *p, ratio: s.value, interval: [s.low, s.high] })
+            s.map(|s| PercentileRatio { p: *p, ratio: s.value, interval: [s.low, s.high] })
         })
         .collect()
 }
 
 /// The metrics that the findings mention.
-fn headline_metrics(c: &RunComparison) -> impl Iterator<Item = &ComparedMetric> {
+fn headline_metrics(c: &RunComparison) -> impl Iterator<Item = &MetricAcrossRuns> {
     c.metrics
         .iter()
         .filter(|m| m.op.is_none() && matches!(m.id.as_str(), "throughput" | "p50" | "p99"))
@@ -119,7 +121,7 @@ fn describe_run_difference(c: &RunComparison, run: usize) -> Option<String> {
             Some(format!(
                 "{} {} ({}{no_change_note})",
                 m.name,
-                change.words,
+                change.description,
                 m.unit.ratio_wording().describe_ratio_range(low, high)
             ))
         })
@@ -143,9 +145,9 @@ fn describe_browser_overhead(c: &RunComparison, run: usize) -> Option<String> {
     let overhead_ms = |ratio: f64| (if native { ratio - 1.0 } else { 1.0 - ratio }) * first / 1e3;
     let mut ends = change.interval?.map(overhead_ms);
     ends.sort_by(f64::total_cmp);
-    let [least, most] = ends.map(format_three_digits);
+    let [least, most] = ends.map(format_three_significant_digits);
     Some(if ends[0] > 0.0 {
-        let typical = format_three_digits(overhead_ms(change.ratio?));
+        let typical = format_three_significant_digits(overhead_ms(change.ratio?));
         format!(" The browser adds {typical} ms to a typical request ({least} to {most} ms).")
     } else {
         format!(
@@ -166,7 +168,7 @@ fn describe_largest_difference(c: &RunComparison) -> Option<String> {
             let (ratio, [low, high]) = (change.ratio?, change.interval?);
             let size = if low > 1.0 || high < 1.0 { libm::log(ratio).abs() } else { 0.0 };
             let op = m.op.as_ref().map(|op| format!("{op} ")).unwrap_or_default();
-            Some((size, format!("{} {op}{} {}", run.label, m.name, change.words)))
+            Some((size, format!("{} {op}{} {}", run.label, m.name, change.description)))
         })
         .collect();
     let (size, description) = all.iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
@@ -187,10 +189,10 @@ fn describe_control_run(c: &RunComparison, control: &ControlRun) -> Vec<String> 
         Some(run) => run.label.clone(),
         None => format!("“{}”, in this browser’s library,", control.name),
     };
-    let control_ratio = |m: &ComparedMetric| {
+    let control_ratio = |m: &MetricAcrossRuns| {
         m.changes.iter().flatten().find_map(|change| change.control.zip(change.control_interval))
     };
-    let moved: Vec<(&ComparedMetric, (f64, [f64; 2]))> =
+    let moved: Vec<(&MetricAcrossRuns, (f64, [f64; 2]))> =
         headline_metrics(c).filter_map(|m| control_ratio(m).map(|moved| (m, moved))).collect();
     if moved.is_empty() {
         return vec![format!(

@@ -15,14 +15,14 @@ use std::rc::Rc;
 pub use self::control::{have_same_settings, settings_hash};
 pub use self::findings::add_intervals_to_comparison;
 pub use self::view::{
-    CONFIDENCE_LEVEL, INTERVAL_QUANTILES, IntervalEstimate, OperationIntervals,
-    RatioIntervalEstimates, RunIntervalEstimates, RunIntervals, interval_quantile_index,
+    CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
+    OperationIntervals, RatioIntervalEstimates, RunIntervalEstimates, interval_quantile_index,
 };
 use super::view::Measure;
 use fwit_run_file::format::RunFile;
 pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
 use fwit_stats::sections::{RunEstimates, SECTION_COUNT, SectionEstimate};
-use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_range};
+use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_start_and_width};
 
 /// A run's latencies over the measured seconds: a sparse histogram per operation and second.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -93,14 +93,14 @@ fn is_in_measured_window(file: &RunFile, t_s: u32) -> bool {
 /// at the cluster in each second of the file.
 pub(super) fn single_run_intervals(
     file: &RunFile,
-    times: &[SparseHistogram],
+    latencies_per_second: &[SparseHistogram],
 ) -> Option<RunIntervalEstimates> {
-    let seconds = file.series.seconds.iter().zip(times);
+    let seconds = file.series.seconds.iter().zip(latencies_per_second);
     let measured = seconds.filter(|(second, _)| is_in_measured_window(file, second.t_s));
     let cells: Vec<SparseHistogram> = measured.map(|(_, histogram)| histogram.clone()).collect();
     let keep_summary_quantile = |p: f64| if SUMMARY_QUANTILES.contains(&p) { p } else { f64::NAN };
     let estimates = RunEstimates::new(&cells, &INTERVAL_QUANTILES.map(keep_summary_quantile));
-    build_scope_intervals(None, &[estimates]).runs.pop().flatten()
+    build_operation_intervals(None, &[estimates]).runs.pop().flatten()
 }
 
 /// The percentiles that [`single_run_intervals`] computes.
@@ -108,19 +108,19 @@ const SUMMARY_QUANTILES: [f64; 3] = [0.5, 0.95, 0.99];
 
 /// A comparison in progress: first all operations together, then each one; within each, run by run.
 #[derive(Debug)]
-pub struct IntervalJob {
+pub struct ConfidenceIntervalJob {
     runs: Vec<Rc<PerSecondLatencies>>,
     /// The scopes in order; `None` means all operations.
     ops: Vec<Option<String>>,
     scope_index: usize,
     /// Results of the finished runs in the current scope.
     finished_runs: Vec<Option<RunEstimates>>,
-    results: RunIntervals,
+    results: ComparisonIntervals,
 }
 
-impl IntervalJob {
+impl ConfidenceIntervalJob {
     /// Prepares the comparison of these runs with the first one.
-    pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> IntervalJob {
+    pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> ConfidenceIntervalJob {
         let measure = if measure == Measure::Cluster { measure } else { Measure::Response };
         let mut ops: Vec<Option<String>> = vec![None];
         for (op, _) in runs.iter().flat_map(|r| &r.ops) {
@@ -128,13 +128,13 @@ impl IntervalJob {
                 ops.push(Some(op.clone()));
             }
         }
-        let out = RunIntervals {
+        let out = ComparisonIntervals {
             measure,
             seconds: runs.iter().map(|r| r.len() as u32).collect(),
             scopes: Vec::new(),
             problems: Vec::new(),
         };
-        IntervalJob { runs, ops, scope_index: 0, finished_runs: Vec::new(), results: out }
+        ConfidenceIntervalJob { runs, ops, scope_index: 0, finished_runs: Vec::new(), results: out }
     }
 
     /// Processes one more run. Returns true while there is more to do.
@@ -143,7 +143,7 @@ impl IntervalJob {
         if let Some(run) = self.runs.get(self.finished_runs.len()) {
             let estimates = RunEstimates::new(
                 &run.histograms_per_second(op.as_deref()),
-                &quantiles_for_scope(op.as_deref()),
+                &quantiles_for_operation(op.as_deref()),
             );
             if op.is_none() {
                 let label = super::compare::run_letter(self.finished_runs.len());
@@ -157,7 +157,7 @@ impl IntervalJob {
         }
         if self.finished_runs.len() >= self.runs.len() {
             let done = std::mem::take(&mut self.finished_runs);
-            self.results.scopes.push(build_scope_intervals(op, &done));
+            self.results.scopes.push(build_operation_intervals(op, &done));
             self.scope_index += 1;
         }
         self.scope_index < self.ops.len()
@@ -170,19 +170,19 @@ impl IntervalJob {
     }
 
     /// The results so far, beginning with the scope of all operations.
-    pub fn partial_results(&self) -> &RunIntervals {
+    pub fn partial_results(&self) -> &ComparisonIntervals {
         &self.results
     }
 
     /// The complete results.
-    pub fn into_results(self) -> RunIntervals {
+    pub fn into_results(self) -> ComparisonIntervals {
         self.results
     }
 }
 
 /// The percentiles to compute: all of [`INTERVAL_QUANTILES`] for the whole run, fewer for a single
 /// operation. NaN marks those that are not computed.
-fn quantiles_for_scope(op: Option<&str>) -> Vec<f64> {
+fn quantiles_for_operation(op: Option<&str>) -> Vec<f64> {
     let is_needed = |p: f64| op.is_none() || [0.1, 0.5, 0.9, 0.99].contains(&p);
     INTERVAL_QUANTILES.iter().map(|p| if is_needed(*p) { *p } else { f64::NAN }).collect()
 }
@@ -214,7 +214,7 @@ fn missing_interval_message(
     let r = [estimates.rate_correction, estimates.median_correction]
         .iter()
         .filter(|w| w.factor.is_none())
-        .fold(0.0, |most, w| f64::max(most, w.correlation));
+        .fold(0.0, |max_correlation, w| f64::max(max_correlation, w.correlation));
     Some(format!(
         "{label} has no intervals of {affected}: it drifted too slowly for its {seconds} s to average \
          that out (correlation of one second with the next {r:.2}, longer than a section of {} \
@@ -223,7 +223,10 @@ fn missing_interval_message(
     ))
 }
 
-fn build_scope_intervals(op: Option<String>, done: &[Option<RunEstimates>]) -> OperationIntervals {
+fn build_operation_intervals(
+    op: Option<String>,
+    done: &[Option<RunEstimates>],
+) -> OperationIntervals {
     let run = |run: &RunEstimates| RunIntervalEstimates {
         count: run.count,
         rate: run
@@ -274,7 +277,7 @@ fn build_scope_intervals(op: Option<String>, done: &[Option<RunEstimates>]) -> O
 /// Relative resolution of the seconds' histograms at a latency: the width of its bucket divided by
 /// the latency.
 fn relative_bucket_width(us: f64) -> f64 {
-    let (_, width) = bucket_range(bucket_index(us as u64));
+    let (_, width) = bucket_start_and_width(bucket_index(us as u64));
     width as f64 / us.max(1.0)
 }
 

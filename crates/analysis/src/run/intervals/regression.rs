@@ -269,9 +269,12 @@ impl BaselineChange {
 }
 
 /// Whether an interval is beyond the limit; `None` if it includes the limit.
-fn is_beyond_limit(limit: f64, [low, high]: [f64; 2]) -> Option<bool> {
-    let (beyond, within) =
-        if limit < 1.0 { (high < limit, low >= limit) } else { (low > limit, high <= limit) };
+fn is_beyond_limit(ratio_limit: f64, [low, high]: [f64; 2]) -> Option<bool> {
+    let (beyond, within) = if ratio_limit < 1.0 {
+        (high < ratio_limit, low >= ratio_limit)
+    } else {
+        (low > ratio_limit, high <= ratio_limit)
+    };
     (beyond || within).then_some(beyond)
 }
 
@@ -280,7 +283,7 @@ fn change_from_baseline(
     rule: &BaselineRule,
     baseline: RunWithView<'_>,
     run: RunWithView<'_>,
-    level: f64,
+    confidence_level: f64,
 ) -> Result<BaselineChange, String> {
     let op = rule.op.as_deref();
     let name = op.unwrap_or("all operations");
@@ -306,7 +309,7 @@ fn change_from_baseline(
         RuleMetric::Rate => None,
         RuleMetric::Percentile(_, p) => Some(p),
     };
-    let sections = |label: &str, side: RunWithView<'_>| -> Result<SectionValues, String> {
+    let sections = |label: &str, side: RunWithView<'_>| -> Result<MetricPerSection, String> {
         if side.operation_row(op).is_none_or(|row| row.successes() == 0) {
             return Err(format!("{label} has no answers of {name}."));
         }
@@ -326,7 +329,7 @@ fn change_from_baseline(
             None => found.rate,
             Some(_) => found.percentiles.first().copied().flatten(),
         });
-        Ok(SectionValues {
+        Ok(MetricPerSection {
             values,
             estimate: estimate.ok_or_else(|| problem().unwrap_or_default()),
         })
@@ -343,7 +346,7 @@ fn change_from_baseline(
     let displayed = displayed_ratio(rule, baseline, run);
     let (ratio, interval) = match (first.estimate, second.estimate) {
         (Ok(first), Ok(second)) => {
-            let (ratio, interval) = second.ratio_to(&first, level);
+            let (ratio, interval) = second.ratio_to(&first, confidence_level);
             // The histograms of whole runs have a higher resolution than those of seconds, so the
             // interval is moved to the ratio that is shown.
             let displayed = displayed.unwrap_or(ratio);
@@ -358,13 +361,13 @@ fn change_from_baseline(
 }
 
 /// A metric in the sections of a run.
-struct SectionValues {
+struct MetricPerSection {
     values: Vec<f64>,
     /// The estimate for the whole run, or why it has no confidence interval.
     estimate: Result<SectionEstimate, String>,
 }
 
-impl SectionValues {
+impl MetricPerSection {
     fn min(&self) -> f64 {
         self.values.iter().copied().fold(f64::MAX, f64::min)
     }

@@ -21,8 +21,9 @@ fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLa
     PerSecondLatencies { ops: vec![("get".into(), cells)], count: n }
 }
 
-fn compute_intervals(runs: Vec<PerSecondLatencies>) -> RunIntervals {
-    let mut job = IntervalJob::new(runs.into_iter().map(Rc::new).collect(), Measure::Cluster);
+fn compute_intervals(runs: Vec<PerSecondLatencies>) -> ComparisonIntervals {
+    let mut job =
+        ConfidenceIntervalJob::new(runs.into_iter().map(Rc::new).collect(), Measure::Cluster);
     let mut last = 0.0;
     while job.process_next_run() {
         assert!(job.progress() >= last && job.progress() <= 1.0);

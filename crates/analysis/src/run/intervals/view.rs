@@ -59,7 +59,7 @@ pub struct OperationIntervals {
 
 /// The intervals of several runs, computed from the runs' seconds.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct RunIntervals {
+pub struct ComparisonIntervals {
     /// The latency that was used. For measures that have no values by second, this is the response
     /// time.
     pub measure: Measure,
@@ -71,7 +71,7 @@ pub struct RunIntervals {
     pub problems: Vec<String>,
 }
 
-impl RunIntervals {
+impl ComparisonIntervals {
     /// The intervals of an operation, or of all operations together.
     pub fn for_operation(&self, op: Option<&str>) -> Option<&OperationIntervals> {
         self.scopes.iter().find(|s| s.op.as_deref() == op)

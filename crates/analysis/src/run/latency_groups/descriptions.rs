@@ -5,15 +5,15 @@ use super::view::{
     ExplanatoryLabel, GroupingEvidence, LatencyGroup, LatencyGroupsView, OperationGrouping,
 };
 use super::{LatencyGroupInput, MIN_CLIENTS_FOR_GROUPS, MIN_SAMPLES_PER_CLIENT};
-use fwit_quantities::units::format_three_digits;
-use fwit_stats::latency_groups::clients::{ClientClustering, OperationAccess};
+use fwit_quantities::units::format_three_significant_digits;
+use fwit_stats::latency_groups::clients::{ClientClustering, DataAccessKind};
 
 /// Below this ratio, latencies are called neither faster nor slower.
 const MIN_NOTABLE_RATIO: f64 = 1.1;
 
 /// Milliseconds with three digits, without the unit.
 fn format_ms(us: f64) -> String {
-    format_three_digits(us / 1_000.0)
+    format_three_significant_digits(us / 1_000.0)
 }
 
 fn format_percent(share: f64) -> String {
@@ -48,7 +48,7 @@ fn format_p_value(p: f64) -> String {
 }
 
 /// The results of the tests on the clients' means.
-pub(super) fn build_evidence(
+pub(super) fn build_grouping_evidence(
     operations: &str,
     clients: usize,
     found: &ClientClustering,
@@ -58,14 +58,14 @@ pub(super) fn build_evidence(
     let mut description = match noise {
         Some(h) if h.is_significant() => format!(
             "The means of {operations} differ by more than chance (Cochran’s Q {}, {}, I² {})",
-            format_three_digits(h.q),
+            format_three_significant_digits(h.q),
             format_p_value(h.p),
             format_percent(h.i_squared)
         ),
         Some(h) => format!(
             "The means of {operations} are no further apart than requests scatter by themselves \
              (Cochran’s Q {}, {}, I² {}; p below 0.001 and I² of 75 % are needed)",
-            format_three_digits(h.q),
+            format_three_significant_digits(h.q),
             format_p_value(h.p),
             format_percent(h.i_squared)
         ),
@@ -95,7 +95,7 @@ pub(super) fn build_evidence(
         fit2: found.gvf2,
         fit3: found.gvf3,
         dip_p: number(found.dip_p),
-        words: description,
+        description,
     }
 }
 
@@ -105,13 +105,13 @@ fn describe_label_effect(label: &ExplanatoryLabel) -> String {
         label.groups.iter().map(|g| format!("{} {} ms", g.name, format_ms(g.p50_us))).collect();
     format!(
         "{} explains {} of the variation ({})",
-        label_phrase(label),
+        explanatory_label_text(label),
         format_percent(label.eta_squared),
         groups.join(", ")
     )
 }
 
-fn label_phrase(label: &ExplanatoryLabel) -> &'static str {
+fn explanatory_label_text(label: &ExplanatoryLabel) -> &'static str {
     match label.name.as_str() {
         "role" => "the role of the node asked",
         "redirect" => "whether it was redirected",
@@ -206,7 +206,7 @@ fn describe_relative_speed(verb: &str, mean: Option<f64>, other: Option<f64>) ->
 pub(super) fn fill_headline_and_details(
     view: &mut LatencyGroupsView,
     input: &LatencyGroupInput,
-    by: Option<OperationAccess>,
+    by: Option<DataAccessKind>,
 ) {
     let n = input.clients.len();
     let grouped: Vec<&OperationGrouping> =
@@ -219,7 +219,7 @@ pub(super) fn fill_headline_and_details(
     let names = |requests: &[&OperationGrouping]| {
         join_with_and(&requests.iter().map(|r| r.op.clone()).collect::<Vec<_>>())
     };
-    let mut sentences = Vec::new();
+    let mut details = Vec::new();
     view.headline = if by.is_some() {
         let members: Vec<String> = view.groups.iter().map(describe_group_members).collect();
         let count = if view.groups.len() == 2 { "Two" } else { "Three" };
@@ -245,19 +245,19 @@ pub(super) fn fill_headline_and_details(
         format!("One group of clients: the means of the {} form no groups.", format_client_count(n))
     };
     if by.is_some() {
-        sentences.extend(describe_group_differences(view, by));
+        details.extend(describe_group_differences(view, by));
     } else if !grouped.is_empty() {
-        sentences.push(format!(
+        details.push(format!(
             "But requests fall into two groups, at {}. That is so when requests of the same client \
              take different ways.",
             names(&grouped)
         ));
     }
-    sentences.extend(describe_explanatory_labels(&labelled));
+    details.extend(describe_explanatory_labels(&labelled));
     let unexplained =
         grouped.iter().any(|r| !r.labels.first().is_some_and(ExplanatoryLabel::is_explanatory));
     if let Some(share) = input.new_connection_share.filter(|_| unexplained) {
-        sentences.push(if share < 0.05 {
+        details.push(if share < 0.05 {
             format!(
                 "New connections do not explain it: {} of the answers came over one, and a group \
                  holds at least 5 %.",
@@ -273,19 +273,19 @@ pub(super) fn fill_headline_and_details(
     }
     if let Some(r) = view.rank_correlation.filter(|_| by.is_some()) {
         if r <= -0.5 {
-            sentences.push(format!(
+            details.push(format!(
                 "Clients that read fast write slowly (rank correlation −{:.2}). That is so when \
                  each node answers reads itself and passes writes on to the leader.",
                 r.abs()
             ));
         } else if r >= 0.5 {
-            sentences.push(format!(
+            details.push(format!(
                 "Clients that read fast also write fast (rank correlation {r:.2}). That is so when \
                  one node is near, or idle."
             ));
         }
     }
-    view.sentences = sentences;
+    view.details = details;
 }
 
 /// `16 on n1 (leader)`.
@@ -295,10 +295,7 @@ fn describe_group_members(group: &LatencyGroup) -> String {
 }
 
 /// How the groups differ, for reads and writes and for each operation.
-fn describe_group_differences(
-    view: &LatencyGroupsView,
-    by: Option<OperationAccess>,
-) -> Vec<String> {
+fn describe_group_differences(view: &LatencyGroupsView, by: Option<DataAccessKind>) -> Vec<String> {
     let [fast, slow] = view.groups.as_slice() else {
         let line = |kind_label: &str, mean_of: fn(&LatencyGroup) -> Option<f64>| {
             let each: Option<Vec<String>> = view
@@ -323,7 +320,7 @@ fn describe_group_differences(
         out.push(format!("The {} {}.", fast.name, join_with_and(&kinds)));
     }
     // With only one operation of each kind, this would repeat the sentence above.
-    if view.ops.len() > 2 || by == Some(OperationAccess::Other) {
+    if view.ops.len() > 2 || by == Some(DataAccessKind::Other) {
         let parts: Vec<String> = [(true, "faster"), (false, "slower")]
             .into_iter()
             .filter_map(|(faster, word)| {
@@ -348,17 +345,18 @@ fn describe_speed_by_operation(
     other: &LatencyGroup,
     faster: bool,
 ) -> Option<String> {
-    let (mut names, mut least, mut most) = (Vec::new(), f64::INFINITY, 0.0_f64);
+    let (mut names, mut min_ratio, mut max_ratio) = (Vec::new(), f64::INFINITY, 0.0_f64);
     for (op, pair) in view.ops.iter().zip(group.ops.iter().zip(&other.ops)) {
         let (Some(a), Some(b)) = pair else { continue };
         let ratio = if faster { b.mean_us / a.mean_us } else { a.mean_us / b.mean_us };
         if ratio >= MIN_NOTABLE_RATIO {
             names.push(op.clone());
-            (least, most) = (least.min(ratio), most.max(ratio));
+            (min_ratio, max_ratio) = (min_ratio.min(ratio), max_ratio.max(ratio));
         }
     }
-    let (least, most) = (format!("{least:.1}"), format!("{most:.1}"));
-    let range = if least == most { least } else { format!("{least} to {most}") };
+    let (min_ratio, max_ratio) = (format!("{min_ratio:.1}"), format!("{max_ratio:.1}"));
+    let range =
+        if min_ratio == max_ratio { min_ratio } else { format!("{min_ratio} to {max_ratio}") };
     (!names.is_empty()).then(|| format!("{} ({range} times)", join_with_and(&names)))
 }
 
@@ -376,7 +374,7 @@ fn describe_explanatory_labels(labelled: &[&OperationGrouping]) -> Vec<String> {
             .map(|(op, l)| format!("{op} ({})", format_percent(l.eta_squared)))
             .collect();
         if let Some((_, first)) = explained.first() {
-            let label = label_phrase(first);
+            let label = explanatory_label_text(first);
             out.push(format!(
                 "{}{} explains most of the variation of {}.",
                 label.chars().next().map_or(' ', |c| c.to_ascii_uppercase()),

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 pub use self::view::{
-    BimodalSplit, ExplanatoryLabel, GroupMean, GroupingEvidence, LabelGroup, LatencyGroup,
+    BimodalSplit, ExplanatoryLabel, GroupMean, GroupingEvidence, LabelValueLatency, LatencyGroup,
     LatencyGroupsView, OperationGrouping,
 };
 use super::view::Measure;
@@ -20,12 +20,12 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::parse_decimal;
 use fwit_run_file::format::RunFile;
 use fwit_stats::buckets::BucketedSample;
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 use fwit_stats::latency_groups::clients::{
-    ClientMeans, OperationAccess, OperationMean, PooledMean, cluster_clients,
+    ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency, cluster_clients,
 };
 use fwit_stats::latency_groups::labels::{LatenciesByLabel, label_effect};
-use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_request_modes};
+use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_bimodal_split};
 use fwit_stats::latency_groups::profile::profile_latency_groups;
 
 /// A client's mean is used only if it has at least this many successful requests. With five, skewed
@@ -40,7 +40,7 @@ pub(crate) const MIN_CLIENTS_FOR_GROUPS: usize = 6;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LatencyGroupInput {
     /// The clients with their means.
-    pub clients: Vec<ClientMeans>,
+    pub clients: Vec<ClientMeanLatencies>,
     /// The nodes whose role is known: name, and whether it leads.
     pub roles: Vec<(String, bool)>,
     /// The requests of each operation.
@@ -66,27 +66,27 @@ pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
     let mut histograms = HistogramsByOpAndNode::new();
     for entry in file.latency.iter().filter(|l| l.measure == Measure::Cluster) {
         let key = (entry.op.clone(), entry.node.clone(), entry.redirected);
-        entry.hist.add_to(histograms.entry(key).or_insert_with(new_histogram));
+        entry.hist.add_to(histograms.entry(key).or_insert_with(new_latency_histogram));
     }
     let roles: Vec<(String, bool)> =
         file.nodes.iter().filter_map(|n| n.leads.map(|leads| (n.name.clone(), leads))).collect();
     let kind = |op: &str| {
-        file.operations.iter().find(|o| o.name == op).map_or(OperationAccess::Other, |o| {
+        file.operations.iter().find(|o| o.name == op).map_or(DataAccessKind::Other, |o| {
             match o.kind {
-                OperationKind::Read => OperationAccess::Read,
-                OperationKind::Write => OperationAccess::Write,
-                OperationKind::Publish => OperationAccess::Other,
+                OperationKind::Read => DataAccessKind::Read,
+                OperationKind::Write => DataAccessKind::Write,
+                OperationKind::Publish => DataAccessKind::Other,
             }
         })
     };
-    let client = |e: &fwit_run_file::format::ClientRecord| ClientMeans {
+    let client = |e: &fwit_run_file::format::ClientRecord| ClientMeanLatencies {
         name: e.name.clone(),
         node: Some(e.sticky_node.as_ref().unwrap_or(&e.home).clone()).filter(|n| !n.is_empty()),
         ops: file
             .operations
             .iter()
             .filter_map(|o| e.ops.get(&o.name).map(|m| (o, m)))
-            .map(|(o, m)| OperationMean {
+            .map(|(o, m)| OperationMeanLatency {
                 op: o.name.clone(),
                 kind: kind(&o.name),
                 count: m.count,
@@ -100,7 +100,7 @@ pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
         .iter()
         .filter_map(|o| labelled_operation_latencies(&histograms, &o.name, &roles))
         .collect();
-    let successes: u64 = requests.iter().map(|r| r.sample.total()).sum();
+    let successes: u64 = requests.iter().map(|r| r.sample.sample_count()).sum();
     let opened: u64 = file.nodes.iter().map(|n| n.new_connections).sum();
     LatencyGroupInput {
         clients: file.clients.iter().map(client).collect(),
@@ -119,17 +119,17 @@ fn labelled_operation_latencies(
     op: &str,
     roles: &[(String, bool)],
 ) -> Option<OperationLatencies> {
-    let latencies_of = |wanted: &dyn Fn(&str, bool) -> bool| {
-        let mut sum = new_histogram();
+    let latencies_of = |requested: &dyn Fn(&str, bool) -> bool| {
+        let mut sum = new_latency_histogram();
         for ((o, node, redirected), h) in histograms {
-            if o == op && wanted(node, *redirected) {
+            if o == op && requested(node, *redirected) {
                 fwit_run_file::histogram_codec::add_histogram(&mut sum, h);
             }
         }
         BucketedSample::from_histogram(&sum)
     };
     let sample = latencies_of(&|_, _| true);
-    if sample.total() == 0 {
+    if sample.sample_count() == 0 {
         return None;
     }
     let mut nodes: Vec<&String> = Vec::new();
@@ -139,7 +139,7 @@ fn labelled_operation_latencies(
         }
     }
     let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
-    let role = |wanted: bool| latencies_of(&|node, _| leads(node) == Some(wanted));
+    let role = |requested: bool| latencies_of(&|node, _| leads(node) == Some(requested));
     let label = |label: &str, groups| LatenciesByLabel { label: label.into(), groups };
     // If several labels explain the same amount, the first is used.
     let labels = vec![
@@ -168,25 +168,25 @@ fn parse_clock_resolution_us(text: &str) -> f64 {
 }
 
 /// Finds the latency groups of a run file.
-pub fn run_latency_groups(file: &RunFile) -> LatencyGroupsView {
+pub fn latency_groups_of_run(file: &RunFile) -> LatencyGroupsView {
     find_latency_groups(&grouping_input_from_run(file))
 }
 
 /// Finds the latency groups in any data.
 pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
     let mut evidence = Vec::new();
-    let mut split: Option<(&'static str, OperationAccess, Vec<Vec<usize>>)> = None;
+    let mut split: Option<(&'static str, DataAccessKind, Vec<Vec<usize>>)> = None;
     for (operations, kind) in [
-        ("reads", OperationAccess::Read),
-        ("writes", OperationAccess::Write),
-        ("other operations", OperationAccess::Other),
+        ("reads", DataAccessKind::Read),
+        ("writes", DataAccessKind::Write),
+        ("other operations", DataAccessKind::Other),
     ] {
-        let means: Vec<Option<PooledMean>> =
+        let means: Vec<Option<PooledMeanLatency>> =
             input.clients.iter().map(|e| reliable_client_mean(e, kind)).collect();
         let Ok(found) = cluster_clients(&means) else { continue };
         let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
         let latency_groups = found.latency_groups.len();
-        evidence.push(descriptions::build_evidence(operations, clients, &found));
+        evidence.push(descriptions::build_grouping_evidence(operations, clients, &found));
         if latency_groups > 1 && split.is_none() {
             split = Some((operations, kind, found.latency_groups));
         }
@@ -222,10 +222,13 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
 
 /// The mean of a client's operations of one kind, if it has enough samples. A standard deviation
 /// below 1 µs is raised to 1 µs.
-fn reliable_client_mean(client: &ClientMeans, kind: OperationAccess) -> Option<PooledMean> {
+fn reliable_client_mean(
+    client: &ClientMeanLatencies,
+    kind: DataAccessKind,
+) -> Option<PooledMeanLatency> {
     let mean = client.pooled_mean(|o| o.kind == kind)?;
     let sd_us = mean.sd_us.map(|sd| sd.max(1.0));
-    (mean.count >= MIN_SAMPLES_PER_CLIENT).then_some(PooledMean { sd_us, ..mean })
+    (mean.count >= MIN_SAMPLES_PER_CLIENT).then_some(PooledMeanLatency { sd_us, ..mean })
 }
 
 fn groups_from_profile(
@@ -239,9 +242,9 @@ fn groups_from_profile(
             p.latency_groups.iter().map(|c| c.ops.get(i).copied().flatten().map(|m| m.count));
         counts.sum::<Option<u64>>().map(|n| n as f64)
     };
-    let weights: Vec<(OperationAccess, Option<f64>)> =
+    let weights: Vec<(DataAccessKind, Option<f64>)> =
         p.ops.iter().enumerate().map(|(i, o)| (o.1, weight(i))).collect();
-    let mixed = |ops: &[Option<PooledMean>], kind: OperationAccess| {
+    let mixed = |ops: &[Option<PooledMeanLatency>], kind: DataAccessKind| {
         let (mut sum, mut all) = (0.0, 0.0);
         for (op, (op_kind, weight)) in ops.iter().zip(&weights) {
             if let (Some(mean), Some(weight), true) = (op, weight, *op_kind == kind) {
@@ -270,8 +273,8 @@ fn groups_from_profile(
                     })
                 })
                 .collect(),
-            read_us: mixed(&c.ops, OperationAccess::Read),
-            write_us: mixed(&c.ops, OperationAccess::Write),
+            read_us: mixed(&c.ops, DataAccessKind::Read),
+            write_us: mixed(&c.ops, DataAccessKind::Write),
             ..LatencyGroup::default()
         }
     };
@@ -283,7 +286,7 @@ fn analyze_operation_latencies(
     clock_resolution_us: f64,
 ) -> OperationGrouping {
     let bimodal_split =
-        find_request_modes(&r.sample, clock_resolution_us).map(|found| BimodalSplit {
+        find_bimodal_split(&r.sample, clock_resolution_us).map(|found| BimodalSplit {
             cut_us: found.valley.boundary,
             below: found.valley.fraction_below,
             medians_us: [found.medians.0, found.medians.1],
@@ -299,7 +302,12 @@ fn analyze_operation_latencies(
             groups: e
                 .groups
                 .into_iter()
-                .map(|g| LabelGroup { name: g.name, count: g.count, p50_us: g.p50, p99_us: g.p99 })
+                .map(|g| LabelValueLatency {
+                    name: g.name,
+                    count: g.count,
+                    p50_us: g.p50,
+                    p99_us: g.p99,
+                })
                 .collect(),
         })
         .collect();
@@ -318,12 +326,12 @@ fn analyze_operation_latencies(
     }
     let mut out = OperationGrouping {
         op: r.op.clone(),
-        count: r.sample.total(),
+        count: r.sample.sample_count(),
         bimodal_split,
         labels,
-        words: String::new(),
+        description: String::new(),
     };
-    out.words = descriptions::describe_operation_grouping(&out, MIN_REQUESTS_FOR_MODES);
+    out.description = descriptions::describe_operation_grouping(&out, MIN_REQUESTS_FOR_MODES);
     out
 }
 

@@ -3,23 +3,23 @@
 use super::*;
 use fwit_stats::random::RandomStream;
 
-fn operation_mean(name: &str, kind: OperationAccess, mean_us: f64) -> OperationMean {
-    OperationMean { op: name.into(), kind, count: 400, mean_us, sd_us: Some(0.3 * mean_us) }
+fn operation_mean(name: &str, kind: DataAccessKind, mean_us: f64) -> OperationMeanLatency {
+    OperationMeanLatency { op: name.into(), kind, count: 400, mean_us, sd_us: Some(0.3 * mean_us) }
 }
 
 /// Clients on nodes: (number, node, read mean, write mean).
-fn clients_on_nodes(groups: &[(usize, &str, f64, f64)]) -> Vec<ClientMeans> {
+fn clients_on_nodes(groups: &[(usize, &str, f64, f64)]) -> Vec<ClientMeanLatencies> {
     let mut s = RandomStream::new(3, "camps", 0);
     let mut out = Vec::new();
     for &(n, node, read, write) in groups {
         for _ in 0..n {
             let near = |mean: f64, s: &mut RandomStream| mean * (1.0 + 0.01 * s.standard_normal());
-            out.push(ClientMeans {
+            out.push(ClientMeanLatencies {
                 name: format!("entity-{}", out.len()),
                 node: Some(node.into()),
                 ops: vec![
-                    operation_mean("set", OperationAccess::Write, near(write, &mut s)),
-                    operation_mean("get", OperationAccess::Read, near(read, &mut s)),
+                    operation_mean("set", DataAccessKind::Write, near(write, &mut s)),
+                    operation_mean("get", DataAccessKind::Read, near(read, &mut s)),
                 ],
             });
         }
@@ -50,18 +50,20 @@ fn describes_two_groups_with_nodes_role_and_speed() {
         view.headline,
         "Two groups of clients: 34 on n2, n3 (followers) and 16 on n1 (leader)."
     );
-    let sentence = &view.sentences[0];
-    assert!(sentence.starts_with("The follower group reads 2.1 times faster (1.2"), "{sentence}");
-    assert!(sentence.contains(" and writes 1.3 times slower ("), "{sentence}");
+    let detail = &view.details[0];
+    assert!(detail.starts_with("The follower group reads 2.1 times faster (1.2"), "{detail}");
+    assert!(detail.contains(" and writes 1.3 times slower ("), "{detail}");
     assert_eq!((view.by.as_deref(), view.groups.len()), (Some("reads"), 2));
     assert_eq!((view.of_client[0], view.of_client[49]), (Some(1), Some(0)));
     assert_eq!(view.groups[0].nodes, [("n2".into(), 17), ("n3".into(), 17)]);
     assert_eq!(view.groups[1].name, "leader group");
     assert_eq!(view.groups[0].ops[1].unwrap().count, 34 * 400);
-    assert!(view.sentences.iter().any(|s| s.contains("write slowly")), "{:?}", view.sentences);
+    assert!(view.details.iter().any(|s| s.contains("write slowly")), "{:?}", view.details);
     let reads = &view.evidence[0];
     assert!(
-        reads.groups == 2 && reads.fit2 > 0.95 && reads.words.contains("two groups explain 99 %"),
+        reads.groups == 2
+            && reads.fit2 > 0.95
+            && reads.description.contains("two groups explain 99 %"),
         "{reads:?}"
     );
 }
@@ -77,7 +79,7 @@ fn describes_a_single_group_with_its_evidence() {
             && view.groups.len() == 1
             && view.of_client.iter().all(|c| *c == Some(0))
     );
-    assert!(view.evidence[0].words.contains("no further apart than"), "{:?}", view.evidence);
+    assert!(view.evidence[0].description.contains("no further apart than"), "{:?}", view.evidence);
 }
 
 #[test]
@@ -91,10 +93,10 @@ fn describes_three_groups_on_nodes_without_a_role() {
         ..LatencyGroupInput::default()
     });
     assert_eq!(view.headline, "Three groups of clients: 10 on n1, 10 on n2 and 10 on n3.");
-    assert!(view.sentences[0].starts_with("Reads: group on n1 0.5"), "{:?}", view.sentences);
+    assert!(view.details[0].starts_with("Reads: group on n1 0.5"), "{:?}", view.details);
     assert!(
-        view.sentences[0].contains(", group on n3 2.0")
-            || view.sentences[0].contains(", group on n3 1.9")
+        view.details[0].contains(", group on n3 2.0")
+            || view.details[0].contains(", group on n3 1.9")
     );
 }
 
@@ -147,14 +149,14 @@ fn detects_bimodal_requests_within_one_client_group() {
     };
     let view = find_latency_groups(&input);
     assert_eq!(view.headline, "One group of clients: the means of the 20 clients form no groups.");
-    assert!(view.sentences[0].contains("two groups, at get"), "{:?}", view.sentences);
+    assert!(view.details[0].contains("two groups, at get"), "{:?}", view.details);
     assert!(
-        view.sentences[1]
+        view.details[1]
             .starts_with("The role of the node asked explains most of the variation of get (9")
     );
     let get = &view.requests[0];
     assert!(
-        get.words.starts_with("Two groups: 57 % around 1.2")
+        get.description.starts_with("Two groups: 57 % around 1.2")
             && get.bimodal_split.unwrap().dip_p.unwrap() < 0.01,
         "{get:?}"
     );

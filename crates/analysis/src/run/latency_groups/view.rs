@@ -10,7 +10,8 @@ pub struct LatencyGroupsView {
     /// them.
     pub headline: String,
     /// What else a reader should know, most important first.
-    pub sentences: Vec<String>,
+    #[serde(rename = "sentences")]
+    pub details: Vec<String>,
     /// The operations whose means separate the clients: `reads`, `writes`, `other operations`;
     /// `None` if there is only one group.
     pub by: Option<String>,
@@ -95,7 +96,8 @@ pub struct GroupingEvidence {
     /// p of the dip test; `None` below 4 clients.
     pub dip_p: Option<f64>,
     /// The same as text.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub description: String,
 }
 
 /// How the requests of one operation fall into groups.
@@ -110,7 +112,8 @@ pub struct OperationGrouping {
     /// Known labels, the one that explains most first.
     pub labels: Vec<ExplanatoryLabel>,
     /// The same as text.
-    pub words: String,
+    #[serde(rename = "words")]
+    pub description: String,
 }
 
 /// Two groups in a histogram of requests.
@@ -135,7 +138,7 @@ pub struct ExplanatoryLabel {
     /// The share of the variation of ln(latency) that it explains.
     pub eta_squared: f64,
     /// Its groups, fastest first.
-    pub groups: Vec<LabelGroup>,
+    pub groups: Vec<LabelValueLatency>,
 }
 
 impl ExplanatoryLabel {
@@ -154,7 +157,7 @@ impl ExplanatoryLabel {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct LabelGroup {
+pub struct LabelValueLatency {
     /// `n2`, `leader`, `redirected`.
     pub name: String,
     /// Successful requests.

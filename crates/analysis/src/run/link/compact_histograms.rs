@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CompactHistograms {
@@ -29,7 +29,7 @@ pub(super) struct CellBoundaries {
 impl CellBoundaries {
     /// Creates `cells_per_decade` cells for each power of ten, up to `max` µs.
     pub fn new(cells_per_decade: u32, max: u64) -> CellBoundaries {
-        let buckets = new_histogram();
+        let buckets = new_latency_histogram();
         let boundary_at = |i: u32| 10_f64.powf(f64::from(i) / f64::from(cells_per_decade)) as u64;
         let ends = (0..).map(boundary_at).map(|us| buckets.highest_equivalent(us));
         let mut ends: BTreeSet<u64> = ends.take_while(|us| *us < max).collect();
@@ -38,7 +38,7 @@ impl CellBoundaries {
     }
 
     /// Gives a value's bucket its own cell, so that the bucket's count stays exact.
-    pub fn add_exact_value(&mut self, us: u64) {
+    pub fn add_own_cell_for(&mut self, us: u64) {
         self.ends.insert(self.buckets.highest_equivalent(us));
         self.ends.extend(self.buckets.lowest_equivalent(us).checked_sub(1));
     }
@@ -102,7 +102,7 @@ fn count_per_cell(ends: &[u64], histogram: &Histogram<u64>) -> Vec<(usize, u64)>
 }
 
 fn decode_histogram(ends: &[u64], cells: &[u64]) -> Option<Histogram<u64>> {
-    let mut histogram = new_histogram();
+    let mut histogram = new_latency_histogram();
     let (mut next, mut numbers) = (0_usize, cells.iter());
     while let Some(gap) = numbers.next() {
         let cell = next.checked_add(usize::try_from(gap / 2).ok()?)?;
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     fn histogram_from_values(values: &[u64]) -> Histogram<u64> {
-        let mut histogram = new_histogram();
+        let mut histogram = new_latency_histogram();
         values.iter().for_each(|value| histogram.record(*value).unwrap());
         histogram
     }
@@ -159,7 +159,7 @@ mod tests {
             let both = [histogram_from_values(&a), histogram_from_values(&b)];
             let exact = both[0].value_at_quantile(p);
             let mut ends = CellBoundaries::new(20, both[0].max().max(both[1].max()));
-            ends.add_exact_value(exact);
+            ends.add_own_cell_for(exact);
             let back = CompactHistograms::new(&ends, &both).to_histograms().unwrap();
             prop_assert_eq!(back[0].value_at_quantile(p), exact);
             for (before, after) in both.iter().zip(&back) {

@@ -24,7 +24,7 @@ use super::summary;
 use super::view::{Measure, RunView};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::latencies::EncodedHistogram;
-use fwit_run_file::{RunFileError, into_validated_run, parse_run};
+use fwit_run_file::{RunFileError, into_validated_run, parse_and_upgrade_run};
 
 /// Maximum length of an encoded run, in characters. Browsers support 64,000 and more, but messages
 /// in chat programs are limited: in Mattermost, to 16,383.
@@ -104,7 +104,7 @@ pub fn encode_run_link(file: &RunFile) -> Result<String, LinkError> {
             continue;
         }
         for cells_per_decade in CELLS_PER_DECADE {
-            let link = encode_with_resolution(&run, &view, cells_per_decade)?;
+            let link = encode_link_at_resolution(&run, &view, cells_per_decade)?;
             if link.len() <= MAX_LINK_CHARS {
                 return Ok(link);
             }
@@ -113,7 +113,7 @@ pub fn encode_run_link(file: &RunFile) -> Result<String, LinkError> {
     Err(LinkError::TooLong)
 }
 
-fn encode_with_resolution(
+fn encode_link_at_resolution(
     run: &RunFile,
     view: &RunView,
     cells_per_decade: u32,
@@ -126,9 +126,9 @@ fn encode_with_resolution(
     let measures: Vec<Measure> = Measure::ALL.into_iter().filter(is_present).collect();
     for row in [&view.total].into_iter().chain(&view.by_op).chain(&view.by_node) {
         for summary in measures.iter().map(|measure| row.latency(*measure)) {
-            let uncensored = summary.censored.map(|c| c.answers_at_us).unwrap_or_default();
-            summary.at_us.into_iter().chain(uncensored).for_each(|us| ends.add_exact_value(us));
-            ends.add_exact_value(summary.max_us);
+            let uncensored = summary.censored.map(|c| c.successes_at_us).unwrap_or_default();
+            summary.at_us.into_iter().chain(uncensored).for_each(|us| ends.add_own_cell_for(us));
+            ends.add_own_cell_for(summary.max_us);
         }
     }
     // Keep exact values for censored latencies, so that their order relative to the other latencies
@@ -136,7 +136,7 @@ fn encode_with_resolution(
     for histogram in histograms.iter().skip(run.latency.len()) {
         histogram
             .iter_recorded()
-            .for_each(|bucket| ends.add_exact_value(bucket.value_iterated_to()));
+            .for_each(|bucket| ends.add_own_cell_for(bucket.value_iterated_to()));
     }
     let cells = CompactHistograms::new(&ends, &histograms);
     let mut bare = run.clone();
@@ -184,7 +184,7 @@ pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
     let LinkPayload { run, cells } =
         json::parse_json(text.as_bytes()).map_err(|_| LinkError::NoRun)?;
     let run = json::to_compact_string(&columnar_json::from_columnar(run));
-    let mut run = parse_run(run.as_bytes()).map_err(LinkError::InvalidRun)?;
+    let mut run = parse_and_upgrade_run(run.as_bytes()).map_err(LinkError::InvalidRun)?;
     let histograms =
         cells.to_histograms().filter(|h| h.len() == run.latency.len() + run.censored.len());
     let mut histograms = histograms.ok_or(LinkError::NoRun)?.into_iter();

@@ -23,7 +23,7 @@ pub(super) const OMISSION_ORDER: [OmittableData; 11] = [
     },
     OmittableData {
         label: "nodes and kinds of errors by second",
-        remove: remove_per_second_details,
+        remove: remove_per_second_nodes_and_outcomes,
     },
     OmittableData { label: "the nodes’ vitals", remove: |run| run.vitals.take().is_some() },
     OmittableData { label: "samples of errors", remove: remove_error_samples },
@@ -93,7 +93,7 @@ fn clear_if_nonempty<T>(list: &mut Vec<T>) -> bool {
 fn remove_per_second_histograms(run: &mut RunFile) -> bool {
     let (mut any, displayed) = (false, summary::build_run_view(run).seconds);
     for (second, displayed) in run.series.seconds.iter_mut().zip(displayed) {
-        second.given_us = displayed.cluster_us;
+        second.reported_us = displayed.cluster_us;
         any |= std::mem::take(&mut second.parts) != [0; 9];
         for op in second.ops.values_mut() {
             any |= !std::mem::take(&mut op.cluster).is_empty();
@@ -109,7 +109,7 @@ fn remove_slowest_requests(run: &mut RunFile) -> bool {
         | seconds.iter_mut().fold(false, |any, s| s.slowest.take().is_some() | any)
 }
 
-fn remove_per_second_details(run: &mut RunFile) -> bool {
+fn remove_per_second_nodes_and_outcomes(run: &mut RunFile) -> bool {
     let mut any = false;
     for second in &mut run.series.seconds {
         any |= !std::mem::take(&mut second.nodes).is_empty();

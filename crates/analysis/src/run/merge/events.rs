@@ -166,10 +166,10 @@ impl MergedEvents {
 
     /// The times at which browsers were disturbed, and how many browsers. Overlapping times are
     /// combined.
-    pub(super) fn take_annotations(
+    pub(super) fn take_disturbance_spans(
         &mut self,
         run_start_us: i64,
-        names: &[String],
+        browser_names: &[String],
     ) -> Vec<DisturbanceSpan> {
         let mut list = std::mem::take(&mut self.disturbances);
         list.sort_unstable();
@@ -186,7 +186,7 @@ impl MergedEvents {
             }
         }
         let annotation = |(kind, (from, until), parts): (_, TimeRangeUs, BTreeSet<u32>)| {
-            let first = parts.first().and_then(|part| names.get(*part as usize));
+            let first = parts.first().and_then(|part| browser_names.get(*part as usize));
             let source = match parts.len() {
                 1 => first.cloned().unwrap_or_default(),
                 n => format!("{n} browsers"),

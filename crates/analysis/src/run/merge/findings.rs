@@ -23,31 +23,31 @@ use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 type ErrorGroupKey = (RequestOutcome, String, String, String);
 
 /// Time, part, and value.
-type Timestamped<T> = (i64, u32, T);
+type WithTimeAndPart<T> = (i64, u32, T);
 
 #[derive(Debug, Default)]
 struct ErrorGroupSums {
     count: u64,
     first: i64,
     last: i64,
-    samples: Vec<Timestamped<ErrorSample>>,
+    samples: Vec<WithTimeAndPart<ErrorSample>>,
 }
 
 /// The errors and violations so far.
 #[derive(Debug, Default)]
-pub(crate) struct MergedFindings {
+pub(crate) struct MergedErrorsAndViolations {
     errors: BTreeMap<ErrorGroupKey, ErrorGroupSums>,
-    slowest: Vec<Timestamped<SlowRequest>>,
+    slowest: Vec<WithTimeAndPart<SlowRequest>>,
     verification: Option<VerificationResult>,
     reads: BTreeMap<(String, String), (ReadVerification, u64)>,
-    violations: Vec<Timestamped<VerificationFinding>>,
+    violations: Vec<WithTimeAndPart<VerificationFinding>>,
     /// Contradictions, each with the start of its part.
-    contradictions: Vec<Timestamped<NonLinearizableHistory>>,
+    contradictions: Vec<WithTimeAndPart<NonLinearizableHistory>>,
     /// Parts whose writes were not checked.
     unchecked: BTreeSet<u32>,
 }
 
-impl MergedFindings {
+impl MergedErrorsAndViolations {
     /// Adds the errors and violations of a part that began at this time.
     pub(super) fn add_part(&mut self, part: u32, start_us: i64, run: &mut RunFile) {
         let at = |us: u64| start_us.saturating_add_unsigned(us);
@@ -94,7 +94,7 @@ impl MergedFindings {
             sum.foreign = sum.foreign.saturating_add(reads.foreign);
             sum.refused = sum.refused.saturating_add(reads.refused);
             sum.stale_foreign = sum.stale_foreign.saturating_add(reads.stale_foreign);
-            sum.unjudged = sum.unjudged.saturating_add(reads.unjudged);
+            sum.unchecked = sum.unchecked.saturating_add(reads.unchecked);
             sum.stale_max_us = sum.stale_max_us.max(reads.stale_max_us);
         }
         let found = std::mem::take(&mut more.findings).into_iter();
@@ -102,7 +102,7 @@ impl MergedFindings {
         self.violations.sort_by(|a, b| (a.0, a.1, &a.2.key).cmp(&(b.0, b.1, &b.2.key)));
         let mut retained: BTreeMap<(ViolationKind, bool), usize> = BTreeMap::new();
         self.violations.retain(|(_, _, finding)| {
-            let of_kind = retained.entry((finding.what, finding.is_allowed)).or_default();
+            let of_kind = retained.entry((finding.kind, finding.is_allowed)).or_default();
             *of_kind += 1;
             *of_kind <= MAX_FINDINGS_PER_KIND
         });
@@ -250,7 +250,7 @@ impl MergedFindings {
                     }
                 }));
             if let Some(order) = &mut verification.linearizable {
-                let rebase_times = |(start, part, c): Timestamped<NonLinearizableHistory>| {
+                let rebase_times = |(start, part, c): WithTimeAndPart<NonLinearizableHistory>| {
                     let at =
                         |us: u64| micros_since(run_start_us, start.saturating_add_unsigned(us));
                     let operations = c.operations.into_iter().map(|op| HistoryOperation {
@@ -263,7 +263,7 @@ impl MergedFindings {
                 };
                 order.contradictions = self.contradictions.into_iter().map(rebase_times).collect();
             }
-            let missing = verification.findings.iter().filter(|f| f.what == ViolationKind::Missing);
+            let missing = verification.findings.iter().filter(|f| f.kind == ViolationKind::Missing);
             verification.examples = missing.map(|f| f.key.clone()).collect();
             verification.examples.sort_unstable();
         }
@@ -291,5 +291,5 @@ impl ErrorGroupSums {
 /// Adds the counts of unchecked keys, by reason.
 fn merge_unchecked_reasons(sums: &mut Vec<UncheckedCount>, more: Vec<UncheckedCount>) {
     more.into_iter().for_each(|unchecked| unchecked.merge_into(sums));
-    sums.sort_by(|a, b| a.why.cmp(&b.why));
+    sums.sort_by(|a, b| a.description.cmp(&b.description));
 }

@@ -32,7 +32,7 @@ pub(super) fn merge_browser_health(browsers: &[BrowserResult]) -> GeneratorHealt
 }
 
 /// How the merged run ended: like the browser that got furthest.
-pub(super) fn merged_end_state(browsers: &[BrowserResult]) -> RunEndReason {
+pub(super) fn merged_end_reason(browsers: &[BrowserResult]) -> RunEndReason {
     let any = |ended| browsers.iter().any(|b| b.ended == Some(ended));
     [RunEndReason::Completed, RunEndReason::Stopped]
         .into_iter()
@@ -51,10 +51,10 @@ pub(super) fn common_environment(browsers: &[BrowserResult]) -> BTreeMap<String,
 
 /// Hints on the browsers' starts and clocks, and on browsers whose writes were not checked.
 /// `unchecked` is `None` if the plan asks for no checks.
-pub(super) fn add_browser_hints(
+pub(super) fn add_sync_and_verification_hints(
     health: &mut GeneratorHealth,
     browsers: &[BrowserResult],
-    unchecked: Option<&BTreeSet<u32>>,
+    unverified_parts: Option<&BTreeSet<u32>>,
 ) {
     let max_of =
         |value_of: fn(&BrowserResult) -> f64| browsers.iter().map(value_of).fold(0.0, f64::max);
@@ -73,7 +73,7 @@ pub(super) fn add_browser_hints(
         ));
     }
     let lost = (0..).zip(browsers).filter(|(part, browser)| {
-        unchecked.is_some_and(|list| browser.ended.is_none() || list.contains(part))
+        unverified_parts.is_some_and(|list| browser.ended.is_none() || list.contains(part))
     });
     let lost: Vec<&str> = lost.map(|(_, browser)| browser.name.as_str()).collect();
     if let Some(first) = lost.first() {

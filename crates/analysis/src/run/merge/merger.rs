@@ -25,7 +25,7 @@ use fwit_run_file::histogram_codec::{self, round_to_three_decimals};
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::measurements::Measurements;
 use fwit_run_file::timestamp;
-use fwit_stats::histogram::new_histogram;
+use fwit_stats::histogram::new_latency_histogram;
 
 /// Prefix of a client's name, before its number.
 const CLIENT_NAME_PREFIX: &str = "entity-";
@@ -47,7 +47,7 @@ pub struct RunMerger {
     seconds: seconds::MergedSeconds,
     nodes: nodes::MergedNodes,
     clients: MergedClients,
-    findings: findings::MergedFindings,
+    findings: findings::MergedErrorsAndViolations,
     events: events::MergedEvents,
     subscribers: Vec<(u32, Vec<SubscriberStats>)>,
     published: u64,
@@ -74,12 +74,12 @@ impl RunMerger {
             seconds: seconds::MergedSeconds::default(),
             nodes: nodes::MergedNodes::new(&to_plan_file(&plan)),
             clients: MergedClients::default(),
-            findings: findings::MergedFindings::default(),
+            findings: findings::MergedErrorsAndViolations::default(),
             events: events::MergedEvents::default(),
             subscribers: Vec::new(),
             published: 0,
             faults: Vec::new(),
-            deliveries: new_histogram(),
+            deliveries: new_latency_histogram(),
             concurrency: ConcurrencySums::default(),
             parts,
             plan,
@@ -87,17 +87,17 @@ impl RunMerger {
     }
 
     /// The index of a part that has not been added yet.
-    fn pending_part_index(&self, number: u32) -> Result<usize, MergeError> {
+    fn pending_part_index(&self, part_number: u32) -> Result<usize, MergeError> {
         let parts = self.parts.len() as u32;
         let unexpected = |reason| MergeError::UnexpectedPart {
-            number: number.saturating_add(1),
+            number: part_number.saturating_add(1),
             part_count: parts,
             reason,
         };
-        match self.browsers.get(number as usize) {
+        match self.browsers.get(part_number as usize) {
             None => Err(unexpected("there is no such part")),
             Some(Some(_)) => Err(unexpected("it was there before")),
-            Some(None) => Ok(number as usize),
+            Some(None) => Ok(part_number as usize),
         }
     }
 
@@ -107,15 +107,15 @@ impl RunMerger {
     /// If there is no such part, or it was already added.
     pub fn mark_part_lost(
         &mut self,
-        number: u32,
-        name: &str,
+        part_number: u32,
+        browser_name: &str,
         reason: &str,
     ) -> Result<(), MergeError> {
-        let index = self.pending_part_index(number)?;
+        let index = self.pending_part_index(part_number)?;
         let clients = self.parts[index].load.clients;
         self.browsers[index] = Some(BrowserResult {
-            name: name.into(),
-            trouble: Some(reason.into()),
+            name: browser_name.into(),
+            problem: Some(reason.into()),
             clients,
             ..BrowserResult::default()
         });
@@ -154,7 +154,7 @@ impl RunMerger {
         self.measurements.add_run(run);
         self.seconds.add_part(start_us, run);
         deliveries.add_to(&mut self.deliveries);
-        self.absorb_part(part, start_us, service);
+        self.merge_validated_part(part, start_us, service);
         Ok(())
     }
 
@@ -175,8 +175,8 @@ impl RunMerger {
     }
 
     /// Adds the remaining data of a valid part.
-    fn absorb_part(&mut self, part: RunPart, start_us: i64, service: LatencySummary) {
-        let RunPart { number, name, clock, error: trouble, mut run } = part;
+    fn merge_validated_part(&mut self, part: RunPart, start_us: i64, service: LatencySummary) {
+        let RunPart { number, name, clock, error: problem, mut run } = part;
         let WindowDurations { warmup_s, measured_s } = run.window;
         self.window.warmup_s = self.window.warmup_s.max(warmup_s);
         self.window.measured_s = self.window.measured_s.max(measured_s);
@@ -196,7 +196,7 @@ impl RunMerger {
         self.browsers[number as usize] = Some(BrowserResult {
             name,
             ended: Some(run.ended),
-            trouble,
+            problem,
             // Set when all parts have been added.
             started_s: 0.0,
             first_client: 0,
@@ -236,23 +236,27 @@ impl RunMerger {
         self.subscribers.sort_by_key(|(part, _)| *part);
         let names: Vec<String> = browsers.iter().map(|b| b.name.clone()).collect();
         let mut health = health::merge_browser_health(&browsers);
-        health.annotations = self.events.take_annotations(run_start_us, &names);
-        health::add_browser_hints(&mut health, &browsers, self.plan.verify.then_some(&unchecked));
+        health.annotations = self.events.take_disturbance_spans(run_start_us, &names);
+        health::add_sync_and_verification_hints(
+            &mut health,
+            &browsers,
+            self.plan.verify.then_some(&unchecked),
+        );
         let operations = self.plan.cluster.protocol.operations().iter();
         let mut file = RunFile {
             id: id.into(),
             started_at: timestamp::format_rfc3339(run_start_us),
             finished_at: timestamp::format_rfc3339(self.ended_us),
-            ended: health::merged_end_state(&browsers),
+            ended: health::merged_end_reason(&browsers),
             window: self.window,
             environment: health::common_environment(&browsers),
             operations: operations
                 .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
                 .collect(),
-            nodes: self.nodes.into_node_files(measured_s),
+            nodes: self.nodes.into_node_records(measured_s),
             series: TimeSeriesRecord {
                 interval_s: 1,
-                seconds: self.seconds.into_second_files(&self.plan.load),
+                seconds: self.seconds.into_per_second_records(&self.plan.load),
             },
             clients: self.clients.into_renumbered(&ranges),
             subscribers: SubscriberResults {

@@ -49,7 +49,7 @@ impl MergedNodes {
     }
 
     /// The entries for the merged file, for a measured window of this length.
-    pub(super) fn into_node_files(mut self, measured_s: f64) -> Vec<NodeRecord> {
+    pub(super) fn into_node_records(mut self, measured_s: f64) -> Vec<NodeRecord> {
         // The plan's nodes keep their order, because the sort is stable.
         self.0.sort_by_key(|n| n.file.discovered.then(|| n.file.name.clone()));
         let node_file = |node: MergedNode| {

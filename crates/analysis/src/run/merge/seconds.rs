@@ -10,7 +10,7 @@ use fwit_plan::plan::LoadConfig;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{NodeSecondStats, OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
-use fwit_run_file::slowest::SlowestOfSecond;
+use fwit_run_file::slowest::SlowestRequestOfSecond;
 
 /// Parts that began within the same tenth of a second are aligned together, µs. The final position
 /// of a second is known only when all parts have been added.
@@ -21,7 +21,7 @@ const LITTLES_LAW_WINDOW_S: usize = 5;
 /// Sums of a second. Values that are not counts are in thousandths, because the sum of whole
 /// numbers does not depend on the order.
 #[derive(Clone, Debug, Default)]
-struct SecondSums {
+struct PerSecondSums {
     in_flight: u64,
     waiting: u64,
     /// For Little's law: recorded time, and counted time.
@@ -29,15 +29,15 @@ struct SecondSums {
     ops: BTreeMap<String, OperationSecondStats>,
     nodes: BTreeMap<String, NodeSecondStats>,
     parts: LatencyBreakdownSums,
-    slowest: Option<SlowestOfSecond>,
+    slowest: Option<SlowestRequestOfSecond>,
 }
 
 /// The sums so far, by the start of their parts.
 #[derive(Debug, Default)]
-pub(super) struct MergedSeconds(BTreeMap<i64, BTreeMap<u32, SecondSums>>);
+pub(super) struct MergedSeconds(BTreeMap<i64, BTreeMap<u32, PerSecondSums>>);
 
 /// The seconds of a part.
-fn per_second_sums(run: &RunFile) -> impl Iterator<Item = (u32, SecondSums)> {
+fn per_second_sums(run: &RunFile) -> impl Iterator<Item = (u32, PerSecondSums)> {
     let list = &run.series.seconds;
     let in_system =
         |s: &PerSecondRecord| to_thousandths(f64::from(s.in_flight) + f64::from(s.waiting));
@@ -54,7 +54,7 @@ fn per_second_sums(run: &RunFile) -> impl Iterator<Item = (u32, SecondSums)> {
             .nodes
             .iter()
             .map(|(name, node)| (name.clone(), NodeSecondStats::from_array(*node)));
-        let second = SecondSums {
+        let second = PerSecondSums {
             in_flight: to_thousandths(f64::from(file.in_flight)),
             waiting: to_thousandths(f64::from(file.waiting)),
             littles_law: littles_law.unwrap_or_default(),
@@ -76,8 +76,8 @@ impl MergedSeconds {
     }
 
     /// All seconds, from the start of the first part on.
-    pub(super) fn into_second_files(self, load: &LoadConfig) -> Vec<PerSecondRecord> {
-        let mut all: BTreeMap<u32, SecondSums> = BTreeMap::new();
+    pub(super) fn into_per_second_records(self, load: &LoadConfig) -> Vec<PerSecondRecord> {
+        let mut all: BTreeMap<u32, PerSecondSums> = BTreeMap::new();
         let first = self.0.keys().next().copied().unwrap_or_default();
         for (began, seconds) in self.0 {
             let offset_s = ((began - first) * START_ALIGNMENT_US + 500_000) / 1_000_000;
@@ -86,12 +86,12 @@ impl MergedSeconds {
                 all.entry(t_s.saturating_add(offset_s)).or_default().merge(second);
             }
         }
-        all.into_iter().map(|(t_s, second)| second.into_second_file(t_s, load)).collect()
+        all.into_iter().map(|(t_s, second)| second.into_per_second_record(t_s, load)).collect()
     }
 }
 
-impl SecondSums {
-    fn merge(&mut self, more: SecondSums) {
+impl PerSecondSums {
+    fn merge(&mut self, more: PerSecondSums) {
         self.in_flight = self.in_flight.saturating_add(more.in_flight);
         self.waiting = self.waiting.saturating_add(more.waiting);
         let sums = self.littles_law.iter_mut().zip(more.littles_law);
@@ -103,13 +103,13 @@ impl SecondSums {
             self.nodes.entry(name).or_default().merge(node);
         }
         self.parts.merge(&more.parts);
-        let took = |slowest: &Option<SlowestOfSecond>| slowest.as_ref().map(|(.., us)| *us);
+        let took = |slowest: &Option<SlowestRequestOfSecond>| slowest.as_ref().map(|(.., us)| *us);
         if took(&more.slowest) > took(&self.slowest) {
             self.slowest = more.slowest;
         }
     }
 
-    fn into_second_file(self, t_s: u32, load: &LoadConfig) -> PerSecondRecord {
+    fn into_per_second_record(self, t_s: u32, load: &LoadConfig) -> PerSecondRecord {
         let middle = Micros(u64::from(t_s) * 1_000_000 + 500_000);
         let [recorded, counted] = self.littles_law;
         let ratio = recorded as f64 / counted as f64;
@@ -120,9 +120,8 @@ impl SecondSums {
             littles_law_ratio: (counted > 0)
                 .then(|| fwit_run_file::histogram_codec::round_to_three_decimals(ratio) as f32),
             target: (!load.stages.is_empty()).then(|| {
-                fwit_run_file::histogram_codec::round_to_three_decimals(
-                    load.target_level_at(middle),
-                ) as f32
+                fwit_run_file::histogram_codec::round_to_three_decimals(load.target_load_at(middle))
+                    as f32
             }),
             ops: self.ops,
             nodes: self.nodes.into_iter().map(|(name, node)| (name, node.to_array())).collect(),

@@ -115,6 +115,6 @@ fn validate_counts(run: &RunFile) -> Result<(), RunFileError> {
 }
 
 fn describe_count_mismatch(counts: &OutcomeCounts) -> String {
-    let ended = counts.outcomes().iter().fold(0_u64, |sum, n| sum.saturating_add(*n));
+    let ended = counts.counts_by_outcome().iter().fold(0_u64, |sum, n| sum.saturating_add(*n));
     format!("{} issued, {ended} ended", counts.issued)
 }

@@ -2,7 +2,7 @@
 
 use fwit_quantities::sample::RequestOutcome;
 
-use super::{Bottleneck, CapacityStep, to_search_step};
+use super::{Bottleneck, CapacityStep, to_rate_step_result};
 
 /// If requests are not sent in time, but the median latency grows by less than this factor, the
 /// client is the bottleneck.
@@ -34,20 +34,23 @@ pub(super) struct StepMeasurements {
 
 /// What was late or failed in the steps above the capacity, and not in those below it.
 pub(super) fn find_bottleneck(
-    below: &[&StepMeasurements],
-    above: &[&StepMeasurements],
+    steps_below_capacity: &[&StepMeasurements],
+    steps_above_capacity: &[&StepMeasurements],
     node_info: impl Fn(usize) -> (String, bool),
     ops: &[String],
 ) -> Option<Bottleneck> {
-    let total =
-        |value_of: fn(&StepMeasurements) -> f64| above.iter().map(|j| value_of(j)).sum::<f64>();
-    let late = total(|j| j.step.late * to_search_step(j).requests);
-    if above.is_empty() || late <= 0.0 {
+    let total = |value_of: fn(&StepMeasurements) -> f64| {
+        steps_above_capacity.iter().map(|j| value_of(j)).sum::<f64>()
+    };
+    let late = total(|j| j.step.late * to_rate_step_result(j).requests);
+    if steps_above_capacity.is_empty() || late <= 0.0 {
         return None;
     }
     let failed = total(|j| j.failures.iter().sum::<u64>() as f64);
     if 2.0 * failed > late {
-        let sum = |o: &RequestOutcome| above.iter().map(|j| j.failures[o.index()]).sum::<u64>();
+        let sum = |o: &RequestOutcome| {
+            steps_above_capacity.iter().map(|j| j.failures[o.index()]).sum::<u64>()
+        };
         return RequestOutcome::ALL
             .into_iter()
             .filter(|o| o.is_error())
@@ -63,8 +66,9 @@ pub(super) fn find_bottleneck(
     let mostly_busy = |list: &[&StepMeasurements]| {
         2 * list.iter().filter(|j| j.cpu_overloaded).count() > list.len()
     };
-    let busy = mostly_busy(above) && !mostly_busy(below);
-    let as_fast = !below.is_empty() && median(above) < SLOWDOWN_FACTOR * median(below);
+    let busy = mostly_busy(steps_above_capacity) && !mostly_busy(steps_below_capacity);
+    let as_fast = !steps_below_capacity.is_empty()
+        && median(steps_above_capacity) < SLOWDOWN_FACTOR * median(steps_below_capacity);
     if busy || (2.0 * total(|j| j.unsent) > late && as_fast) {
         return Some(Bottleneck::Client);
     }
@@ -82,13 +86,26 @@ pub(super) fn find_bottleneck(
     // An operation can only be the bottleneck if the mix has a second one. A node can be the
     // bottleneck even if it alone got requests, provided that the plan has several nodes.
     let dominant_part = |parts_of: fn(&StepMeasurements) -> &[LatencyTotals], min_parts: usize| {
-        let parts = above.iter().map(|j| parts_of(j).len()).max().unwrap_or_default();
+        let parts =
+            steps_above_capacity.iter().map(|j| parts_of(j).len()).max().unwrap_or_default();
         let grown: Vec<(usize, f64)> = (0..parts)
-            .map(|i| (i, sums(above, parts_of, i), sums(below, parts_of, i)))
-            .filter(|(_, above, _)| above.requests > 0.0)
-            .map(|(i, above, below)| {
-                let before = below.latency_sum_us / below.requests.max(1.0);
-                (i, (above.latency_sum_us / above.requests - before).max(0.0) * above.requests)
+            .map(|i| {
+                (
+                    i,
+                    sums(steps_above_capacity, parts_of, i),
+                    sums(steps_below_capacity, parts_of, i),
+                )
+            })
+            .filter(|(_, steps_above_capacity, _)| steps_above_capacity.requests > 0.0)
+            .map(|(i, steps_above_capacity, steps_below_capacity)| {
+                let before =
+                    steps_below_capacity.latency_sum_us / steps_below_capacity.requests.max(1.0);
+                (
+                    i,
+                    (steps_above_capacity.latency_sum_us / steps_above_capacity.requests - before)
+                        .max(0.0)
+                        * steps_above_capacity.requests,
+                )
             })
             .collect();
         let all: f64 = grown.iter().map(|(_, growth)| growth).sum();

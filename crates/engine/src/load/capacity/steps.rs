@@ -3,10 +3,12 @@
 use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
-use fwit_stats::sparse::{SparseHistogram, bucket_range};
+use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
 use super::bottleneck::{LatencyTotals, StepMeasurements};
-use super::{CapacityResult, CapacitySearch, CapacityStep, MAX_FAILURE_FRACTION, to_search_step};
+use super::{
+    CapacityResult, CapacitySearch, CapacityStep, MAX_FAILURE_FRACTION, to_rate_step_result,
+};
 use crate::environment::{Clock, Transport};
 use crate::live_run::{LiveRun, TICK_INTERVAL};
 use fwit_run_file::health::DisturbanceKind;
@@ -20,7 +22,7 @@ const DRAIN_RATE: f64 = 0.01;
 /// proportionally.
 fn count_above_limit(times: &SparseHistogram, limit_us: f64) -> f64 {
     let share = |&(bucket, count): &(u16, u32)| {
-        let (low, width) = bucket_range(bucket);
+        let (low, width) = bucket_start_and_width(bucket);
         let part = (low as f64 + width as f64 - limit_us) / width as f64;
         f64::from(count) * part.clamp(0.0, 1.0)
     };
@@ -78,12 +80,13 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 }
             }
             let unsent = (self.unsent_request_count() - before).max(0.0);
-            let measured = self.measure_step(search, rate, [from_s, to_s], unsent);
+            let measured = self.collect_step_measurements(search, rate, [from_s, to_s], unsent);
             let passed = {
                 let (search, all) = &mut *search.state.borrow_mut();
-                search.add_step(to_search_step(&measured));
+                search.add_step(to_rate_step_result(&measured));
                 all.push(measured);
-                all.last().is_some_and(|measured| search.is_within_limit(&to_search_step(measured)))
+                all.last()
+                    .is_some_and(|measured| search.is_within_limit(&to_rate_step_result(measured)))
             };
             self.update_capacity_result(search);
             if !passed {
@@ -109,11 +112,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let recorder = self.shared.recorder.borrow();
         let Some(second) = recorder.second_tallies().get(second as usize) else { return false };
         let failed: f64 = second.ops.iter().map(|op| f64::from(op.errors)).sum();
-        let all = failed + second.ops.iter().map(|op| f64::from(op.answers)).sum::<f64>();
+        let all = failed + second.ops.iter().map(|op| f64::from(op.successes)).sum::<f64>();
         all >= 20.0 && failed >= MAX_FAILURE_FRACTION * all
     }
 
-    fn measure_step(
+    fn collect_step_measurements(
         &self,
         search: &CapacitySearch,
         rate: f64,
@@ -143,13 +146,15 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 part.latency_sum_us += latencies
                     .bucket_counts()
                     .iter()
-                    .map(|(bucket, count)| bucket_range(*bucket).0 as f64 * f64::from(*count))
+                    .map(|(bucket, count)| {
+                        bucket_start_and_width(*bucket).0 as f64 * f64::from(*count)
+                    })
                     .sum::<f64>();
-                successes += f64::from(op.answers);
+                successes += f64::from(op.successes);
                 if limited {
                     let failed = f64::from(op.errors);
-                    part.requests += f64::from(op.answers) + failed;
-                    ended += f64::from(op.answers) + failed;
+                    part.requests += f64::from(op.successes) + failed;
+                    ended += f64::from(op.successes) + failed;
                     for (outcome, count) in &op.kinds {
                         measured.failures[outcome.index()] += u64::from(*count);
                     }
@@ -178,7 +183,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             from_s: from as u32,
             to_s: to as u32,
             rate_per_s: rate,
-            answers_per_s: successes / seconds,
+            successes_per_s: successes / seconds,
             late: if stuck { 1.0 } else { ((late + unsent) / all.max(1.0)).min(1.0) },
             p50_us: times.value_at_quantile(0.5).unwrap_or_default(),
             p99_us: times.value_at_quantile(0.99).unwrap_or_default(),

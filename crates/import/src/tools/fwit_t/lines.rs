@@ -198,7 +198,7 @@ fn parse_log_timestamp(line: &str) -> Option<i64> {
 }
 
 /// The client that a log line belongs to, and the host that it connects to.
-pub fn parse_client_connection(line: &str) -> Option<(&str, &str)> {
+pub fn parse_client_and_host(line: &str) -> Option<(&str, &str)> {
     let quoted = |start: &str, skip: usize| {
         let at = line.find(start)? + skip;
         line.get(at..)?.split_once('"').map(|(value, _)| value)
@@ -216,7 +216,7 @@ fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
 }
 
 /// The operation that an error message refers to, as an index into [`OPERATIONS`].
-pub fn operation_from_error(text: &str) -> Option<usize> {
+pub fn operation_index_from_error(text: &str) -> Option<usize> {
     ERROR_OPERATION_HINTS.iter().find(|(hint, _)| text.contains(hint)).map(|(_, op)| *op)
 }
 
@@ -273,7 +273,7 @@ pub fn redact_urls(text: &str) -> String {
 
 /// A cell: the number of calls, and their mean in µs if it has one. `None`: the cell is
 /// incomplete.
-pub fn parse_table_cell(text: &str) -> Option<(u64, Option<f64>)> {
+pub fn parse_count_and_mean_cell(text: &str) -> Option<(u64, Option<f64>)> {
     let number = |n: &str| n.trim().parse().ok().filter(|n| *n <= MAX_CELL_COUNT);
     let Some((count, mean)) = text.split_once('(') else {
         return Some((number(text)?, None));
@@ -314,8 +314,8 @@ pub fn parse_table_header(cells: &[&str]) -> Option<Vec<TableColumn>> {
 }
 
 /// The columns of a table without a header, inferred from the number of cells.
-pub fn default_columns(cells: usize) -> Option<Vec<TableColumn>> {
-    let ops = match cells {
+pub fn default_columns(cell_count: usize) -> Option<Vec<TableColumn>> {
+    let ops = match cell_count {
         11 => 9,
         8 => 6,
         _ => return None,
@@ -370,12 +370,15 @@ mod tests {
 
     #[test]
     fn rejects_incomplete_cells() {
-        assert_eq!(parse_table_cell("294   (270.966655ms)"), Some((294, Some(270_966.655))));
-        assert_eq!(parse_table_cell("0 (n/a)"), Some((0, None)));
-        assert_eq!(parse_table_cell("12"), Some((12, None)));
+        assert_eq!(
+            parse_count_and_mean_cell("294   (270.966655ms)"),
+            Some((294, Some(270_966.655)))
+        );
+        assert_eq!(parse_count_and_mean_cell("0 (n/a)"), Some((0, None)));
+        assert_eq!(parse_count_and_mean_cell("12"), Some((12, None)));
         let wrong = ["", "x", "-1 (1ms)", "5 (n/a)", "294 (270.96", "3 (1e9h)", "99999999999 (1s)"];
         for text in wrong {
-            assert_eq!(parse_table_cell(text), None, "{text}");
+            assert_eq!(parse_count_and_mean_cell(text), None, "{text}");
         }
     }
 

@@ -16,10 +16,10 @@ mod lines;
 mod run;
 
 use self::lines::{
-    OutputLine, TableColumn, classify_line, default_columns, parse_table_cell, parse_table_header,
-    redact_urls, strip_ansi_codes,
+    OutputLine, TableColumn, classify_line, default_columns, parse_count_and_mean_cell,
+    parse_table_header, redact_urls, strip_ansi_codes,
 };
-use self::run::{FwitTRun, MAX_SUBSCRIBERS, MAX_SUM, OutputStage, RowTotals, extend_time_range};
+use self::run::{FwitTRun, MAX_SUBSCRIBERS, MAX_SUM, OutputSection, RowTotals, extend_time_range};
 use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
@@ -60,7 +60,7 @@ fn parse_fwit_t_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             break;
         }
     }
-    parser.start_new_run(OutputStage::Nothing);
+    parser.start_new_run(OutputSection::Nothing);
     let mut runs = parser.finished_runs;
     let several = runs.len() > 1;
     for (i, run) in runs.iter_mut().enumerate() {
@@ -85,10 +85,10 @@ struct OutputParser {
 
 impl OutputParser {
     /// Ends the run, and begins a new one at this stage.
-    fn start_new_run(&mut self, stage: OutputStage) {
-        if self.run.stage > OutputStage::Nothing {
+    fn start_new_run(&mut self, stage: OutputSection) {
+        if self.run.stage > OutputSection::Nothing {
             let mut run = std::mem::take(&mut self.run);
-            if run.stage >= OutputStage::Started {
+            if run.stage >= OutputSection::Started {
                 run.fill_draft();
                 self.finished_runs.push(run.draft);
             }
@@ -100,41 +100,41 @@ impl OutputParser {
 
     /// Advances to a section of the output. Starts a new run if the current one has already reached
     /// that section.
-    fn enter_stage(&mut self, stage: OutputStage) {
-        let again = stage == OutputStage::Setup && self.run.stage == OutputStage::Setup;
-        if self.run.stage == OutputStage::Nothing || (self.run.stage >= stage && !again) {
+    fn enter_stage(&mut self, stage: OutputSection) {
+        let again = stage == OutputSection::Setup && self.run.stage == OutputSection::Setup;
+        if self.run.stage == OutputSection::Nothing || (self.run.stage >= stage && !again) {
             self.start_new_run(stage);
         }
         self.run.stage = stage;
-        self.run.in_table = stage == OutputStage::Summary;
+        self.run.in_table = stage == OutputSection::Summary;
     }
 
     fn parse_line(&mut self, line: &str, line_number: u64, is_terminated: bool) {
         let text = line.trim_matches(|c: char| c.is_whitespace() || c == '>');
         match classify_line(text) {
             OutputLine::Command(command) => {
-                self.start_new_run(OutputStage::Command);
+                self.start_new_run(OutputSection::Command);
                 self.run.log_range_before_start = None;
                 self.run.apply_command_line(command);
             }
             OutputLine::Setup(cluster) => {
-                self.enter_stage(OutputStage::Setup);
+                self.enter_stage(OutputSection::Setup);
                 self.run.set_environment_entry("Cluster", cluster);
             }
             OutputLine::Started { planned_us, clients, chaos } => {
-                self.enter_stage(OutputStage::Started);
+                self.enter_stage(OutputSection::Started);
                 self.run.planned_us = planned_us.or(self.run.planned_us);
                 self.run.draft.clients_planned = clients.or(self.run.draft.clients_planned);
                 let chaos = chaos.map(|on| if on { "deletes entities" } else { "off" });
                 self.run.set_environment_entry("Chaos", chaos);
             }
             OutputLine::Stopped => self.run.stopped = true,
-            OutputLine::SummaryTitle => self.enter_stage(OutputStage::Summary),
-            OutputLine::SubscribersTitle => self.enter_stage(OutputStage::Subscribers),
-            OutputLine::ErrorsTitle => self.enter_stage(OutputStage::Errors),
+            OutputLine::SummaryTitle => self.enter_stage(OutputSection::Summary),
+            OutputLine::SubscribersTitle => self.enter_stage(OutputSection::Subscribers),
+            OutputLine::ErrorsTitle => self.enter_stage(OutputSection::Errors),
             OutputLine::EventsReceived(id, client, events) => {
-                if self.run.stage < OutputStage::Subscribers {
-                    self.enter_stage(OutputStage::Subscribers);
+                if self.run.stage < OutputSection::Subscribers {
+                    self.enter_stage(OutputSection::Subscribers);
                 }
                 if let Some(subscriber) = self.run.subscriber_entry(id) {
                     (subscriber.0, subscriber.1) = (client.to_string(), Some(events.min(MAX_SUM)));
@@ -148,8 +148,8 @@ impl OutputParser {
                 }
             }
             OutputLine::Failed(at_us, client, text) => {
-                if self.run.stage < OutputStage::Errors {
-                    self.enter_stage(OutputStage::Errors);
+                if self.run.stage < OutputSection::Errors {
+                    self.enter_stage(OutputSection::Errors);
                 }
                 self.run.add_listed_failure(at_us, client, text);
             }
@@ -158,7 +158,7 @@ impl OutputParser {
                 self.closed = true;
                 self.heading = Some(heading.to_string()).filter(|h| !h.is_empty());
             }
-            OutputLine::Separator => self.closed |= self.run.stage >= OutputStage::Summary,
+            OutputLine::Separator => self.closed |= self.run.stage >= OutputSection::Summary,
             OutputLine::Other if text.contains('|') => {
                 // Spaces after the last number show that the number is complete.
                 self.parse_table_row(text, line_number, is_terminated || line.ends_with(' '));
@@ -168,17 +168,17 @@ impl OutputParser {
     }
 
     fn handle_log_line(&mut self, at_us: i64, line: &str) {
-        match self.run.stage >= OutputStage::Summary {
+        match self.run.stage >= OutputSection::Summary {
             // After other text, this line belongs to the next run.
             true if self.closed => {
                 let heading = self.heading.take();
-                self.start_new_run(OutputStage::Nothing);
+                self.start_new_run(OutputSection::Nothing);
                 self.heading = heading;
             }
             true => return,
             false => {}
         }
-        let started = self.run.stage == OutputStage::Started;
+        let started = self.run.stage == OutputSection::Started;
         extend_time_range(
             if started {
                 &mut self.run.log_range_after_start
@@ -187,7 +187,7 @@ impl OutputParser {
             },
             at_us,
         );
-        if let Some((client, host)) = lines::parse_client_connection(line)
+        if let Some((client, host)) = lines::parse_client_and_host(line)
             && self.run.hosts.len() < MAX_SUBSCRIBERS
         {
             self.run.hosts.insert(client.to_string(), crate::error::truncate_to_line(host));
@@ -199,7 +199,7 @@ impl OutputParser {
         let cells: Vec<&str> = text.trim_matches('|').split('|').map(str::trim).collect();
         if let Some(columns) = parse_table_header(&cells) {
             if !self.run.in_table || self.run.columns.is_some() {
-                self.enter_stage(OutputStage::Summary);
+                self.enter_stage(OutputSection::Summary);
             }
             self.run.columns = Some(columns);
             return;
@@ -210,9 +210,9 @@ impl OutputParser {
             for (column, text) in columns.iter().zip(cells) {
                 match column {
                     TableColumn::Op(op) => {
-                        sums.ops.get_mut(*op)?.add_calls(parse_table_cell(text)?);
+                        sums.ops.get_mut(*op)?.add_calls(parse_count_and_mean_cell(text)?);
                     }
-                    TableColumn::Failures => sums.failures = parse_table_cell(text)?.0,
+                    TableColumn::Failures => sums.failures = parse_count_and_mean_cell(text)?.0,
                     TableColumn::Unknown => {}
                 }
             }
@@ -229,7 +229,7 @@ impl OutputParser {
             if parse_cells(&columns).is_none() || !means || name.is_empty() {
                 return;
             }
-            self.enter_stage(OutputStage::Summary);
+            self.enter_stage(OutputSection::Summary);
         }
         let run = &mut self.run;
         if cells.iter().all(|c| c.chars().all(|c| matches!(c, '-' | ':' | '='))) {

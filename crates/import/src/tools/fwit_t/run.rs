@@ -13,7 +13,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
 use super::lines::{
-    OPERATIONS, TableColumn, flag_value, is_cancellation_error, operation_from_error,
+    OPERATIONS, TableColumn, flag_value, is_cancellation_error, operation_index_from_error,
     outcome_from_error, redact_urls,
 };
 use crate::draft::{RunDraft, SourceInfo};
@@ -21,7 +21,7 @@ use crate::units::parse_go_duration_us;
 
 /// The section of a run's output that the parser has reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum OutputStage {
+pub(super) enum OutputSection {
     #[default]
     Nothing,
     Command,
@@ -43,13 +43,13 @@ const UNKNOWN_OPERATION: &str = "(not said)";
 
 /// Calls of an operation and the sum of their times, µs.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct OperationTotal {
+pub struct OperationCallTotals {
     count: u64,
     total_us: f64,
     has_latency: bool,
 }
 
-impl OperationTotal {
+impl OperationCallTotals {
     pub fn add_calls(&mut self, (count, mean_us): (u64, Option<f64>)) {
         self.count = self.count.saturating_add(count).min(MAX_SUM);
         self.total_us += mean_us.unwrap_or_default() * count as f64;
@@ -71,7 +71,7 @@ impl OperationTotal {
 /// A row of the table, or the totals.
 #[derive(Clone, Debug, Default)]
 pub struct RowTotals {
-    pub ops: [OperationTotal; OPERATIONS.len()],
+    pub ops: [OperationCallTotals; OPERATIONS.len()],
     pub failures: u64,
 }
 
@@ -94,7 +94,7 @@ pub struct DeferredFailure {
 
 #[derive(Debug)]
 pub struct FwitTRun {
-    pub stage: OutputStage,
+    pub stage: OutputSection,
     pub draft: RunDraft,
     pub planned_us: Option<f64>,
     pub stopped: bool,
@@ -120,7 +120,7 @@ pub struct FwitTRun {
 impl Default for FwitTRun {
     fn default() -> FwitTRun {
         FwitTRun {
-            stage: OutputStage::Nothing,
+            stage: OutputSection::Nothing,
             draft: RunDraft::new(SourceInfo {
                 tool: "fwit-t",
                 format: "text",
@@ -190,36 +190,37 @@ impl FwitTRun {
         );
     }
 
-    pub fn add_client_row(&mut self, name: &str, sums: &RowTotals, line: u64) {
+    pub fn add_client_row(&mut self, client_name: &str, totals: &RowTotals, line: u64) {
         // A fire emoji after the name means that chaos mode deleted the client.
-        let (name, fire) = name.split_once(' ').unwrap_or((name, ""));
-        if name.is_empty()
+        let (client_name, fire) = client_name.split_once(' ').unwrap_or((client_name, ""));
+        if client_name.is_empty()
             || self.names.len() >= MAX_CLIENT_NAMES
-            || !self.names.insert(name.to_string())
+            || !self.names.insert(client_name.to_string())
         {
             return self.record_malformed_row(line);
         }
         if fire.contains('🔥') {
-            self.deleted.push(crate::error::truncate_to_line(name));
+            self.deleted.push(crate::error::truncate_to_line(client_name));
         }
-        for ((sum, all), (_, op, kind)) in sums.ops.iter().zip(&mut self.rows.ops).zip(OPERATIONS) {
+        for ((sum, all), (_, op, kind)) in totals.ops.iter().zip(&mut self.rows.ops).zip(OPERATIONS)
+        {
             let mean_us = sum.has_latency.then(|| sum.total_us / sum.count.max(1) as f64);
             all.add_calls((sum.count, mean_us));
             if sum.count > 0 {
                 self.draft.add_client_summary(
-                    name,
+                    client_name,
                     (op, kind),
                     sum.count,
                     mean_us.unwrap_or_default(),
                 );
             }
             if kind == OperationKind::Publish {
-                self.published.insert(name.to_string(), sum.count);
+                self.published.insert(client_name.to_string(), sum.count);
             }
         }
-        self.rows.failures = self.rows.failures.saturating_add(sums.failures);
-        self.draft.add_client_errors(name, 0);
-        self.failures.entry(name.to_string()).or_default().in_table = sums.failures;
+        self.rows.failures = self.rows.failures.saturating_add(totals.failures);
+        self.draft.add_errors_for_client(client_name, 0);
+        self.failures.entry(client_name.to_string()).or_default().in_table = totals.failures;
     }
 
     pub fn add_listed_failure(&mut self, at: Option<i64>, client: &str, text: &str) {
@@ -240,7 +241,7 @@ impl FwitTRun {
     }
 
     fn count_failure(&mut self, at: Option<i64>, outcome: RequestOutcome, text: &str) {
-        let (_, op, kind) = operation_from_error(text)
+        let (_, op, kind) = operation_index_from_error(text)
             .and_then(|op| OPERATIONS.get(op).copied())
             .unwrap_or(("", UNKNOWN_OPERATION, OperationKind::Write));
         let op_node = self.draft.op_node_index(op, kind, "");
@@ -253,7 +254,7 @@ impl FwitTRun {
         let end = self.resolve_start_and_duration();
         let aborted = self.resolve_deferred_failures(end);
         let sums = self.totals.clone().unwrap_or_else(|| self.rows.clone());
-        let mut all = OperationTotal::default();
+        let mut all = OperationCallTotals::default();
         for (sum, (_, op, kind)) in sums.ops.iter().zip(OPERATIONS).filter(|(sum, _)| sum.count > 0)
         {
             let op_node = self.draft.op_node_index(op, kind, "");
@@ -333,7 +334,7 @@ impl FwitTRun {
         for (client, f) in &self.failures {
             unlisted = unlisted.saturating_add(f.in_table.saturating_sub(f.listed));
             self.draft
-                .add_client_errors(client, f.in_table.max(f.listed).saturating_sub(f.aborted));
+                .add_errors_for_client(client, f.in_table.max(f.listed).saturating_sub(f.aborted));
         }
         // The totals may include rows that are missing.
         let totals = self.totals.as_ref().map_or(0, |t| t.failures);
@@ -352,7 +353,7 @@ impl FwitTRun {
         let mut published_by_client = BTreeMap::new();
         let mut unknown = false;
         let mut list = Vec::new();
-        for (client, received, trouble) in std::mem::take(&mut self.subscribers).into_values() {
+        for (client, received, problem) in std::mem::take(&mut self.subscribers).into_values() {
             let Some(received) = received else { continue };
             let published = self.published.get(&client).copied();
             unknown |= published.is_none();
@@ -362,7 +363,7 @@ impl FwitTRun {
                 node: crate::error::truncate_to_line(&format!("{client}{host}")),
                 received,
                 lost,
-                trouble: trouble.map(|t| crate::error::truncate_to_line(&t)),
+                last_error: problem.map(|t| crate::error::truncate_to_line(&t)),
                 ..SubscriberStats::default()
             });
             published_by_client.insert(client, published.unwrap_or_default());
@@ -379,17 +380,17 @@ impl FwitTRun {
         );
     }
 
-    fn add_warnings(&mut self, aborted: u64, unlisted: u64) {
+    fn add_warnings(&mut self, aborted_count: u64, unlisted_count: u64) {
         let draft = &mut self.draft;
-        if aborted > 0 {
+        if aborted_count > 0 {
             draft.warn(format!(
                 "Requests that the end of the run cut off count as aborted, not as failed as \
-                 fwit-t counts them: {aborted}."
+                 fwit-t counts them: {aborted_count}."
             ));
         }
-        if unlisted > 0 {
+        if unlisted_count > 0 {
             draft.warn(format!(
-                "Failures whose operation and reason are not listed: {unlisted}. The end of the \
+                "Failures whose operation and reason are not listed: {unlisted_count}. The end of the \
                  run may have cut off some of them."
             ));
         }

@@ -29,7 +29,7 @@ pub struct SimCluster {
     /// Name of the node that leads at the start; empty for the first.
     pub leader: String,
     /// Round trip between any two nodes.
-    pub between: SimDelay,
+    pub between: SimRoundTrip,
     /// Pairs of nodes with another round trip.
     pub links: Vec<SimNodeLink>,
     /// Time to make a write durable, at each node. It is a delay: writes do not queue for it.
@@ -39,7 +39,7 @@ pub struct SimCluster {
     /// How a follower handles a write.
     pub writes: FollowerWriteMode,
     /// Time from the loss of a leader until there is a new one.
-    pub election: SimDelay,
+    pub election: SimRoundTrip,
     /// Nodes that crash, and may return.
     pub outages: Vec<SimOutage>,
     /// The leader serves reads from uncommitted writes. If it crashes, values that clients have
@@ -68,7 +68,7 @@ impl Default for SimCluster {
             preset: String::new(),
             nodes: Vec::new(),
             leader: String::new(),
-            between: SimDelay { mean_ms: 1.0, jitter_ms: 0.0 },
+            between: SimRoundTrip { mean_ms: 1.0, jitter_ms: 0.0 },
             links: Vec::new(),
             fsync: ServiceTime {
                 shape: DistributionShape::Constant,
@@ -76,7 +76,7 @@ impl Default for SimCluster {
             },
             reads: FollowerReadMode::Local,
             writes: FollowerWriteMode::Redirect,
-            election: SimDelay { mean_ms: 1_500.0, jitter_ms: 500.0 },
+            election: SimRoundTrip { mean_ms: 1_500.0, jitter_ms: 500.0 },
             outages: Vec::new(),
             uncommitted_reads: false,
             rate_limit: None,
@@ -95,7 +95,7 @@ pub struct SimNode {
     /// Name in tables; empty for `n1`, `n2` and so on.
     pub name: String,
     /// Round trip between the clients and the node.
-    pub distance: SimDelay,
+    pub distance: SimRoundTrip,
     /// Service time of a read.
     pub read: ServiceTime,
     /// Service time of a write or an event, if the node leads.
@@ -108,7 +108,7 @@ impl Default for SimNode {
     fn default() -> Self {
         SimNode {
             name: String::new(),
-            distance: SimDelay { mean_ms: 1.0, jitter_ms: 0.0 },
+            distance: SimRoundTrip { mean_ms: 1.0, jitter_ms: 0.0 },
             read: ServiceTime::exponential(0.4),
             write: ServiceTime::exponential(2.0),
             redirect: ServiceTime::exponential(0.15),
@@ -120,7 +120,7 @@ impl Default for SimNode {
 /// distributed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-pub struct SimDelay {
+pub struct SimRoundTrip {
     pub mean_ms: f64,
     /// Largest difference from the mean, ms. It must not exceed the mean.
     pub jitter_ms: f64,
@@ -181,7 +181,7 @@ pub struct SimNodeLink {
     /// Name of the other node. The delay is the same in both directions.
     pub to: String,
     /// The round trip.
-    pub delay: SimDelay,
+    pub delay: SimRoundTrip,
 }
 
 /// How a follower handles a read.
@@ -234,7 +234,7 @@ pub struct SimRateLimit {
 #[serde(deny_unknown_fields, default)]
 pub struct SimEventDelivery {
     /// Delay in addition to those of the network.
-    pub delay: SimDelay,
+    pub delay: SimRoundTrip,
     /// Share of events that a subscriber does not receive, 0 to 1.
     pub loss: f64,
     /// Share of events that a subscriber receives twice, 0 to 1.

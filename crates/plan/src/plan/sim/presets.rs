@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimDelay, SimEventDelivery,
-    SimNode, SimOutage,
+    DistributionShape, ServiceTime, ServiceTimeDrift, SimCluster, SimEventDelivery, SimNode,
+    SimOutage, SimRoundTrip,
 };
 
 /// A named simulated cluster.
@@ -50,7 +50,7 @@ pub(in crate::plan) const LOSES_VALUES_PRESET: &str = "loses values";
 
 /// The simulated cluster with this name.
 pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
-    let delay = |mean_ms, jitter_ms| SimDelay { mean_ms, jitter_ms };
+    let delay = |mean_ms, jitter_ms| SimRoundTrip { mean_ms, jitter_ms };
     let lognormal = |mean_ms, sigma| ServiceTime {
         shape: DistributionShape::Lognormal,
         sigma,

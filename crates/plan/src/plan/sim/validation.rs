@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::super::problem::{MAX_NAME_CHARS, ProblemCollector};
 use super::{
-    DistributionShape, SIM_PRESETS, ServiceTime, SimCluster, SimDelay, preset_sim_cluster,
+    DistributionShape, SIM_PRESETS, ServiceTime, SimCluster, SimRoundTrip, preset_sim_cluster,
 };
 
 const MAX_SIM_NODES: usize = 64;
@@ -64,7 +64,7 @@ fn validate_parameters(sim: &SimCluster, operations: &[&str], problems: &mut Pro
                 format!("“{name}” is the name of another node too"),
             );
         }
-        validate_delay(&format!("{field_path}.distance"), node.distance, problems);
+        validate_round_trip(&format!("{field_path}.distance"), node.distance, problems);
         validate_service_time(&format!("{field_path}.read"), node.read, problems);
         validate_service_time(&format!("{field_path}.write"), node.write, problems);
         validate_service_time(&format!("{field_path}.redirect"), node.redirect, problems);
@@ -77,14 +77,14 @@ fn validate_parameters(sim: &SimCluster, operations: &[&str], problems: &mut Pro
     if !sim.leader.trim().is_empty() {
         check_node_name("leader".into(), &sim.leader, problems);
     }
-    validate_delay("cluster.sim.between", sim.between, problems);
+    validate_round_trip("cluster.sim.between", sim.between, problems);
     for (i, link) in sim.links.iter().enumerate() {
         check_node_name(format!("links.{i}.from"), &link.from, problems);
         check_node_name(format!("links.{i}.to"), &link.to, problems);
-        validate_delay(&path(format!("links.{i}.delay")), link.delay, problems);
+        validate_round_trip(&path(format!("links.{i}.delay")), link.delay, problems);
     }
     validate_service_time("cluster.sim.fsync", sim.fsync, problems);
-    validate_delay("cluster.sim.election", sim.election, problems);
+    validate_round_trip("cluster.sim.election", sim.election, problems);
     for (i, outage) in sim.outages.iter().enumerate() {
         check_node_name(format!("outages.{i}.node"), &outage.node, problems);
         problems.check_range(&path(format!("outages.{i}.at_s")), outage.at_s, 0.0, 1e6);
@@ -107,7 +107,7 @@ fn validate_parameters(sim: &SimCluster, operations: &[&str], problems: &mut Pro
     if let Some(connections) = sim.connections {
         problems.check_range("cluster.sim.connections", f64::from(connections), 1.0, 1e6);
     }
-    validate_delay("cluster.sim.events.delay", sim.events.delay, problems);
+    validate_round_trip("cluster.sim.events.delay", sim.events.delay, problems);
     problems.check_range("cluster.sim.events.loss", sim.events.loss, 0.0, 1.0);
     problems.check_range("cluster.sim.events.duplication", sim.events.duplication, 0.0, 1.0);
     problems.check_range("cluster.sim.drift.per_minute", sim.drift.per_minute, 0.5, 2.0);
@@ -125,7 +125,7 @@ fn validate_parameters(sim: &SimCluster, operations: &[&str], problems: &mut Pro
     }
 }
 
-fn validate_delay(field_path: &str, delay: SimDelay, problems: &mut ProblemCollector) {
+fn validate_round_trip(field_path: &str, delay: SimRoundTrip, problems: &mut ProblemCollector) {
     problems.check_range(&format!("{field_path}.mean_ms"), delay.mean_ms, 0.0, MAX_DURATION_MS);
     if !(0.0..=delay.mean_ms).contains(&delay.jitter_ms) {
         let text = format!("{} is out of range: from 0 to the mean", delay.jitter_ms);

@@ -41,8 +41,8 @@ impl AuthHeaderCounts {
     }
 }
 
-fn dropped_header_note(other: &AuthSpec, key: &AuthSpec) -> String {
-    format!("{} was left out: fwit sends one API key, in {}.", other.header, key.header)
+fn dropped_header_note(dropped: &AuthSpec, retained: &AuthSpec) -> String {
+    format!("{} was left out: fwit sends one API key, in {}.", dropped.header, retained.header)
 }
 
 /// How a header sends its secret.

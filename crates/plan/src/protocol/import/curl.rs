@@ -6,12 +6,12 @@ use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::shell::is_curl_program;
 use super::shell::{self, ShellCommand};
 use super::urls::{
-    expand_url_globs, is_container_name, is_key_name, looks_like_url, mark_postman_variables,
-    split_before_path, split_origin_and_path, strip_credentials,
+    expand_url_globs, is_id_or_key_name, is_key_container_name, looks_like_url,
+    mark_postman_variables, split_before_path, split_origin_and_path, strip_credentials,
 };
 use super::{
-    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS,
-    escape_placeholders, service_filter,
+    ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS,
+    escape_unintended_placeholders, service_filter,
 };
 use crate::protocol::types::HttpMethod;
 use crate::secret::is_secret_name;
@@ -23,11 +23,11 @@ const LOOP_VARIABLE_PREFIX: char = '@';
 
 /// Reads all curl commands of a text.
 pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, String> {
-    if let Some(found) = collect_requests(text)? {
+    if let Some(found) = collect_curl_requests(text)? {
         return Ok(found);
     }
     // The root prompt `#` looks like the start of a comment.
-    if let Some(found) = collect_requests(&text.replace("# curl ", "curl "))? {
+    if let Some(found) = collect_curl_requests(&text.replace("# curl ", "curl "))? {
         return Ok(found);
     }
     Err(if text.contains("Invoke-WebRequest") || text.contains("Invoke-RestMethod") {
@@ -44,16 +44,16 @@ pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, Strin
 }
 
 /// The requests of all commands. `None` if there is no command.
-fn collect_requests(text: &str) -> Result<Option<RequestsAndNotes>, String> {
+fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String> {
     let (mut requests, mut notes) = (Vec::new(), Vec::new());
     let mut variables = ShellVariables::new();
     let mut has_command = false;
-    for ShellCommand { args: words, stdin: input, .. } in shell::parse_shell_commands(text)? {
-        record_assignments(&words, &mut variables);
+    for ShellCommand { args: words, stdin, .. } in shell::parse_shell_commands(text)? {
+        record_variable_assignments(&words, &mut variables);
         let Some(options) = extract_curl_args(&words) else { continue };
         has_command = true;
         for request_args in options.split(|word| word == "--next" || word == "-:") {
-            match parse_curl_args(request_args, input.as_deref(), &variables, &mut notes) {
+            match parse_curl_args(request_args, stdin.as_deref(), &variables, &mut notes) {
                 Ok(found) => requests.extend(found),
                 Err(note) => notes.push(note),
             }
@@ -90,7 +90,7 @@ fn extract_curl_args(args: &[String]) -> Option<Vec<String>> {
 }
 
 /// Records the variables that a command sets: `NAME=value`, or with a `$` in PowerShell.
-fn record_assignments(args: &[String], variables: &mut ShellVariables) {
+fn record_variable_assignments(args: &[String], variables: &mut ShellVariables) {
     let name = |text: &str| {
         let name = text.trim_matches(VARIABLE_MARKERS).to_string();
         let is_name = |c: char| c.is_alphanumeric() || "_:".contains(c);
@@ -173,7 +173,7 @@ fn split_option_arg(word: &str) -> Vec<(String, Option<String>)> {
 /// What the options of one command specify.
 #[derive(Default)]
 struct CurlOptions {
-    raw: RawRequest,
+    raw: ImportedRequest,
     urls: Vec<String>,
     /// Parts of the body, joined by `&`. Those of `--json` are joined without a separator.
     data: Vec<String>,
@@ -192,10 +192,10 @@ struct CurlOptions {
 
 fn parse_curl_args(
     args: &[String],
-    input: Option<&str>,
+    stdin: Option<&str>,
     variables: &ShellVariables,
     notes: &mut Vec<String>,
-) -> Result<Vec<RawRequest>, String> {
+) -> Result<Vec<ImportedRequest>, String> {
     let mut settings = CurlOptions::default();
     let mut others = Vec::new();
     let mut rest = args.iter();
@@ -215,14 +215,14 @@ fn parse_curl_args(
         }
         for (name, inline) in split_option_arg(word) {
             let mut value = || inline.clone().or_else(|| rest.next().cloned()).unwrap_or_default();
-            settings.apply_option(&name, &mut value, input, notes)?;
+            settings.apply_option(&name, &mut value, stdin, notes)?;
         }
     }
     if !others.is_empty() {
         let text: String = others.join(" ").chars().take(60).collect();
         notes.push(format!("“{text}” is no address: it was left out."));
     }
-    settings.into_requests(input, variables, notes)
+    settings.into_requests(stdin, variables, notes)
 }
 
 impl CurlOptions {
@@ -230,7 +230,7 @@ impl CurlOptions {
         &mut self,
         name: &str,
         value: &mut dyn FnMut() -> String,
-        input: Option<&str>,
+        stdin: Option<&str>,
         notes: &mut Vec<String>,
     ) -> Result<(), String> {
         match name {
@@ -266,16 +266,16 @@ impl CurlOptions {
             }
             "-d" | "--data" | "--data-ascii" => {
                 let value = value();
-                let text = resolve_data_argument(&value, input, notes);
+                let text = resolve_data_argument(&value, stdin, notes);
                 // curl removes the line breaks of files only.
                 let is_file = value.starts_with('@');
                 self.data.push(if is_file { text.replace(['\r', '\n'], "") } else { text });
             }
-            "--data-binary" => self.data.push(resolve_data_argument(&value(), input, notes)),
+            "--data-binary" => self.data.push(resolve_data_argument(&value(), stdin, notes)),
             "--data-raw" => self.data.push(value()),
-            "--data-urlencode" => self.data.push(parse_urlencode_argument(&value(), input, notes)),
-            "--url-query" => self.query.push(parse_urlencode_argument(&value(), input, notes)),
-            "--json" => self.json.push(resolve_data_argument(&value(), input, notes)),
+            "--data-urlencode" => self.data.push(parse_urlencode_argument(&value(), stdin, notes)),
+            "--url-query" => self.query.push(parse_urlencode_argument(&value(), stdin, notes)),
+            "--json" => self.json.push(resolve_data_argument(&value(), stdin, notes)),
             "-F" | "--form" | "--form-string" => {
                 let text = value();
                 self.form.push(parse_multipart_argument(&text, name != "--form-string", notes));
@@ -339,19 +339,19 @@ impl CurlOptions {
     }
 
     /// Sets the content type, unless a header sets it.
-    fn set_default_content_type(&mut self, kind: &str) {
+    fn set_default_content_type(&mut self, content_type: &str) {
         let named = |(name, _): &(String, String)| name.eq_ignore_ascii_case("content-type");
         if !self.raw.headers.iter().any(named) {
-            self.add_header("Content-Type", kind);
+            self.add_header("Content-Type", content_type);
         }
     }
 
     fn into_requests(
         mut self,
-        input: Option<&str>,
+        stdin: Option<&str>,
         variables: &ShellVariables,
         notes: &mut Vec<String>,
-    ) -> Result<Vec<RawRequest>, String> {
+    ) -> Result<Vec<ImportedRequest>, String> {
         if !self.json.is_empty() {
             self.raw.body = Some(self.json.concat());
             self.set_default_content_type("application/json");
@@ -366,7 +366,7 @@ impl CurlOptions {
             self.set_default_content_type("application/x-www-form-urlencoded");
         }
         if let Some(upload) = &self.upload {
-            self.raw.body = Some(resolve_data_argument(&format!("@{upload}"), input, notes));
+            self.raw.body = Some(resolve_data_argument(&format!("@{upload}"), stdin, notes));
             self.raw.method = self.raw.method.or(Some(HttpMethod::Put));
         }
         if let Some(option) = &self.signed {
@@ -377,16 +377,15 @@ impl CurlOptions {
         let body_placeholder = |name: &str| {
             let in_path =
                 paths.contains(&format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]));
-            if is_key_name(name) || in_path { "${key}" } else { VALUE_PLACEHOLDER }
+            if is_id_or_key_name(name) || in_path { "${key}" } else { VALUE_PLACEHOLDER }
         };
-        let body = self
-            .raw
-            .body
-            .take()
-            .map(|text| substitute_variables(&mark_postman_variables(&text), variables));
+        let body =
+            self.raw.body.take().map(|text| {
+                substitute_non_secret_variables(&mark_postman_variables(&text), variables)
+            });
         self.raw.body = body.map(|text| variables_to_placeholders(&text, body_placeholder, notes));
         for (name, value) in &mut self.raw.headers {
-            *value = substitute_variables(&mark_postman_variables(value), variables);
+            *value = substitute_non_secret_variables(&mark_postman_variables(value), variables);
             let variable = value.contains(VARIABLE_MARKERS[0]);
             *value = variables_to_placeholders(value, |_| "", notes);
             if variable && value.is_empty() && !is_secret_name(name) {
@@ -401,7 +400,7 @@ impl CurlOptions {
         let urls = self
             .urls
             .iter()
-            .map(|url| substitute_loop_variables(&mark_postman_variables(url), variables));
+            .map(|url| expand_loop_variables_in_host(&mark_postman_variables(url), variables));
         let urls: Vec<String> = match self.no_globs {
             true => urls.collect(),
             false => urls.flat_map(|url| expand_url_globs(&url)).collect(),
@@ -413,7 +412,7 @@ impl CurlOptions {
                 notes.push(format!("“{url}” is no address of HTTP: it was left out."));
                 continue;
             };
-            let mut raw = RawRequest {
+            let mut raw = ImportedRequest {
                 origin: if has_socket { String::new() } else { origin },
                 ..self.raw.clone()
             };
@@ -425,13 +424,13 @@ impl CurlOptions {
             if let Some(file) = self.upload.as_ref().filter(|_| path.ends_with('/')) {
                 path.push_str(file.rsplit('/').next().unwrap_or_default());
             }
-            raw.path = resolve_path_variables(&path, variables, notes);
+            raw.path = resolve_url_path_variables(&path, variables, notes);
             for part in &self.query {
                 if !raw.path.ends_with(['?', '&']) {
                     raw.path.push(if raw.path.contains('?') { '&' } else { '?' });
                 }
                 raw.path.push_str(&variables_to_placeholders(
-                    &substitute_variables(part, variables),
+                    &substitute_non_secret_variables(part, variables),
                     |_| VALUE_PLACEHOLDER,
                     notes,
                 ));
@@ -443,7 +442,7 @@ impl CurlOptions {
 }
 
 /// Replaces the variables of loops in the host by lists of their values.
-fn substitute_loop_variables(url: &str, variables: &ShellVariables) -> String {
+fn expand_loop_variables_in_host(url: &str, variables: &ShellVariables) -> String {
     let (host, path) = split_before_path(url);
     let mut host = host.to_string();
     for (name, list) in variables {
@@ -484,7 +483,7 @@ fn resolve_origin_and_path(
 }
 
 /// Replaces the variables that are set in the text by their values, except secrets.
-fn substitute_variables(text: &str, variables: &ShellVariables) -> String {
+fn substitute_non_secret_variables(text: &str, variables: &ShellVariables) -> String {
     let mut text = text.to_string();
     // A variable's value may contain another variable.
     for _ in 0..4 {
@@ -517,7 +516,7 @@ fn substitute_variables(text: &str, variables: &ShellVariables) -> String {
 
 /// Resolves the variables of a path. The last one becomes the key placeholder, unless it names a
 /// container. Others get their values or, if these are unknown, their own names.
-fn resolve_path_variables(
+fn resolve_url_path_variables(
     path: &str,
     variables: &ShellVariables,
     notes: &mut Vec<String>,
@@ -527,17 +526,17 @@ fn resolve_path_variables(
     let mut out = String::new();
     for (i, part) in path.split(VARIABLE_MARKERS[0]).enumerate() {
         let Some((name, after)) = part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) else {
-            out.push_str(&escape_placeholders(part));
+            out.push_str(&escape_unintended_placeholders(part));
             continue;
         };
         let mark = format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]);
-        let known = Some(substitute_variables(&mark, variables))
+        let known = Some(substitute_non_secret_variables(&mark, variables))
             .filter(|text| !text.contains(VARIABLE_MARKERS[0]));
-        let is_key = i == last && !is_container_name(name);
+        let is_key = i == last && !is_key_container_name(name);
         let has_name = !name.is_empty() && name != shell::COMMAND_OUTPUT_NAME;
         match known {
             Some(value) if !is_key || after.contains('/') => {
-                out.push_str(&escape_placeholders(&value));
+                out.push_str(&escape_unintended_placeholders(&value));
             }
             _ if is_key || !has_name => {
                 out.push_str(&variables_to_placeholders(&mark, |_| "${key}", notes));
@@ -549,9 +548,13 @@ fn resolve_path_variables(
                 out.push_str(name);
             }
         }
-        out.push_str(&escape_placeholders(after));
+        out.push_str(&escape_unintended_placeholders(after));
     }
-    out + &variables_to_placeholders(&substitute_variables(query, variables), |_| "${key}", notes)
+    out + &variables_to_placeholders(
+        &substitute_non_secret_variables(query, variables),
+        |_| "${key}",
+        notes,
+    )
 }
 
 /// Replaces the variables in a text by placeholders, and escapes placeholders that are already in
@@ -564,11 +567,11 @@ fn variables_to_placeholders(
     let mut out = String::new();
     for (i, part) in text.split(VARIABLE_MARKERS[0]).enumerate() {
         match part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) {
-            None => out.push_str(&escape_placeholders(part)),
+            None => out.push_str(&escape_unintended_placeholders(part)),
             Some((name, after)) => {
                 let placeholder = placeholder(name);
                 out.push_str(placeholder);
-                out.push_str(&escape_placeholders(after));
+                out.push_str(&escape_unintended_placeholders(after));
                 if !placeholder.is_empty() && !name.is_empty() {
                     notes.push(match name {
                         shell::COMMAND_OUTPUT_NAME => {
@@ -602,8 +605,8 @@ fn unreadable_file_note(file: &str) -> String {
 
 /// Resolves a data argument. `@FILE` becomes the value marker, and `@-` the standard input, if
 /// known.
-fn resolve_data_argument(value: &str, input: Option<&str>, notes: &mut Vec<String>) -> String {
-    match (value.strip_prefix('@'), input) {
+fn resolve_data_argument(value: &str, stdin: Option<&str>, notes: &mut Vec<String>) -> String {
+    match (value.strip_prefix('@'), stdin) {
         (None, _) => value.into(),
         (Some("-"), Some(text)) => text.into(),
         (Some(name), _) => {
@@ -614,16 +617,16 @@ fn resolve_data_argument(value: &str, input: Option<&str>, notes: &mut Vec<Strin
 }
 
 /// `TEXT`, `=TEXT`, `NAME=TEXT`, `@FILE` and `NAME@FILE` of `--data-urlencode`.
-fn parse_urlencode_argument(text: &str, input: Option<&str>, notes: &mut Vec<String>) -> String {
+fn parse_urlencode_argument(text: &str, stdin: Option<&str>, notes: &mut Vec<String>) -> String {
     let (name, value) = match text.find(['=', '@']).map(|at| text.split_at(at)) {
         Some((name, rest)) if rest.starts_with('=') => (name, rest[1..].to_string()),
-        Some((name, rest)) => (name, resolve_data_argument(rest, input, notes)),
+        Some((name, rest)) => (name, resolve_data_argument(rest, stdin, notes)),
         None => ("", text.to_string()),
     };
     let value = if value.contains(VARIABLE_MARKERS[0]) {
         value
     } else {
-        crate::protocol::encode_query(&value)
+        crate::protocol::encode_query_value(&value)
     };
     if name.is_empty() { value } else { format!("{name}={value}") }
 }

@@ -153,8 +153,8 @@ fn notes_report_unsupported_input() {
 const NODE_URL: &str = "http://127.0.0.1:7101";
 
 /// Each text must give these requests to one node. `N` is the node's address.
-fn assert_imported_requests(rows: &[(&str, Value)]) {
-    for (text, expected) in rows {
+fn assert_imported_requests(cases: &[(&str, Value)]) {
+    for (text, expected) in cases {
         let imported = import_protocol(&text.replace("N/", &format!("{NODE_URL}/")))
             .unwrap_or_else(|error| {
                 panic!("{text}: {error}");

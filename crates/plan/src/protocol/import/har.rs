@@ -7,10 +7,10 @@ use serde_json::Value;
 use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::urls::split_origin_and_path;
 use super::{
-    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders,
-    service_filter,
+    ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
+    escape_unintended_placeholders, service_filter,
 };
-use crate::protocol::template::encode_query;
+use crate::protocol::template::encode_query_value;
 use crate::protocol::types::HttpMethod;
 
 /// Resource types that are not API calls, as browsers name them. Some of their responses never end.
@@ -89,22 +89,22 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             (!name.starts_with(':')).then(|| (name.to_string(), value.to_string()))
         });
         let mut headers: Vec<(String, String)> =
-            headers.map(|(name, value)| (name, escape_placeholders(&value))).collect();
+            headers.map(|(name, value)| (name, escape_unintended_placeholders(&value))).collect();
         let is_type = |(name, _): &(String, String)| name.eq_ignore_ascii_case("content-type");
         let kind = headers.iter().find(|header| is_type(header)).map(|(_, value)| value.clone());
         let kind = kind
-            .or(get_str("/request/postData/mimeType").map(escape_placeholders))
+            .or(get_str("/request/postData/mimeType").map(escape_unintended_placeholders))
             .unwrap_or_default();
         let (body, kind) = body_and_content_type(entry, kind);
         headers.retain(|header| !is_type(header));
         headers.push(("Content-Type".into(), kind));
-        requests.push(RawRequest {
+        requests.push(ImportedRequest {
             method: Some(method),
             origin,
-            path: escape_placeholders(&path),
+            path: escape_unintended_placeholders(&path),
             headers,
             body,
-            ..RawRequest::default()
+            ..ImportedRequest::default()
         });
     }
     Ok((service_filter::keep_page_service_requests(requests, &pages, &mut notes), notes))
@@ -144,7 +144,7 @@ fn body_and_content_type(entry: &Value, content_type: String) -> (Option<String>
         let is_encoded = get_str(data, "encoding").is_some_and(|encoding| encoding == "base64");
         let bytes = is_encoded.then(|| STANDARD.decode(&text).ok()).flatten();
         let plain = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-        return (Some(escape_placeholders(&plain.unwrap_or(text))), content_type);
+        return (Some(escape_unintended_placeholders(&plain.unwrap_or(text))), content_type);
     }
     let fields = data.get("params").and_then(Value::as_array).into_iter().flatten();
     let parts = fields.filter_map(|field| {
@@ -167,7 +167,11 @@ fn body_and_content_type(entry: &Value, content_type: String) -> (Option<String>
     }
     if !content_type.starts_with("multipart/form-data") {
         let pairs = parts.iter().map(|part| {
-            format!("{}={}", encode_form_field(&part.name), encode_form_field(&part.text))
+            format!(
+                "{}={}",
+                encode_form_field_if_needed(&part.name),
+                encode_form_field_if_needed(&part.text)
+            )
         });
         return (Some(pairs.collect::<Vec<_>>().join("&")), content_type);
     }
@@ -175,7 +179,7 @@ fn body_and_content_type(entry: &Value, content_type: String) -> (Option<String>
         .split_once("boundary=")
         .map(|(_, boundary)| boundary.trim_matches('"').to_string());
     let boundary = recorded.as_deref().unwrap_or(MULTIPART_BOUNDARY);
-    let body = escape_placeholders(&multipart::build_multipart_body(&parts, boundary))
+    let body = escape_unintended_placeholders(&multipart::build_multipart_body(&parts, boundary))
         .replace(VALUE_MARKER, VALUE_PLACEHOLDER);
     (
         Some(body),
@@ -184,12 +188,12 @@ fn body_and_content_type(entry: &Value, content_type: String) -> (Option<String>
 }
 
 /// Encodes a field of a form. Some recorders write it encoded already.
-fn encode_form_field(text: &str) -> String {
+fn encode_form_field_if_needed(text: &str) -> String {
     let is_code = |code: &str| code.bytes().take_while(u8::is_ascii_hexdigit).count() > 1;
     let is_encoded = text.contains('%')
         && text.split('%').skip(1).all(is_code)
         && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~%+*".contains(c));
-    if is_encoded { text.into() } else { encode_query(text) }
+    if is_encoded { text.into() } else { encode_query_value(text) }
 }
 
 #[cfg(test)]

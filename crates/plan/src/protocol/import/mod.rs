@@ -55,7 +55,7 @@ pub struct ImportedProtocol {
 
 /// A request as found in a command, a recording or a document.
 #[derive(Clone, Debug, Default)]
-struct RawRequest {
+struct ImportedRequest {
     method: Option<HttpMethod>,
     /// `http://host:port`; empty if the text has none.
     origin: String,
@@ -158,7 +158,7 @@ fn import_openapi(document: &Value) -> Result<ImportedProtocol, String> {
 }
 
 /// Requests, and notes on what was left out.
-type RequestsAndNotes = (Vec<RawRequest>, Vec<String>);
+type RequestsAndNotes = (Vec<ImportedRequest>, Vec<String>);
 
 fn build_protocol(
     title: &str,
@@ -199,8 +199,9 @@ fn build_protocol(
             notes.push(format!("Only the first {MAX_OPERATIONS} operations were taken."));
             break;
         }
-        let raw = RawRequest { path: urls::sanitize_path(&raw.path, &mut notes), ..raw };
-        let request = request::to_request_spec(method, &raw, &mut keys, &mut notes);
+        let raw =
+            ImportedRequest { path: urls::encode_and_redact_path(&raw.path, &mut notes), ..raw };
+        let request = request::to_redacted_request_spec(method, &raw, &mut keys, &mut notes);
         let reads = !method.has_body() || method == HttpMethod::Post && is_search;
         let uses = |placeholder: &str| {
             let body =
@@ -218,7 +219,7 @@ fn build_protocol(
             key,
             pool: if uses("${key") { KeyPool::Values } else { KeyPool::None },
             request,
-            answers: Vec::new(),
+            response_rules: Vec::new(),
             value: None,
             linearizable: false,
             version_at: None,
@@ -245,7 +246,7 @@ fn build_protocol(
         auth,
         spare_parameter: None,
         operations,
-        answers: Vec::new(),
+        response_rules: Vec::new(),
         hint: None,
         request_id: None,
         leader: None,
@@ -284,9 +285,9 @@ fn last_path_segment(path: &str) -> &str {
 
 /// An unused name for an operation: that in the source, or one made from method and path.
 fn unique_operation_name(
-    raw: &RawRequest,
+    raw: &ImportedRequest,
     method: HttpMethod,
-    names: &mut BTreeSet<String>,
+    used_names: &mut BTreeSet<String>,
 ) -> String {
     let path = raw.path.split(['?', '#']).next().unwrap_or_default();
     let last = path.rsplit('/').find(|part| !part.is_empty() && !part.contains("${"));
@@ -316,15 +317,15 @@ fn unique_operation_name(
         format!("op_{name}")
     };
     let numbered = (2..).map(|i| format!("{name}_{i}"));
-    let free = std::iter::once(name.clone()).chain(numbered).find(|n| !names.contains(n));
+    let free = std::iter::once(name.clone()).chain(numbered).find(|n| !used_names.contains(n));
     let free = free.unwrap_or(name);
-    names.insert(free.clone());
+    used_names.insert(free.clone());
     free
 }
 
 /// Escapes `${` so that it is not read as a placeholder. `${key}` and `${value}` are kept, because
 /// users write them on purpose.
-fn escape_placeholders(text: &str) -> String {
+fn escape_unintended_placeholders(text: &str) -> String {
     let escaped = text.replace("${", "${$}{");
     escaped.replace("${$}{key}", "${key}").replace("${$}{value}", VALUE_PLACEHOLDER)
 }

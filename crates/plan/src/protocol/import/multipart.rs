@@ -33,8 +33,8 @@ pub(super) fn multipart_content_type() -> String {
 }
 
 /// The content type that curl guesses from a file's name.
-fn guess_content_type(file: &str) -> &'static str {
-    let extension = file.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+fn guess_content_type(file_name: &str) -> &'static str {
+    let extension = file_name.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
     match extension.as_str() {
         "gif" => "image/gif",
         "jpg" | "jpeg" => "image/jpeg",

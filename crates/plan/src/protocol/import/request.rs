@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::RawRequest;
+use super::ImportedRequest;
 use super::auth::{AuthHeaderCounts, auth_spec_from_header};
 use crate::protocol::file::RequestSpec;
 use crate::protocol::headers::is_forbidden_header;
@@ -26,9 +26,9 @@ const BROWSER_MANAGED_HEADERS: [&str; 8] = [
 ];
 
 /// Converts a request. Its secrets are removed, and their headers are added to `auth_headers`.
-pub(super) fn to_request_spec(
+pub(super) fn to_redacted_request_spec(
     method: HttpMethod,
-    raw: &RawRequest,
+    raw: &ImportedRequest,
     auth_headers: &mut AuthHeaderCounts,
     notes: &mut Vec<String>,
 ) -> RequestSpec {

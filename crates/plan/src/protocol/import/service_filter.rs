@@ -1,7 +1,7 @@
 //! Finds the requests that belong to the cluster. The text may have requests to other services,
 //! which must not be loaded.
 
-use super::RawRequest;
+use super::ImportedRequest;
 
 /// Final path segments of login endpoints, which usually belong to another service.
 const LOGIN_ENDPOINTS: [&str; 6] = ["login", "signin", "token", "oauth", "auth", "session"];
@@ -31,10 +31,10 @@ const TRACKER_HOST_KEYWORDS: [&str; 14] = [
 /// Keeps a recorded page's requests to its own service: the one on the page's site, if any;
 /// otherwise the one that received the most. `pages` are the origins of the recorded pages.
 pub(super) fn keep_page_service_requests(
-    requests: Vec<RawRequest>,
+    requests: Vec<ImportedRequest>,
     pages: &[String],
     notes: &mut Vec<String>,
-) -> Vec<RawRequest> {
+) -> Vec<ImportedRequest> {
     let rank = |origin: &str| {
         let same_site = pages.iter().any(|page| {
             registrable_domain(origin_host(page)) == registrable_domain(origin_host(origin))
@@ -66,9 +66,9 @@ fn registrable_domain(host: &str) -> &str {
 /// Keeps the requests to the service that received the most. Its nodes share an uncommon port, have
 /// similar names, or receive requests for paths in the same directories.
 pub(super) fn keep_main_service_requests(
-    requests: Vec<RawRequest>,
+    requests: Vec<ImportedRequest>,
     notes: &mut Vec<String>,
-) -> Vec<RawRequest> {
+) -> Vec<ImportedRequest> {
     let any = |_: &str| 0;
     keep_best_ranked_service(requests, notes, any, |raw, origin, paths| {
         raw.origin.is_empty()
@@ -80,11 +80,11 @@ pub(super) fn keep_main_service_requests(
 }
 
 fn keep_best_ranked_service(
-    mut requests: Vec<RawRequest>,
+    mut requests: Vec<ImportedRequest>,
     notes: &mut Vec<String>,
     preference: impl Fn(&str) -> usize,
-    is_own: impl Fn(&RawRequest, &str, &[String]) -> bool,
-) -> Vec<RawRequest> {
+    belongs_to_service: impl Fn(&ImportedRequest, &str, &[String]) -> bool,
+) -> Vec<ImportedRequest> {
     unify_origin_aliases(&mut requests);
     let counts = count_requests_by_origin(&requests);
     // On a tie, prefer the origin in the local network, then the first.
@@ -98,8 +98,8 @@ fn keep_best_ranked_service(
     let main_origin = main_origin.0.clone();
     let same_origin = requests.iter().filter(|raw| raw.origin == main_origin);
     let paths: Vec<String> = same_origin.map(|raw| strip_query(&raw.path).to_string()).collect();
-    let (kept_requests, others): (Vec<RawRequest>, Vec<RawRequest>) =
-        requests.into_iter().partition(|raw| is_own(raw, &main_origin, &paths));
+    let (kept_requests, others): (Vec<ImportedRequest>, Vec<ImportedRequest>) =
+        requests.into_iter().partition(|raw| belongs_to_service(raw, &main_origin, &paths));
     for (origin, (_, count)) in count_requests_by_origin(&others) {
         let requests = if count == 1 { "1 request" } else { &format!("{count} requests") };
         notes
@@ -110,7 +110,7 @@ fn keep_best_ranked_service(
 
 /// Gives each server one origin: `localhost` and `127.0.0.1` are the same, and so are addresses
 /// with and without the scheme's port.
-fn unify_origin_aliases(requests: &mut [RawRequest]) {
+fn unify_origin_aliases(requests: &mut [ImportedRequest]) {
     let mut known: Vec<(String, String)> = Vec::new();
     for raw in requests.iter_mut().filter(|raw| !raw.origin.is_empty()) {
         let (scheme, port) = scheme_and_port(&raw.origin);
@@ -127,7 +127,7 @@ fn unify_origin_aliases(requests: &mut [RawRequest]) {
 
 /// For each origin, its requests that are not for a login or a download, and all its requests.
 /// Requests without an origin are not counted.
-fn count_requests_by_origin(requests: &[RawRequest]) -> Vec<(String, (usize, usize))> {
+fn count_requests_by_origin(requests: &[ImportedRequest]) -> Vec<(String, (usize, usize))> {
     let mut counts: Vec<(String, (usize, usize))> = Vec::new();
     for raw in requests.iter().filter(|raw| !raw.origin.is_empty()) {
         let last = super::last_path_segment(&raw.path);

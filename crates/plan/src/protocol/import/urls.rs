@@ -1,7 +1,7 @@
 //! URLs in imported requests: splitting, encoding, glob expansion and placeholders.
 
 use super::VARIABLE_MARKERS;
-use crate::protocol::template::{encode_query, is_url_safe_char};
+use crate::protocol::template::{encode_query_value, is_url_safe_char};
 use crate::secret::is_secret_name;
 
 /// Maximum number of requests generated from one URL with lists or ranges.
@@ -99,7 +99,7 @@ pub(super) fn looks_like_url(word: &str) -> bool {
 
 /// Encodes a path and its query like a URL parser, and removes the values of secret parameters.
 /// Placeholders `${…}` are kept.
-pub(super) fn sanitize_path(path: &str, notes: &mut Vec<String>) -> String {
+pub(super) fn encode_and_redact_path(path: &str, notes: &mut Vec<String>) -> String {
     let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
     // InfluxDB 1 has user and password in `u` and `p`.
     let has_user = query.is_some_and(|query| query.split('&').any(|pair| pair.starts_with("u=")));
@@ -140,7 +140,7 @@ fn looks_like_api_key(name: &str, value: &str) -> bool {
 
 /// Whether a path variable names a container of keys, such as a table. Substituting the key there
 /// would create a new table for each key.
-pub(super) fn is_container_name(name: &str) -> bool {
+pub(super) fn is_key_container_name(name: &str) -> bool {
     const CONTAINERS: [&str; 14] = [
         "account",
         "bucket",
@@ -158,11 +158,11 @@ pub(super) fn is_container_name(name: &str) -> bool {
         "version",
     ];
     let name = name.to_ascii_lowercase();
-    name == "db" || CONTAINERS.iter().any(|word| name.contains(word)) && !is_key_name(&name)
+    name == "db" || CONTAINERS.iter().any(|word| name.contains(word)) && !is_id_or_key_name(&name)
 }
 
 /// Whether a name is that of a key: `ID`, `item_key`, `userId`.
-pub(super) fn is_key_name(name: &str) -> bool {
+pub(super) fn is_id_or_key_name(name: &str) -> bool {
     let lower = name.to_ascii_lowercase();
     ["id", "key", "k", "uuid", "guid"].contains(&lower.as_str())
         || ["_id", "-id", "_key", "-key"].iter().any(|end| lower.ends_with(end))
@@ -183,7 +183,7 @@ fn percent_encode_url(text: &str) -> String {
         if is_url_safe_char(c) {
             out.push(c);
         } else {
-            out.push_str(&encode_query(this));
+            out.push_str(&encode_query_value(this));
         }
         rest = after;
     }

@@ -11,7 +11,7 @@ const MAX_VALUES: usize = 500_000;
 const MAX_NESTING_DEPTH: usize = 100;
 
 /// A list or a map that is not closed yet.
-enum OpenCollection {
+enum UnclosedYamlCollection {
     List(Vec<Value>),
     /// The map, and a key whose value has not been read yet.
     Map(Map<String, Value>, Option<String>),
@@ -19,7 +19,7 @@ enum OpenCollection {
 
 #[derive(Default)]
 struct YamlToJsonBuilder {
-    open: Vec<(OpenCollection, usize)>,
+    open: Vec<(UnclosedYamlCollection, usize)>,
     anchors: HashMap<usize, (Value, usize)>,
     value_count: usize,
     root: Option<Value>,
@@ -59,7 +59,8 @@ impl YamlToJsonBuilder {
                     _ => Value::String(text.into_owned()),
                 };
                 // A key keeps its notation: `200`, `yes`.
-                if let Some((OpenCollection::Map(_, key @ None), _)) = self.open.last_mut() {
+                if let Some((UnclosedYamlCollection::Map(_, key @ None), _)) = self.open.last_mut()
+                {
                     *key = Some(match value {
                         Value::String(text) => text,
                         other => other.to_string(),
@@ -75,16 +76,16 @@ impl YamlToJsonBuilder {
                 self.add_value(value, 0, size)
             }
             Event::SequenceStart(anchor, _) => {
-                begin(self, OpenCollection::List(Vec::new()), anchor)
+                begin(self, UnclosedYamlCollection::List(Vec::new()), anchor)
             }
             Event::MappingStart(anchor, _) => {
-                begin(self, OpenCollection::Map(Map::new(), None), anchor)
+                begin(self, UnclosedYamlCollection::Map(Map::new(), None), anchor)
             }
             Event::SequenceEnd | Event::MappingEnd => match self.open.pop() {
-                Some((OpenCollection::List(list), anchor)) => {
+                Some((UnclosedYamlCollection::List(list), anchor)) => {
                     self.add_value(Value::Array(list), anchor, 1)
                 }
-                Some((OpenCollection::Map(map, _), anchor)) => {
+                Some((UnclosedYamlCollection::Map(map, _), anchor)) => {
                     self.add_value(Value::Object(apply_merge_key(map)), anchor, 1)
                 }
                 None => Ok(()),
@@ -105,8 +106,8 @@ impl YamlToJsonBuilder {
         }
         match self.open.last_mut() {
             None => self.root = Some(value),
-            Some((OpenCollection::List(list), _)) => list.push(value),
-            Some((OpenCollection::Map(map, key), _)) => {
+            Some((UnclosedYamlCollection::List(list), _)) => list.push(value),
+            Some((UnclosedYamlCollection::Map(map, key), _)) => {
                 // JSON allows only strings as keys.
                 let key = key.take().ok_or("a key is no text")?;
                 map.insert(key, value);

@@ -4,17 +4,17 @@
 use std::time::{Duration, Instant};
 
 use fwit_analysis::run::view::DisturbanceKind;
-use fwit_e2e::reference_loop::LoopConfig;
+use fwit_e2e::reference_loop::ReferenceLoopConfig;
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer, reference_loop};
 use serde_json::json;
 
-use super::super::{await_recorded_run, get_only_plan, open_page, start_run};
+use super::super::{await_recorded_run, open_page, read_only_plan, start_run};
 use crate::runs::RUN_TIMEOUT;
 
 /// How long the tab is hidden. Browsers throttle the timers of a hidden page at once, and more
 /// after five minutes. `cargo xtask prove` covers that case with `FWIT_HIDDEN_S=330`.
-fn hidden_duration() -> Duration {
+fn tab_hidden_duration() -> Duration {
     let seconds = std::env::var("FWIT_HIDDEN_S").ok().and_then(|s| s.parse().ok());
     Duration::from_secs(seconds.unwrap_or(6))
 }
@@ -36,8 +36,8 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     browser.eval(script, &[]).unwrap();
     // The reference loop runs in a worker of the same page during the whole test, against its own
     // server.
-    let hidden_s = hidden_duration().as_secs();
-    let load = LoopConfig {
+    let hidden_s = tab_hidden_duration().as_secs();
+    let load = ReferenceLoopConfig {
         base_urls: vec![control.url("127.0.0.1")],
         concurrency: 6,
         think_ms: [0.0; 2],
@@ -50,7 +50,7 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     reference_loop::start_loop(&browser, &load).unwrap();
     start_run(
         &browser,
-        &get_only_plan(
+        &read_only_plan(
             &server,
             &[],
             json!({ "load": { "warmup_s": 0.5, "duration_s": 600 + hidden_s } }),
@@ -58,7 +58,7 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     );
     wait_for_server_requests(&server, 100);
 
-    let counts = || [&server, &control].map(|s| s.records().0.len());
+    let counts = || [&server, &control].map(|s| s.request_records().0.len());
     let rate_ratio = |[engine, loop_]: [usize; 2], [engine_to, loop_to]: [usize; 2]| {
         (engine_to - engine) as f64 / (loop_to - loop_).max(1) as f64
     };
@@ -75,7 +75,7 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     let run = browser.new_tab().unwrap();
     let from = counts();
     // A fixed sleep is intended: the test is about staying hidden for this time.
-    std::thread::sleep(hidden_duration());
+    std::thread::sleep(tab_hidden_duration());
     let hidden = rate_ratio(from, counts());
     browser.switch_to_tab(run).unwrap();
     browser.eval("fwit.stop();", &[]).unwrap();
@@ -92,7 +92,10 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     let seen = browser.eval("return seen;", &[]).unwrap();
     assert_eq!((&seen[0][0], &seen[1][0]), (&json!("hidden"), &json!("visible")), "{seen}");
     let hidden_ms = seen[1][1].as_f64().unwrap() - seen[0][1].as_f64().unwrap();
-    assert!(hidden_ms >= 0.95 * hidden_duration().as_secs_f64() * 1e3, "hidden for {hidden_ms} ms");
+    assert!(
+        hidden_ms >= 0.95 * tab_hidden_duration().as_secs_f64() * 1e3,
+        "hidden for {hidden_ms} ms"
+    );
 
     // All six connections were in use in every second, and the per-second counts add up to the
     // server's responses.
@@ -100,7 +103,7 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     let whole = &seconds[..seconds.len() - 1];
     let idle: Vec<_> = whole.iter().filter(|s| (s.in_flight / 6.0 - 1.0).abs() > 0.05).collect();
     assert!(idle.len() <= 1, "of {} seconds {idle:?}", whole.len());
-    let successes: u64 = recorded.view.seconds.iter().map(|s| u64::from(s.answers)).sum();
+    let successes: u64 = recorded.view.seconds.iter().map(|s| u64::from(s.successes)).sum();
     let served = recorded.all_records.0.len() as u64;
     assert!(
         served - successes.min(served) <= 12 && successes <= served,
@@ -128,9 +131,9 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     );
 }
 
-fn wait_for_server_requests(server: &MockServer, times: usize) {
+fn wait_for_server_requests(server: &MockServer, min_requests: usize) {
     let deadline = Instant::now() + RUN_TIMEOUT;
-    while server.records().0.len() < times {
+    while server.request_records().0.len() < min_requests {
         assert!(Instant::now() < deadline, "the load does not start");
         std::thread::sleep(Duration::from_millis(20));
     }

@@ -60,7 +60,7 @@ fn measure_preflights(max_age: Option<u32>, seconds: u32, changes: Value) -> Pre
         forecast_preflights(&serialization::parse_plan(&plan.to_string()).unwrap(), true, assumed);
     let forecast_totals: (u64, u64) =
         expected.iter().fold((0, 0), |(p, n), op| (p + op.preflights, n + op.requests));
-    let (counts, records) = (server.request_counts(), server.records());
+    let (counts, records) = (server.request_counts(), server.request_records());
     let begin = records.0.iter().map(|r| r.arrived).min().unwrap();
     let inside = |at: Duration| {
         let at = at.saturating_sub(begin).as_secs_f64();

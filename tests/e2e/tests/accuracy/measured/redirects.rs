@@ -2,14 +2,14 @@
 //! request first.
 
 use fwit_analysis::run::view::{Measure, RunView};
-use fwit_e2e::reference_loop::{self, LoopConfig};
+use fwit_e2e::reference_loop::{self, ReferenceLoopConfig};
 use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
 
 use super::super::redirects::{MockCluster, non_sticky_write_plan};
 use super::super::{
-    ROUND_MEASURED, ROUND_WARMUP, RecordedRun, assert_client_overhead_comparable, mean, open_page,
-    percentile, standard_error,
+    ROUND_MEASURED, ROUND_WARMUP, RunWithServerRecords, assert_client_overhead_comparable, mean,
+    open_page, percentile, standard_error,
 };
 use crate::runs::{start_run_with_options, wait_for_run};
 
@@ -20,7 +20,7 @@ fn assert_latency_parts_add_up(view: &RunView) {
         let parts = row.parts.unwrap();
         let off = parts.response_us() / row.latency(Measure::Response).mean_us - 1.0;
         assert!(off.abs() < 1e-3, "{:?} at {:?}: off by {off}: {parts:?}", row.op, row.node);
-        assert_eq!((parts.answers, parts.not_split), (row.response.count, 0));
+        assert_eq!((parts.successes, parts.not_split), (row.response.count, 0));
     }
 }
 
@@ -56,7 +56,7 @@ fn compare_redirects_with_reference_loop(
 ) -> MockCluster {
     let (page, cluster) = (PageServer::serve().unwrap(), MockCluster::start());
     open_page(browser, &page);
-    let loop_config = LoopConfig {
+    let loop_config = ReferenceLoopConfig {
         base_urls: vec![cluster.leader.url("127.0.0.1")],
         concurrency: 6,
         think_ms: [0.0, 0.0],
@@ -70,7 +70,7 @@ fn compare_redirects_with_reference_loop(
     for round in 0..rounds {
         // The engine and the loop take turns in going first.
         for is_engine in [round % 2 == 0, round % 2 == 1] {
-            cluster.servers().iter().for_each(|s| s.reset());
+            cluster.servers().iter().for_each(|s| s.clear_records_and_counts());
             if is_engine {
                 start_run_with_options(
                     browser,
@@ -89,16 +89,16 @@ fn compare_redirects_with_reference_loop(
                     .for_each(|s| assert!(s.peak_concurrency() <= 6, "{}", s.peak_concurrency()));
                 // … and the servers recorded at least as many requests as the run reports.
                 let at: Vec<u64> =
-                    cluster.servers().iter().map(|s| s.records().0.len() as u64).collect();
+                    cluster.servers().iter().map(|s| s.request_records().0.len() as u64).collect();
                 let hops: Vec<u64> = view.nodes.iter().map(|n| n.hops).collect();
                 println!("hops measured {hops:?}, at the servers in all {at:?}");
                 assert!(hops.iter().zip(&at).all(|(hops, at)| hops <= at));
                 let parts = view.total.parts.unwrap();
                 engine.push([parts.browser_us / 1e3, parts.page_us / 1e3]);
                 println!("{parts:?}");
-                let recorded = RecordedRun {
-                    window_records: cluster.leader.records(),
-                    all_records: cluster.leader.records(),
+                let recorded = RunWithServerRecords {
+                    window_records: cluster.leader.request_records(),
+                    all_records: cluster.leader.request_records(),
                     file,
                     view,
                 };

@@ -7,7 +7,7 @@ use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::parameter::{has_location, json_to_text, parameter_name};
 use super::refs::resolve_ref;
 use super::schema::{self, is_file_schema};
-use crate::protocol::template::encode_form;
+use crate::protocol::template::encode_form_value;
 
 const JSON_TYPE: &str = "application/json";
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";
@@ -15,24 +15,24 @@ const MULTIPART_TYPE: &str = "multipart/form-data";
 
 /// The body's text, with markers for the request's value, and its content type.
 pub(super) fn body_and_content_type(
-    json: &Value,
+    document: &Value,
     operation: &Value,
     parameters: &[&Value],
     notes: &mut Vec<String>,
 ) -> Option<(String, String)> {
     if let Some(body) = operation.get("requestBody") {
-        let content = resolve_ref(json, body).get("content").and_then(Value::as_object)?;
+        let content = resolve_ref(document, body).get("content").and_then(Value::as_object)?;
         let (kind, media) = content.iter().min_by_key(|(kind, _)| content_type_rank(kind))?;
         let schema = media.get("schema").unwrap_or(&Value::Null);
-        let example = schema::first_example(json, media);
-        return Some(render_body(json, kind, schema, example, notes));
+        let example = schema::first_example(document, media);
+        return Some(render_body(document, kind, schema, example, notes));
     }
     let fields: Vec<&&Value> = parameters.iter().filter(|p| has_location(p, "formData")).collect();
-    let consumes = operation.get("consumes").or(json.get("consumes"));
+    let consumes = operation.get("consumes").or(document.get("consumes"));
     let consumes = consumes.and_then(Value::as_array).into_iter().flatten();
     let kinds: Vec<&str> = consumes.filter_map(Value::as_str).collect();
     if !fields.is_empty() {
-        let has_files = fields.iter().any(|field| is_file_schema(json, field));
+        let has_files = fields.iter().any(|field| is_file_schema(document, field));
         let kind = if has_files || kinds.first() == Some(&MULTIPART_TYPE) {
             MULTIPART_TYPE
         } else {
@@ -41,62 +41,63 @@ pub(super) fn body_and_content_type(
         let named = |field: &&&Value| Some((parameter_name(field)?.to_string(), (**field).clone()));
         let properties: Map<String, Value> = fields.iter().filter_map(named).collect();
         let schema = Map::from_iter([("properties".to_string(), Value::Object(properties))]);
-        return Some(render_body(json, kind, &Value::Object(schema), None, notes));
+        return Some(render_body(document, kind, &Value::Object(schema), None, notes));
     }
     let schema = parameters.iter().find(|p| has_location(p, "body"))?.get("schema")?;
     let kind =
         kinds.iter().min_by_key(|kind| content_type_rank(kind)).copied().unwrap_or(JSON_TYPE);
-    Some(render_body(json, kind, schema, None, notes))
+    Some(render_body(document, kind, schema, None, notes))
 }
 
 /// Lower is preferred: JSON first, then forms, then types whose body the user has to write.
-fn content_type_rank(kind: &str) -> usize {
-    let is_any = kind.contains('*') || kind.is_empty();
+fn content_type_rank(content_type: &str) -> usize {
+    let is_any = content_type.contains('*') || content_type.is_empty();
     let matching = [
-        kind == JSON_TYPE,
-        is_json_content_type(kind),
+        content_type == JSON_TYPE,
+        is_json_content_type(content_type),
         is_any,
-        kind == FORM_TYPE,
-        kind.starts_with(MULTIPART_TYPE),
+        content_type == FORM_TYPE,
+        content_type.starts_with(MULTIPART_TYPE),
     ];
     matching.iter().position(|matches| *matches).unwrap_or(matching.len())
 }
 
-fn is_json_content_type(kind: &str) -> bool {
-    let kind = kind.split(';').next().unwrap_or_default().trim();
-    kind.ends_with("/json") || kind.ends_with("+json")
+fn is_json_content_type(content_type: &str) -> bool {
+    let content_type = content_type.split(';').next().unwrap_or_default().trim();
+    content_type.ends_with("/json") || content_type.ends_with("+json")
 }
 
 /// Encodes an example or generated body in a content type.
 fn render_body(
-    json: &Value,
-    kind: &str,
+    document: &Value,
+    content_type: &str,
     schema: &Value,
     example: Option<Value>,
     notes: &mut Vec<String>,
 ) -> (String, String) {
     let has_example = example.is_some();
-    let value = example.unwrap_or_else(|| schema::generate_sample(json, schema));
-    let whole = resolve_ref(json, schema);
-    match content_type_rank(kind) {
+    let value = example.unwrap_or_else(|| schema::generate_sample(document, schema));
+    let whole = resolve_ref(document, schema);
+    match content_type_rank(content_type) {
         0..=2 => {
-            let kind = if is_json_content_type(kind) { kind } else { JSON_TYPE };
+            let content_type =
+                if is_json_content_type(content_type) { content_type } else { JSON_TYPE };
             // An example may be the JSON's text. A schema for strings may contain any text.
-            let is_string = whole.get("type").is_some_and(|kind| kind == "string");
+            let is_string = whole.get("type").is_some_and(|content_type| content_type == "string");
             let is_text = (has_example || !is_string)
                 && value
                     .as_str()
                     .is_some_and(|text| text.trim_start().starts_with(['{', '[', '"']));
             let body =
                 if is_text { json_to_text(&value) } else { crate::json::to_compact_string(&value) };
-            (body, kind.to_string())
+            (body, content_type.to_string())
         }
-        3 => (encode_as_form(&value), kind.to_string()),
+        3 => (encode_as_form(&value), content_type.to_string()),
         4 => {
             let part = |(name, value): (&String, &Value)| {
                 let schema =
                     whole.pointer(&format!("/properties/{}", escape_json_pointer_segment(name)));
-                if schema.is_some_and(|schema| is_file_schema(json, schema)) {
+                if schema.is_some_and(|schema| is_file_schema(document, schema)) {
                     let (name, text) = (name.clone(), VALUE_MARKER.to_string());
                     return vec![MultipartField {
                         file_name: Some(name.clone()),
@@ -124,12 +125,12 @@ fn render_body(
             if value.is_object() || value.is_array() {
                 if value.as_object().is_none_or(|fields| !fields.is_empty()) {
                     notes.push(format!(
-                        "Bodies of the type {kind} are not made: write them yourself."
+                        "Bodies of the type {content_type} are not made: write them yourself."
                     ));
                 }
-                return (VALUE_MARKER.into(), kind.to_string());
+                return (VALUE_MARKER.into(), content_type.to_string());
             }
-            (json_to_text(&value), kind.to_string())
+            (json_to_text(&value), content_type.to_string())
         }
     }
 }
@@ -146,11 +147,12 @@ fn array_items_or_self(value: &Value) -> &[Value] {
 /// Encodes an object as a form: `a=b+c&d=1&d=2`.
 fn encode_as_form(value: &Value) -> String {
     let Some(fields) = value.as_object() else { return json_to_text(value) };
-    let encoded = |text: &str| if text == VALUE_MARKER { text.into() } else { encode_form(text) };
+    let encoded =
+        |text: &str| if text == VALUE_MARKER { text.into() } else { encode_form_value(text) };
     let pairs = fields.iter().flat_map(|(name, value)| {
-        array_items_or_self(value)
-            .iter()
-            .map(move |value| format!("{}={}", encode_form(name), encoded(&json_to_text(value))))
+        array_items_or_self(value).iter().map(move |value| {
+            format!("{}={}", encode_form_value(name), encoded(&json_to_text(value)))
+        })
     });
     pairs.collect::<Vec<_>>().join("&")
 }

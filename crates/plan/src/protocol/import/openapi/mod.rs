@@ -12,8 +12,8 @@ mod server;
 use serde_json::Value;
 
 use super::{
-    RawRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, escape_placeholders,
-    service_filter,
+    ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
+    escape_unintended_placeholders, service_filter,
 };
 use crate::protocol::types::HttpMethod;
 use parameter::{has_location, is_required, parameter_name};
@@ -23,12 +23,12 @@ use refs::resolve_ref;
 const MAX_OPERATIONS_READ: usize = 65;
 
 /// Reads all operations of a document.
-pub(super) fn collect_openapi_requests(json: &Value) -> Result<RequestsAndNotes, String> {
-    let paths = json.get("paths").and_then(Value::as_object);
+pub(super) fn collect_openapi_requests(document: &Value) -> Result<RequestsAndNotes, String> {
+    let paths = document.get("paths").and_then(Value::as_object);
     let paths = paths.ok_or("The OpenAPI document has no paths.")?;
-    let (mut requests, mut notes) = (Vec::new(), refs::external_file_notes(json));
+    let (mut requests, mut notes) = (Vec::new(), refs::external_ref_notes(document));
     'all: for (path, item) in paths {
-        let Some(item) = resolve_ref(json, item).as_object() else { continue };
+        let Some(item) = resolve_ref(document, item).as_object() else { continue };
         for (method_name, operation) in item {
             let method =
                 HttpMethod::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(method_name));
@@ -41,17 +41,23 @@ pub(super) fn collect_openapi_requests(json: &Value) -> Result<RequestsAndNotes,
             if requests.len() >= MAX_OPERATIONS_READ {
                 break 'all;
             }
-            let parameters = parameter::merged_parameters(json, item.get("parameters"), operation);
-            let servers = [operation.get("servers"), item.get("servers"), json.get("servers")];
-            let (origin, base) = server::origin_and_base_path(json, servers, &mut notes);
+            let parameters = parameter::merge_path_and_operation_parameters(
+                document,
+                item.get("parameters"),
+                operation,
+            );
+            let servers = [operation.get("servers"), item.get("servers"), document.get("servers")];
+            let (origin, base) = server::origin_and_base_path(document, servers, &mut notes);
             let mut headers = Vec::new();
             let mut text = None;
             if method.has_body()
                 && let Some((body, kind)) =
-                    body::body_and_content_type(json, operation, &parameters, &mut notes)
+                    body::body_and_content_type(document, operation, &parameters, &mut notes)
             {
                 headers.push(("Content-Type".to_string(), kind));
-                text = Some(escape_placeholders(&body).replace(VALUE_MARKER, VALUE_PLACEHOLDER));
+                text = Some(
+                    escape_unintended_placeholders(&body).replace(VALUE_MARKER, VALUE_PLACEHOLDER),
+                );
             }
             // The specification says to ignore parameters with these names.
             let ignored = |name: &str| {
@@ -61,18 +67,23 @@ pub(super) fn collect_openapi_requests(json: &Value) -> Result<RequestsAndNotes,
                 parameters
                     .iter()
                     .filter(|p| has_location(p, "header") && is_required(p))
-                    .filter_map(|p| Some((parameter_name(p)?, parameter::example_text(json, p))))
+                    .filter_map(|p| {
+                        Some((parameter_name(p)?, parameter::example_text(document, p)))
+                    })
                     .filter(|(name, _)| !ignored(name))
-                    .map(|(name, text)| (name.to_string(), escape_placeholders(&text))),
+                    .map(|(name, text)| (name.to_string(), escape_unintended_placeholders(&text))),
             );
             let name = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
-            requests.push(RawRequest {
+            requests.push(ImportedRequest {
                 method: Some(method),
                 origin,
-                path: format!("{base}{}", parameter::fill_path_and_query(json, path, &parameters)),
+                path: format!(
+                    "{base}{}",
+                    parameter::fill_path_and_query(document, path, &parameters)
+                ),
                 headers,
                 body: text,
-                auth: security::operation_auth(json, operation, &mut notes),
+                auth: security::operation_auth(document, operation, &mut notes),
                 name: name.to_string(),
             });
         }

@@ -3,10 +3,10 @@
 use serde_json::{Map, Value};
 
 use super::super::VALUE_MARKER;
-use super::super::urls::is_container_name;
+use super::super::urls::is_key_container_name;
 use super::refs::resolve_ref;
 use super::schema;
-use crate::protocol::encode_query;
+use crate::protocol::encode_query_value;
 
 pub(super) fn has_location(parameter: &Value, location: &str) -> bool {
     parameter.get("in").and_then(Value::as_str) == Some(location)
@@ -21,15 +21,15 @@ pub(super) fn parameter_name(parameter: &Value) -> Option<&str> {
 }
 
 /// The parameters of an operation and of its path. The operation's replace those of the same name.
-pub(super) fn merged_parameters<'a>(
-    json: &'a Value,
+pub(super) fn merge_path_and_operation_parameters<'a>(
+    document: &'a Value,
     path_parameters: Option<&'a Value>,
     operation: &'a Value,
 ) -> Vec<&'a Value> {
     let mut found: Vec<&Value> = Vec::new();
     let lists = [path_parameters, operation.get("parameters")].into_iter().flatten();
     for parameter in lists.filter_map(Value::as_array).flatten() {
-        let parameter = resolve_ref(json, parameter);
+        let parameter = resolve_ref(document, parameter);
         let same = |known: &&mut &Value| {
             ["name", "in"].iter().all(|field| known.get(field) == parameter.get(field))
         };
@@ -42,29 +42,34 @@ pub(super) fn merged_parameters<'a>(
 }
 
 /// An example value for a parameter. Parameters can't contain the value placeholder.
-fn example_value(json: &Value, parameter: &Value) -> Value {
+fn example_value(document: &Value, parameter: &Value) -> Value {
     let schema = parameter.get("schema").unwrap_or(parameter);
     let content = parameter.get("content").and_then(Value::as_object);
     if let Some(media) = content.and_then(|content| content.values().next()) {
         let schema = media.get("schema").unwrap_or(&Value::Null);
-        let example = schema::first_example(json, media)
-            .unwrap_or_else(|| schema::generate_sample(json, schema));
-        return Value::String(crate::json::to_compact_string(&replace_value_markers(example)));
+        let example = schema::first_example(document, media)
+            .unwrap_or_else(|| schema::generate_sample(document, schema));
+        return Value::String(crate::json::to_compact_string(&replace_markers_with_literal(
+            example,
+        )));
     }
-    replace_value_markers(
-        schema::first_example(json, parameter)
-            .unwrap_or_else(|| schema::generate_sample(json, schema)),
+    replace_markers_with_literal(
+        schema::first_example(document, parameter)
+            .unwrap_or_else(|| schema::generate_sample(document, schema)),
     )
 }
 
 /// Replaces the value markers by literal text.
-fn replace_value_markers(value: Value) -> Value {
+fn replace_markers_with_literal(value: Value) -> Value {
     match value {
         Value::String(text) => Value::String(text.replace(VALUE_MARKER, "text")),
-        Value::Array(list) => Value::Array(list.into_iter().map(replace_value_markers).collect()),
-        Value::Object(fields) => {
-            fields.into_iter().map(|(name, value)| (name, replace_value_markers(value))).collect()
+        Value::Array(list) => {
+            Value::Array(list.into_iter().map(replace_markers_with_literal).collect())
         }
+        Value::Object(fields) => fields
+            .into_iter()
+            .map(|(name, value)| (name, replace_markers_with_literal(value)))
+            .collect(),
         other => other,
     }
 }
@@ -77,8 +82,8 @@ pub(super) fn json_to_text(value: &Value) -> String {
 }
 
 /// An example of a parameter as text.
-pub(super) fn example_text(json: &Value, parameter: &Value) -> String {
-    match example_value(json, parameter) {
+pub(super) fn example_text(document: &Value, parameter: &Value) -> String {
+    match example_value(document, parameter) {
         Value::Array(list) => list.iter().map(json_to_text).collect::<Vec<_>>().join(","),
         other => json_to_text(&other),
     }
@@ -86,7 +91,7 @@ pub(super) fn example_text(json: &Value, parameter: &Value) -> String {
 
 /// The path with examples for its parameters. The last one becomes the key, unless it names a
 /// container, or keys don't fit its schema. Required query parameters are appended.
-pub(super) fn fill_path_and_query(json: &Value, path: &str, parameters: &[&Value]) -> String {
+pub(super) fn fill_path_and_query(document: &Value, path: &str, parameters: &[&Value]) -> String {
     let mut out = path.to_string();
     let variables: Vec<&str> =
         path.split('{').skip(1).filter_map(|part| part.split('}').next()).collect();
@@ -94,26 +99,28 @@ pub(super) fn fill_path_and_query(json: &Value, path: &str, parameters: &[&Value
         let known = parameters
             .iter()
             .find(|p| has_location(p, "path") && parameter_name(p) == Some(variable));
-        let key = known.map_or(Some("${key}"), |p| key_placeholder(json, p));
-        let is_key = i + 1 == variables.len() && !is_container_name(variable);
+        let key = known.map_or(Some("${key}"), |p| key_placeholder(document, p));
+        let is_key = i + 1 == variables.len() && !is_key_container_name(variable);
         let text = match key.filter(|_| is_key) {
             Some(key) => key.to_string(),
-            None => known.map_or_else(|| "1".into(), |p| encode_query(&example_text(json, p))),
+            None => {
+                known.map_or_else(|| "1".into(), |p| encode_query_value(&example_text(document, p)))
+            }
         };
         out = out.replacen(&format!("{{{variable}}}"), &text, 1);
     }
     for parameter in parameters.iter().filter(|p| has_location(p, "query") && is_required(p)) {
-        for (name, value) in query_pairs(json, parameter) {
+        for (name, value) in query_pairs(document, parameter) {
             out.push(if out.contains('?') { '&' } else { '?' });
-            out.push_str(&format!("{}={}", encode_query(&name), encode_query(&value)));
+            out.push_str(&format!("{}={}", encode_query_value(&name), encode_query_value(&value)));
         }
     }
     out
 }
 
 /// The key placeholder that fits the parameter's schema, if any.
-fn key_placeholder(json: &Value, parameter: &Value) -> Option<&'static str> {
-    let schema = resolve_ref(json, parameter.get("schema").unwrap_or(parameter));
+fn key_placeholder(document: &Value, parameter: &Value) -> Option<&'static str> {
+    let schema = resolve_ref(document, parameter.get("schema").unwrap_or(parameter));
     let format = schema.get("format").and_then(Value::as_str).unwrap_or_default();
     match schema::schema_type(schema) {
         "integer" | "number" => Some("${key|number}"),
@@ -124,23 +131,23 @@ fn key_placeholder(json: &Value, parameter: &Value) -> Option<&'static str> {
 }
 
 /// The members of an object that its schema requires, or has examples for.
-fn retain_required_fields(
-    json: &Value,
+fn retain_required_or_example_fields(
+    document: &Value,
     parameter: &Value,
     fields: Map<String, Value>,
 ) -> Map<String, Value> {
-    let schema = resolve_ref(json, parameter.get("schema").unwrap_or(parameter));
+    let schema = resolve_ref(document, parameter.get("schema").unwrap_or(parameter));
     let names = schema.get("required").and_then(Value::as_array);
     let is_required = |name: &String| names.is_some_and(|names| names.iter().any(|n| n == name));
     let has_example = |name: &String| {
         let field = schema.get("properties").and_then(|fields| fields.get(name));
-        field.is_some_and(|field| schema::first_example(json, field).is_some())
+        field.is_some_and(|field| schema::first_example(document, field).is_some())
     };
     fields.into_iter().filter(|(name, _)| is_required(name) || has_example(name)).collect()
 }
 
 /// Names and values of a query parameter in its style.
-fn query_pairs(json: &Value, parameter: &Value) -> Vec<(String, String)> {
+fn query_pairs(document: &Value, parameter: &Value) -> Vec<(String, String)> {
     let get_str = |at: &str| parameter.get(at).and_then(Value::as_str);
     let name = parameter_name(parameter).unwrap_or_default();
     let style = get_str("style").or(get_str("collectionFormat"));
@@ -162,9 +169,9 @@ fn query_pairs(json: &Value, parameter: &Value) -> Vec<(String, String)> {
             .map(|(field, value)| (format!("{name}[{field}]"), json_to_text(value)))
             .collect()
     };
-    let value = match example_value(json, parameter) {
-        Value::Object(fields) if schema::first_example(json, parameter).is_none() => {
-            Value::Object(retain_required_fields(json, parameter, fields))
+    let value = match example_value(document, parameter) {
+        Value::Object(fields) if schema::first_example(document, parameter).is_none() => {
+            Value::Object(retain_required_or_example_fields(document, parameter, fields))
         }
         value => value,
     };

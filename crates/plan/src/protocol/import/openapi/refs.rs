@@ -8,11 +8,11 @@ const MAX_REF_HOPS: u32 = 50;
 const MAX_REPORTED_FILES: usize = 5;
 
 /// Follows a `$ref` within the document, also through other references.
-pub(super) fn resolve_ref<'a>(json: &'a Value, value: &'a Value) -> &'a Value {
+pub(super) fn resolve_ref<'a>(document: &'a Value, value: &'a Value) -> &'a Value {
     let mut value = value;
     for _ in 0..MAX_REF_HOPS {
         let target = value.get("$ref").and_then(Value::as_str).and_then(|r| r.strip_prefix('#'));
-        match target.and_then(|pointer| json.pointer(&percent_decode(pointer))) {
+        match target.and_then(|pointer| document.pointer(&percent_decode(pointer))) {
             Some(next) => value = next,
             None => break,
         }
@@ -37,8 +37,8 @@ fn percent_decode(text: &str) -> String {
 }
 
 /// Notes on the other files to which a document refers.
-pub(super) fn external_file_notes(json: &Value) -> Vec<String> {
-    let (mut files, mut pending) = (Vec::new(), vec![json]);
+pub(super) fn external_ref_notes(document: &Value) -> Vec<String> {
+    let (mut files, mut pending) = (Vec::new(), vec![document]);
     while let Some(value) = pending.pop() {
         match value {
             Value::Array(list) => pending.extend(list),

@@ -13,7 +13,7 @@ const MAX_ARRAY_ITEMS: u64 = 10;
 /// Usual length of the request's value, characters.
 const TYPICAL_VALUE_CHARS: u64 = 18;
 
-struct SampleGenerator<'a> {
+struct SchemaSampleGenerator<'a> {
     json: &'a Value,
     /// The schemas that contain the one being read.
     ancestors: Vec<&'a Value>,
@@ -22,24 +22,29 @@ struct SampleGenerator<'a> {
 
 /// A value that matches a schema: its example, its default, or a generated one. Free-form strings
 /// become the value marker.
-pub(super) fn generate_sample(json: &Value, schema: &Value) -> Value {
-    let mut generator =
-        SampleGenerator { json, ancestors: Vec::new(), remaining_values: MAX_GENERATED_VALUES };
+pub(super) fn generate_sample(document: &Value, schema: &Value) -> Value {
+    let mut generator = SchemaSampleGenerator {
+        json: document,
+        ancestors: Vec::new(),
+        remaining_values: MAX_GENERATED_VALUES,
+    };
     generator.generate(schema).unwrap_or_else(|| json!({}))
 }
 
-pub(super) fn is_file_schema(json: &Value, schema: &Value) -> bool {
-    let schema = resolve_ref(json, schema);
-    let schema = schema.get("items").map_or(schema, |items| resolve_ref(json, items));
+pub(super) fn is_file_schema(document: &Value, schema: &Value) -> bool {
+    let schema = resolve_ref(document, schema);
+    let schema = schema.get("items").map_or(schema, |items| resolve_ref(document, items));
     schema.get("format").and_then(Value::as_str) == Some("binary")
         || schema.get("type").and_then(Value::as_str) == Some("file")
         || schema.get("contentMediaType").is_some()
 }
 
 /// The first of a media type's, a parameter's or a schema's own examples.
-pub(super) fn first_example(json: &Value, owner: &Value) -> Option<Value> {
+pub(super) fn first_example(document: &Value, owner: &Value) -> Option<Value> {
     let first = match owner.get("examples") {
-        Some(Value::Object(all)) => all.values().next().map(|example| resolve_ref(json, example)),
+        Some(Value::Object(all)) => {
+            all.values().next().map(|example| resolve_ref(document, example))
+        }
         _ => None,
     };
     owner.get("example").or_else(|| first?.get("value")).cloned()
@@ -63,14 +68,14 @@ pub(super) fn schema_type(schema: &Value) -> &str {
     }
 }
 
-impl<'a> SampleGenerator<'a> {
+impl<'a> SchemaSampleGenerator<'a> {
     /// `None` if the schema contains itself or is too large. Callers then omit optional values.
     fn generate(&mut self, schema: &'a Value) -> Option<Value> {
         self.remaining_values = self.remaining_values.checked_sub(1)?;
         // A reference may have an example beside it.
         let whole = resolve_ref(self.json, schema);
-        if let Some(known) =
-            declared_value(self.json, schema).or_else(|| declared_value(self.json, whole))
+        if let Some(known) = example_or_default_value(self.json, schema)
+            .or_else(|| example_or_default_value(self.json, whole))
         {
             // Long examples count as several values.
             let length = known.as_str().map_or(0, str::len) / 1000;
@@ -83,13 +88,13 @@ impl<'a> SampleGenerator<'a> {
             return None;
         }
         self.ancestors.push(whole);
-        let value = self.generate_composed(whole);
+        let value = self.generate_from_subschemas(whole);
         self.ancestors.pop();
         value
     }
 
     /// Merges a schema's own properties with those of its `allOf`, `oneOf` and `anyOf` parts.
-    fn generate_composed(&mut self, schema: &'a Value) -> Option<Value> {
+    fn generate_from_subschemas(&mut self, schema: &'a Value) -> Option<Value> {
         let list = |name: &str| schema.get(name).and_then(Value::as_array).into_iter().flatten();
         let json = self.json;
         let is_null = |part: &&Value| {
@@ -156,10 +161,10 @@ impl<'a> SampleGenerator<'a> {
 }
 
 /// The schema's example, default, constant or first enum value.
-fn declared_value(json: &Value, schema: &Value) -> Option<Value> {
+fn example_or_default_value(document: &Value, schema: &Value) -> Option<Value> {
     let named = ["default", "const"].iter().find_map(|name| schema.get(name));
     let first = || schema.pointer("/enum/0").or_else(|| schema.pointer("/examples/0"));
-    first_example(json, schema).or_else(|| named.or_else(first).cloned())
+    first_example(document, schema).or_else(|| named.or_else(first).cloned())
 }
 
 /// The number nearest to 1 that a schema allows.

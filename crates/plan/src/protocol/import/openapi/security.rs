@@ -7,13 +7,15 @@ use crate::protocol::file::AuthSpec;
 
 /// How an operation's API key is sent. `None` if it needs none, or if fwit can't send it.
 pub(super) fn operation_auth(
-    json: &Value,
+    document: &Value,
     operation: &Value,
     notes: &mut Vec<String>,
 ) -> Option<AuthSpec> {
-    let schemes = json.pointer("/components/securitySchemes").or(json.get("securityDefinitions"));
+    let schemes =
+        document.pointer("/components/securitySchemes").or(document.get("securityDefinitions"));
     let schemes = schemes.and_then(Value::as_object)?;
-    let requirements = operation.get("security").or(json.get("security")).and_then(Value::as_array);
+    let requirements =
+        operation.get("security").or(document.get("security")).and_then(Value::as_array);
     let names: Vec<&String> = match requirements {
         Some(list) => list
             .iter()
@@ -25,7 +27,7 @@ pub(super) fn operation_auth(
     };
     let schemes = names.into_iter().filter_map(|name| schemes.get(name));
     let (mut first_note, mut found) = (None, None);
-    for scheme in schemes.map(|scheme| resolve_ref(json, scheme)) {
+    for scheme in schemes.map(|scheme| resolve_ref(document, scheme)) {
         match parse_security_scheme(scheme) {
             Ok(auth) => found = found.or(Some(auth)),
             Err(note) => first_note = first_note.or(Some(note)),

@@ -9,13 +9,13 @@ const NO_SERVER_NOTE: &str = "The description does not name the cluster's addres
 /// Origin and base path of the first server. `servers`: those of the operation, of its path and of
 /// the document.
 pub(super) fn origin_and_base_path(
-    json: &Value,
+    document: &Value,
     servers: [Option<&Value>; 3],
     notes: &mut Vec<String>,
 ) -> (String, String) {
     let list = servers.into_iter().flatten().find_map(Value::as_array);
     let server = list.and_then(|list| list.first());
-    let get_str = |at: &str| json.pointer(at).and_then(Value::as_str);
+    let get_str = |at: &str| document.pointer(at).and_then(Value::as_str);
     let Some(url) = server.and_then(|server| server.get("url")).and_then(Value::as_str) else {
         let scheme = get_str("/schemes/0").unwrap_or("http");
         let origin = get_str("/host").map(|host| format!("{scheme}://{host}")).unwrap_or_default();

@@ -121,12 +121,12 @@ fn imports_swagger_2() {
     assert_eq!((request.path.as_str(), request.body.clone()), ("/v1/x", Some(json!({ "n": 1 }))));
 }
 
-/// A document with these paths, and `more` fields.
-fn openapi_document_json(paths: &Value, more: Value) -> String {
+/// A document with these paths and extra fields.
+fn openapi_document_json(paths: &Value, extra_fields: Value) -> String {
     let mut whole = json!({ "openapi": "3.0.3", "info": {}, "paths": paths,
         "servers": [{ "url": "http://a:1" }] });
-    if let (Value::Object(whole), Value::Object(more)) = (&mut whole, more) {
-        whole.extend(more);
+    if let (Value::Object(whole), Value::Object(extra_fields)) = (&mut whole, extra_fields) {
+        whole.extend(extra_fields);
     }
     whole.to_string()
 }

@@ -49,15 +49,15 @@ pub(super) fn parse_shell_commands(text: &str) -> Result<Vec<ShellCommand>, Stri
         ShellKind::PowerShell => windows::parse_powershell_commands(&text)?,
     };
     let mut all = Vec::new();
-    flatten_commands(found, 0, &mut all);
+    flatten_nested_commands(found, 0, &mut all);
     Ok(all)
 }
 
 /// Appends commands to a list, each after its substitutions. An argument or a here-document may
 /// contain commands for another shell: `ssh web 'curl …'`.
-fn flatten_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCommand>) {
+fn flatten_nested_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCommand>) {
     for mut command in found {
-        flatten_commands(std::mem::take(&mut command.substitutions), depth, all);
+        flatten_nested_commands(std::mem::take(&mut command.substitutions), depth, all);
         let is_curl_command = command.args.iter().any(|word| is_curl_program(word));
         let input = command.stdin.as_ref().filter(|_| !command.piped);
         let script = command.args.iter().chain(input).find(|text| {
@@ -68,7 +68,7 @@ fn flatten_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<ShellCom
         if let Some(script) = script.filter(|_| !is_curl_command && depth < MAX_NESTING_DEPTH)
             && let Ok(inner) = posix::parse_posix_commands(script, depth + 1)
         {
-            flatten_commands(inner, depth + 1, all);
+            flatten_nested_commands(inner, depth + 1, all);
         } else {
             all.push(command);
         }
@@ -188,7 +188,7 @@ mod tests {
 
     fn parse_args_per_command(text: &str) -> Vec<Vec<String>> {
         let all = parse_shell_commands(text).unwrap().into_iter().map(|command| command.args);
-        all.filter(|words| !words.is_empty()).collect()
+        all.filter(|args| !args.is_empty()).collect()
     }
 
     #[test]
@@ -243,8 +243,8 @@ mod tests {
             let all = parse_shell_commands(&quoted);
             // Text that looks like Windows' quoting is parsed as such.
             if !text.contains(['^', '`', '"']) {
-                let words = all.unwrap().remove(0).args;
-                prop_assert_eq!(words, ["a".to_string(), text]);
+                let args = all.unwrap().remove(0).args;
+                prop_assert_eq!(args, ["a".to_string(), text]);
             }
         }
     }

@@ -40,9 +40,9 @@ pub(super) fn parse_posix_commands(text: &str, depth: u32) -> Result<Vec<ShellCo
 }
 
 /// A command's output, if its arguments determine it.
-fn static_output(command: &ShellCommand) -> Option<String> {
-    let words: Vec<&str> = command.args.iter().map(String::as_str).collect();
-    match words.as_slice() {
+fn predict_command_output(command: &ShellCommand) -> Option<String> {
+    let args: Vec<&str> = command.args.iter().map(String::as_str).collect();
+    match args.as_slice() {
         ["cat"] | ["cat", "-"] => command.stdin.clone(),
         ["echo", "-n", rest @ ..] => Some(rest.join(" ")),
         ["echo", "-e", rest @ ..] | ["echo", rest @ ..] => Some(rest.join(" ") + "\n"),
@@ -75,7 +75,7 @@ impl<'t> PosixParser<'t> {
             if command.piped && command.stdin.is_none() {
                 command.stdin = before.take();
             }
-            before = static_output(command);
+            before = predict_command_output(command);
         }
         self.commands
     }
@@ -176,9 +176,9 @@ impl<'t> PosixParser<'t> {
 
     /// Whether the last words are a curl command, or the beginning of one.
     fn is_in_curl_command(&self) -> bool {
-        let words = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
+        let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
         self.curl_index.is_some_and(|at| {
-            let next = words.get(at + 1).or(self.word.as_ref());
+            let next = args.get(at + 1).or(self.word.as_ref());
             next.is_none_or(|next| {
                 next.starts_with(['-', VARIABLE_MARKERS[0]]) || next.contains(['.', ':', '/'])
             })
@@ -208,10 +208,10 @@ impl<'t> PosixParser<'t> {
                 None => break false,
             }
         };
-        let words = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
+        let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
         // `sh -c '…'` has commands of several lines in quotes.
         let is_script =
-            words.last().is_some_and(|word| word.starts_with('-') && word.ends_with('c'));
+            args.last().is_some_and(|word| word.starts_with('-') && word.ends_with('c'));
         closed && (is_script || !text.contains('\n') || !text.contains("curl"))
     }
 
@@ -286,11 +286,15 @@ impl<'t> PosixParser<'t> {
             || !self.word.as_ref().is_some_and(|word| word.contains('?'))
     }
 
-    fn read_quoted(&mut self, ends: impl Fn(char) -> bool, quote: &str) -> Result<(), String> {
+    fn read_quoted(
+        &mut self,
+        is_closing_quote: impl Fn(char) -> bool,
+        quote: &str,
+    ) -> Result<(), String> {
         self.word.get_or_insert_default();
         loop {
             match self.chars.next() {
-                Some(c) if ends(c) => return Ok(()),
+                Some(c) if is_closing_quote(c) => return Ok(()),
                 Some(c) => self.push_char(c),
                 None => return Err(unclosed_quote_message(quote)),
             }
@@ -412,7 +416,7 @@ impl<'t> PosixParser<'t> {
     /// Records the commands of a substitution. Returns their output, if it is known.
     fn record_substitution(&mut self, mut inner: Vec<ShellCommand>) -> Option<String> {
         inner.retain(|command| !command.args.is_empty());
-        let text = inner.last().and_then(static_output).filter(|_| inner.len() == 1);
+        let text = inner.last().and_then(predict_command_output).filter(|_| inner.len() == 1);
         inner.retain(|command| {
             !command.substitutions.is_empty()
                 || command.args.iter().any(|word| word.contains("curl"))

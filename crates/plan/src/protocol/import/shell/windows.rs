@@ -88,7 +88,7 @@ fn read_backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut
 
 /// Splits a line into arguments as Windows programs do.
 fn split_arguments(line: &str) -> Vec<String> {
-    let (mut words, mut word, mut quoted) = (Vec::new(), None::<String>, false);
+    let (mut args, mut word, mut quoted) = (Vec::new(), None::<String>, false);
     let mut chars = line.chars().peekable();
     while let Some(c) = chars.next() {
         match c {
@@ -100,12 +100,12 @@ fn split_arguments(line: &str) -> Vec<String> {
                 quoted = !quoted;
                 word.get_or_insert_default();
             }
-            c if c.is_whitespace() && !quoted => words.extend(word.take()),
+            c if c.is_whitespace() && !quoted => args.extend(word.take()),
             c => word.get_or_insert_default().push(c),
         }
     }
-    words.extend(word);
-    words
+    args.extend(word);
+    args
 }
 
 /// Parses PowerShell commands. A backtick escapes a character, and a quote within quotes is
@@ -125,7 +125,7 @@ pub(super) fn parse_powershell_commands(text: &str) -> Result<Vec<ShellCommand>,
                 Some('\n') | None => {}
                 Some(c) => word.get_or_insert_default().push(c),
             },
-            '@' if word.is_none() && is_here_string(&chars) => {
+            '@' if word.is_none() && starts_here_string(&chars) => {
                 let last = format!("\n{}@", chars.next().unwrap_or('\''));
                 let mut text = String::new();
                 while !text.ends_with(&last) {
@@ -170,7 +170,7 @@ pub(super) fn parse_powershell_commands(text: &str) -> Result<Vec<ShellCommand>,
 }
 
 /// Whether `@` begins a here-string.
-fn is_here_string(chars: &Peekable<std::str::Chars<'_>>) -> bool {
+fn starts_here_string(chars: &Peekable<std::str::Chars<'_>>) -> bool {
     let mut ahead = chars.clone();
     ahead.next_if(|c| matches!(c, '\'' | '"')).is_some() && ahead.next() == Some('\n')
 }
