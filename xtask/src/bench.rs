@@ -24,7 +24,7 @@ pub fn run_benchmarks_as_task(options: &BenchOptions) -> Result<()> {
     run_benchmarks(options)
 }
 
-/// Like [`run_bench_task`], for a caller that already handles signals.
+/// Like [`run_benchmarks_as_task`], for a caller that already handles signals.
 pub fn run_benchmarks(options: &BenchOptions) -> Result<()> {
     let settings = [(9, 0), (9, 1), (1, 0)].map(|(addresses, writes)| {
         [options.rounds, options.seconds, addresses, writes].map(|n| n.to_string()).to_vec()

@@ -156,7 +156,7 @@ impl ShellFaultInjector {
     }
 
     /// Starts a command, or returns `None` if there is nothing to do. The state stays locked
-    /// meanwhile, so that [`ShellFaults::undo_all_detached`] sees every running command.
+    /// meanwhile, so that [`ShellFaultInjector::undo_all_detached`] sees every running command.
     fn spawn_fault_command(
         &self,
         fault: &(String, String),

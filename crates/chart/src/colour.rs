@@ -4,7 +4,7 @@
 use super::ramp::{ColorRamp, RgbColor};
 
 /// The name of a colour. In pages it is a CSS custom property, in exports it comes from a
-/// [`Palette`].
+/// [`ColourPalette`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ColourName {
     /// Colour of the n-th series, from 0. There are twelve, which repeat.

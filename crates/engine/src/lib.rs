@@ -1,9 +1,8 @@
 //! The load engine: simulated clients, the connection permits that they wait for, leader tracking,
 //! and published events.
 //!
-//! This crate executes a run on any transport. It also contains [`recorder`] (what a run measures),
-//! [`sim`] (a simulated cluster on a virtual clock), [`check`] (results of the connection check,
-//! with advice) and [`addresses`] (how many extra addresses a plan needs).
+//! [`live_run`] executes a run on any transport, and [`recorder`] collects its measurements.
+//! [`sim`] is a simulated cluster on a virtual clock. The other folders group the rest by subject.
 //!
 //! Fetch, timers and wall clocks are out of scope. The engine only uses the `Clock` and `Transport`
 //! traits, which the browser, the native transport and the simulation implement.

@@ -2,7 +2,7 @@
 //! text formats, and OpenMetrics. It also exports a plan as a k6 script ([`k6`]).
 //!
 //! This crate defines the export formats ([`ExportFormat`]), which of them a run supports, their
-//! escaping, and the report's style sheet. fwit's own file format belongs to `fwit-analysis`, and
+//! escaping, and the report's style sheet. fwit's own file format belongs to `fwit-run-file`, and
 //! texts that also appear on the page belong to `fwit-view-model`. The crate does not use the
 //! browser or clocks, and computes no statistics.
 //!

@@ -1,7 +1,7 @@
 //! A user's labels of a run or an experiment: tags to find it by, and a note.
 //!
-//! Their size is limited, also in files ([`UserLabels::limit_violation`]). User input is normalized
-//! first. The module `relabel` tests labels in files.
+//! Their size is limited, also in files ([`UserLabels::exceeded_limit_message`]). User input is
+//! normalized first. The module `relabel` tests labels in files.
 
 use serde::{Deserialize, Serialize};
 

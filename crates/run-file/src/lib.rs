@@ -1,8 +1,8 @@
 //! The saved run: every type in a run file, the encoding of histograms, and how files are read,
 //! validated and upgraded.
 //!
-//! The fields of these types are the file format. Views, whose fields may be renamed freely, are
-//! out of scope.
+//! These types are the file format: a field that is renamed must keep its name in files through
+//! `#[serde(rename)]`. Computed views are out of scope (see `fwit-analysis`).
 //!
 //! Files of every version can be read. They are untrusted input and are validated before use.
 //! crates/runner/tests/ has files of every version.

@@ -51,7 +51,8 @@ impl From<ImplausibleValueError> for RunFileError {
 /// Reads a run file, which may be gzipped.
 pub fn read_run_file(bytes: &[u8]) -> Result<RunFile, RunFileError> {
     let mut file = parse_and_upgrade_run(&decompress_and_decode(bytes)?)?;
-    // Not in `parse_run`: links are in UTC already, and their first screen loads no date library.
+    // Not in `parse_and_upgrade_run`: links are in UTC already, and their first screen loads no
+    // date library.
     crate::timestamp::convert_to_utc(&mut file.started_at);
     crate::timestamp::convert_to_utc(&mut file.finished_at);
     into_validated_run(file)

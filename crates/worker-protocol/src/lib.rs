@@ -58,7 +58,7 @@ pub enum ToWorker {
     Import {
         /// The file's name.
         name: String,
-        /// How to interpret what the file leaves ambiguous: names of [`fwit_import::Reading`].
+        /// How to interpret what the file leaves ambiguous: names of `fwit_import::Interpretation`.
         readings: Vec<String>,
     },
     /// Compute the confidence intervals of these runs. The others are compared with the first.
@@ -221,7 +221,7 @@ define_queries! {
         run: RunKey,
         /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
-        /// The format's name (`fwit_export::Form`), or [`LINK_FORMAT`].
+        /// The format's name (`fwit_export::ExportFormat`), or [`LINK_FORMAT`].
         form: String,
     } -> Box<ExportedFile>;
 }
@@ -247,7 +247,7 @@ impl RunKey {
     }
 }
 
-/// The format of [`Export`] that is not a file: the run encoded as part of a URL.
+/// The format of [`ExportRun`] that is not a file: the run encoded as part of a URL.
 pub const LINK_FORMAT: &str = "link";
 
 /// A run in another format.

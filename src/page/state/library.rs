@@ -292,7 +292,8 @@ impl RunLibrary {
         self.analysis_client().open_file(bytes).await
     }
 
-    /// Like [`AnalysisClient::compare_separate_runs`], but reuses a cached result if there is one.
+    /// Like [`AnalysisWorkerClient::compare_separate_runs`], but reuses a cached result if there is
+    /// one.
     pub fn compare_separate_runs(
         self,
         runs: Vec<Arc<OpenedRun>>,

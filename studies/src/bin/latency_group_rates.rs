@@ -4,7 +4,7 @@
 //! `cargo run --release -p fwit-studies --bin latency_group_rates [rounds of 50] [rounds of
 //! 2000]` (default 300 and 100). Values are drawn with fixed seeds, rounded to 0.1 like a clock's,
 //! and spread over the tick as fwit does. Dip test and 2-means get their logarithms. `pipeline` is
-//! the decision itself: for 2,000 values `find_request_modes` (valley, confirmed by the dip test if
+//! the decision itself: for 2,000 values `find_bimodal_split` (valley, confirmed by the dip test if
 //! the smaller side has 30 % or more), for 50 values `cluster_clients` (without the noise test, as
 //! for files without standard deviations).
 

@@ -207,7 +207,7 @@ fn main() {
         let sd = LOG_RATIO_SD[0] * spread;
         let effect = 1.5 * ComparedMetric::throughput().log_margin();
         for random_order in [false, true] {
-            // The fewest pairs that can show a difference, see `min_pairs_for_order` in
+            // The fewest pairs that can show a difference, see `min_pairs_for_period_order` in
             // fwit-analysis.
             let fewest = if random_order { 10 } else { 6 };
             let needed = pairs_needed(sd, 1_000, effect, SIGNIFICANCE_LEVEL / 5.0, fewest).unwrap();

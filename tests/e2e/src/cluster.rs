@@ -14,7 +14,7 @@ use crate::test_env;
 
 /// Maximum time for the cluster to elect its first leader, or to respond.
 const CLUSTER_TIMEOUT: Duration = Duration::from_secs(60);
-/// [`TestCluster::request_counts`] counts redirects under this key.
+/// [`TestCluster::request_counts_by_op`] counts redirects under this key.
 pub const REDIRECTS_KEY: &str = "307";
 
 /// The cluster of `FWIT_CLUSTER_BIN`. It stops when dropped.

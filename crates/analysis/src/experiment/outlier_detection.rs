@@ -38,7 +38,8 @@ fn log_values_higher_is_worse(
     indexes.filter_map(value).collect()
 }
 
-/// Returns the median of values from [`signed_log_values`], and the values that are much worse.
+/// Returns the median of values from [`log_values_higher_is_worse`], and the values that are much
+/// worse.
 pub(super) fn median_and_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
     let center = median(values.iter().map(|(_, v)| *v).collect());
     let spread = 1.4826 * median(values.iter().map(|(_, v)| (v - center).abs()).collect());

@@ -22,7 +22,7 @@ pub fn changeable_plan_fields(base: &PlanDraft) -> Vec<PlanField> {
         .collect()
 }
 
-/// Names of variants, made from what differs between them: `100 entities, not sticky`. If more than
+/// Names of variants, made from what differs between them: `100 clients, not sticky`. If more than
 /// two fields differ, the name has only those in which a variant differs from the plan. Variants
 /// without a difference that can be named are numbered.
 pub fn generate_variant_names(base: &PlanDraft, variants: &[&str]) -> Vec<String> {

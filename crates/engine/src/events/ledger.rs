@@ -91,7 +91,8 @@ pub struct DeliveryCounts {
     pub lost: u64,
     /// Lost events that were sent while its stream was interrupted.
     pub missed: u64,
-    /// Lost events that should have arrived by now: see [`EventLedger::counts_for_publisher`].
+    /// Lost events that should have arrived by now: see
+    /// [`EventDeliveryLedger::counts_for_publisher`].
     pub overdue: u64,
 }
 

@@ -45,7 +45,7 @@ pub struct CapacityOptions {
     pub length: Micros,
 }
 
-/// A search in progress. Set it as [`LiveRun::capacity`] before the run starts.
+/// A search in progress. Set it as `LiveRun::capacity` before the run starts.
 #[derive(Debug)]
 pub struct CapacitySearch {
     limit: Threshold,

@@ -191,7 +191,7 @@ impl VirtualClock {
     /// Runs a future to completion.
     ///
     /// # Errors
-    /// [`SimulationStuck`] if it waits for something that no timer causes.
+    /// [`SimulationDeadlock`] if it waits for something that no timer causes.
     pub fn block_on<F: Future>(&self, future: F) -> Result<F::Output, SimulationDeadlock> {
         let mut future = pin!(future);
         let mut task = RootTask::default();

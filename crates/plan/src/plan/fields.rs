@@ -72,7 +72,7 @@ const fn define_field(
     PlanField { path, group, model, label, unit, description, kind, default, range }
 }
 
-/// The fields in the form's order. For the weights of operations, see [`weight_field`].
+/// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
 static FIELDS: [PlanField; 22] = [
     define_field(
         ("load.entities", SECTION_LOAD, ""),

@@ -120,7 +120,7 @@ impl ClusterModel {
     /// use node i.
     ///
     /// # Errors
-    /// As [`Self::predict_sticky`], and if `population` does not have one entry per node.
+    /// As [`Self::predict_sticky_routing`], and if `population` does not have one entry per node.
     pub fn predict_pinned_routing(
         &self,
         population: &[u32],

@@ -60,7 +60,7 @@ pub struct TrendQuery {
 pub struct PlanPrefill {
     /// `preset=quick`
     pub preset: Option<String>,
-    /// `plan=…`: a plan as [`fwit_plan::plan::to_link`] writes it.
+    /// `plan=…`: a plan as [`fwit_plan::plan::encode_plan_link`] writes it.
     pub plan: Option<String>,
     /// `nodes=n1=http://127.0.0.1:7101,n2=…`: name (may be empty) and address. Commas, equals
     /// signs and percent signs in them are percent-encoded.

@@ -14,7 +14,7 @@ pub struct ClientGroup {
     pub clients: Vec<u32>,
 }
 
-/// Returns the latency groups, followed by one group per node (see [`client_node`]).
+/// Returns the latency groups, followed by one group per node (see [`sticky_or_home_node`]).
 pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
     let mut list: Vec<ClientGroup> = Vec::new();
     let mut add_to_group = |name: String, client: usize| {

@@ -3,10 +3,10 @@
 //!
 //! It responds to all load requests of insi's protocol after exactly the time given by its
 //! [`LatencyProfile`], and saves a [`RequestRecord`] of each. Status requests are not load: they
-//! get an immediate response and are not recorded. Its [`ServerBehaviour`] can be changed while it
-//! runs, for example to redirect, to name a leader, or to set how long CORS preflights are cached.
-//! It uses HTTP/1.1, or HTTP/2 over TLS with a self-signed certificate. One thread serves requests,
-//! another one runs the timer.
+//! get an immediate response and are not recorded. Its [`MockServerBehaviour`] can be changed while
+//! it runs, for example to redirect, to name a leader, or to set how long CORS preflights are
+//! cached. It uses HTTP/1.1, or HTTP/2 over TLS with a self-signed certificate. One thread serves
+//! requests, another one runs the timer.
 
 mod latency;
 mod record;
@@ -225,12 +225,13 @@ impl MockServer {
         change(&mut lock_ignoring_poison(&self.state.behaviour));
     }
 
-    /// Request counts since the start or the last [`MockServer::reset`].
+    /// Request counts since the start or the last [`MockServer::clear_records_and_counts`].
     pub fn request_counts(&self) -> RequestCounters {
         lock_ignoring_poison(&self.state.counts).clone()
     }
 
-    /// Records of the requests completed since the start or the last [`MockServer::reset`].
+    /// Records of the requests completed since the start or the last
+    /// [`MockServer::clear_records_and_counts`].
     pub fn request_records(&self) -> RequestRecords {
         RequestRecords(self.state.lock_log().records.clone())
     }

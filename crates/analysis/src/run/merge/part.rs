@@ -7,7 +7,7 @@ use fwit_run_file::format::RunFile;
 /// One browser's run of its part of the plan.
 #[derive(Clone, Debug)]
 pub struct RunPart {
-    /// Index of the part in [`fwit_plan::plan::split::Split::parts`].
+    /// Index of the part in [`fwit_plan::plan::split::PlanSplit::parts`].
     pub number: u32,
     /// Name of the browser: `browser 3`, with its host if there are several.
     pub name: String,
@@ -43,7 +43,7 @@ pub enum MergeError {
         number: u32,
         /// Number of parts.
         part_count: u32,
-        /// `it was added before`, `there is no such part`.
+        /// `it was there before`, `there is no such part`.
         reason: &'static str,
     },
     /// The part does not belong to this run: plan, build, nodes or time differ.
