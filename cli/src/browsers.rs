@@ -9,7 +9,7 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use fwit_analysis::experiment::format::ExperimentFile;
-use fwit_analysis::run::remote_progress::RemoteRunStatus;
+use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
 use fwit_cluster::page as page_server;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
@@ -19,7 +19,9 @@ use fwit_webdriver::{
     BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
     BrowserSessionResult, BrowserSource,
 };
-use fwit_webdriver::{BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgress};
+use fwit_webdriver::{
+    BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgressSnapshot,
+};
 
 use crate::flags::BrowserFlags;
 use crate::progress::ProgressReporter;
@@ -39,7 +41,8 @@ pub fn run_plan_in_browsers(
 ) -> Result<BrowserRunOutcome> {
     serve::block_on_multi_thread(async {
         let (settings, watch) = serve_page_for_browsers(flags, &plan.name, progress).await?;
-        let mut on_progress = |status: &RemoteProgress| show_progress(status, progress, &watch);
+        let mut on_progress =
+            |status: &RemoteProgressSnapshot| show_progress(status, progress, &watch);
         let outcome =
             fwit_webdriver::run_plan_in_browsers(plan, &settings, stop, &mut on_progress).await;
         outcome.map_err(|error| with_page_url_hint(error, flags))
@@ -54,7 +57,8 @@ pub fn run_experiment_in_browsers(
 ) -> Result<BrowserExperimentOutcome> {
     serve::block_on_multi_thread(async {
         let (settings, watch) = serve_page_for_browsers(flags, &file.name, progress).await?;
-        let mut on_progress = |status: &RemoteProgress| show_progress(status, progress, &watch);
+        let mut on_progress =
+            |status: &RemoteProgressSnapshot| show_progress(status, progress, &watch);
         let outcome =
             fwit_webdriver::run_experiment_in_browsers(file, &settings, stop, &mut on_progress)
                 .await;
@@ -127,7 +131,7 @@ pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
 #[derive(Clone, Debug)]
 struct SharedWatchedRun {
     start: Instant,
-    watched: Arc<Mutex<RemoteRunStatus>>,
+    watched: Arc<Mutex<RemoteProgressWithHistory>>,
 }
 
 impl SharedWatchedRun {
@@ -135,11 +139,11 @@ impl SharedWatchedRun {
     fn new(name: &str) -> SharedWatchedRun {
         SharedWatchedRun {
             start: Instant::now(),
-            watched: Arc::new(Mutex::new(RemoteRunStatus::new(name))),
+            watched: Arc::new(Mutex::new(RemoteProgressWithHistory::new(name))),
         }
     }
 
-    fn update(&self, status: &RemoteProgress) {
+    fn update(&self, status: &RemoteProgressSnapshot) {
         let elapsed = Micros(u64::try_from(self.start.elapsed().as_micros()).unwrap_or(u64::MAX));
         self.watched.lock().unwrap_or_else(PoisonError::into_inner).update(status, elapsed);
     }
@@ -158,7 +162,11 @@ impl SharedWatchedRun {
 }
 
 /// Shows the progress in the terminal and in the page.
-fn show_progress(status: &RemoteProgress, progress: &ProgressReporter, watch: &SharedWatchedRun) {
+fn show_progress(
+    status: &RemoteProgressSnapshot,
+    progress: &ProgressReporter,
+    watch: &SharedWatchedRun,
+) {
     progress.update(progress_fraction(status), &progress_label(status));
     if status.period.is_none() {
         progress.metrics.publish_run(|| {
@@ -169,14 +177,14 @@ fn show_progress(status: &RemoteProgress, progress: &ProgressReporter, watch: &S
 }
 
 /// The completed fraction of the run, 0 to 1.
-fn progress_fraction(status: &RemoteProgress) -> f64 {
+fn progress_fraction(status: &RemoteProgressSnapshot) -> f64 {
     match &status.period {
         Some(period) => f64::from(period.pair.saturating_sub(1)) / f64::from(period.pairs.max(1)),
         None => StatusLine::from(status).progress_fraction(),
     }
 }
 
-fn progress_label(status: &RemoteProgress) -> String {
+fn progress_label(status: &RemoteProgressSnapshot) -> String {
     let mut text = watch::period_prefix(status) + &StatusLine::from(status).to_text();
     let gone =
         status.browsers.iter().filter(|b| matches!(b.state, RemoteBrowserState::Gone(_))).count();
@@ -186,8 +194,8 @@ fn progress_label(status: &RemoteProgress) -> String {
     text
 }
 
-impl From<&RemoteProgress> for StatusLine {
-    fn from(status: &RemoteProgress) -> StatusLine {
+impl From<&RemoteProgressSnapshot> for StatusLine {
+    fn from(status: &RemoteProgressSnapshot) -> StatusLine {
         let [.., p50, p99, _] = watch::progress_cells(&status.sum);
         StatusLine {
             phase: status.phase,

@@ -23,7 +23,7 @@ use crate::{gate, run, show, simulate};
 pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     let mut plan = run::load_plan_or_preset(&flags.plan)?;
     if let Some(name) = &flags.sim_and_save.sim {
-        plan = simulate::with_simulated_cluster(plan, name)?;
+        plan = simulate::ensure_simulated_cluster(plan, name)?;
     }
     let length = Micros::from_secs(f64::from(flags.time));
     let request = CapacityOptions { limit: flags.limit, at_most: flags.at_most, length };
@@ -37,7 +37,11 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
         simulate::run_simulated_plan(plan, Some(search), &interrupt, &progress)?
     } else {
         let nodes: Vec<&str> = plan.cluster.nodes.iter().map(|node| node.name.as_str()).collect();
-        progress.line_printer()(&capacity::search_load_warning(search.max_rate(), &nodes, length));
+        progress.line_printer()(&capacity::capacity_search_load_warning(
+            search.max_rate(),
+            &nodes,
+            length,
+        ));
         let (native, browsers) = flags.sent.into_native_flags();
         native::run_plan_natively(
             plan,
@@ -53,7 +57,7 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     let exit = flags
         .policy
         .exit_outcome(&run.view.file.checks)
-        .unless_interrupted(interrupt.is_interrupted());
+        .override_if_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view);
     let name = run_file_name(&run.view.file.name, &run.view.file.id);

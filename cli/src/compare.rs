@@ -5,7 +5,7 @@ use std::rc::Rc;
 use anyhow::{Result, ensure};
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
-    ConfidenceIntervalJob, PerSecondLatencies, add_intervals_to_comparison,
+    ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
 };
 use fwit_analysis::run::operation_aliases::{
     OperationAliases, rename_operations, unmatched_operations,
@@ -45,7 +45,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     if flags.json {
         terminal::print_stdout(&(fwit_plan::json::to_compact_string(&comparison) + "\n"))?;
     } else if flags.markdown {
-        terminal::print_stdout(&fwit_export::render_markdown(&document))?;
+        terminal::print_stdout(&fwit_export::render_markdown_summary(&document))?;
     } else {
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::document::write_document(&mut sheet, &document, |_| ());
@@ -89,7 +89,7 @@ fn compare_with_confidence_intervals(runs: &[LoadedRun]) -> RunComparison {
     let measure = comparison.measure;
     let seconds =
         runs.iter().map(|run| Rc::new(PerSecondLatencies::from_run(&run.file, measure))).collect();
-    let mut job = ConfidenceIntervalJob::new(seconds, measure);
+    let mut job = ComparisonIntervalsJob::new(seconds, measure);
     while job.process_next_run() {}
     let control = comparison.control.clone();
     add_intervals_to_comparison(&mut comparison, &job.into_results(), control);

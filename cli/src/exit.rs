@@ -17,7 +17,7 @@ pub enum ExitOutcome {
 
 impl ExitOutcome {
     /// Replaces the outcome after Ctrl-C, because checks on a partial run prove nothing.
-    pub fn unless_interrupted(self, is_interrupted: bool) -> ExitOutcome {
+    pub fn override_if_interrupted(self, is_interrupted: bool) -> ExitOutcome {
         if is_interrupted { ExitOutcome::Interrupted } else { self }
     }
 

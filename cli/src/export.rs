@@ -12,7 +12,7 @@ use crate::{files, run};
 ///
 /// # Errors
 /// When the plan can't be read, or can't be written as such a script.
-pub fn run_export(task: &ExportCommand) -> Result<()> {
+pub fn export_plan_as_script(task: &ExportCommand) -> Result<()> {
     let ExportCommand::K6(ScriptExportFlags { plan, output }) = task;
     let script = fwit_export::k6::export_k6_script(&run::load_plan_or_preset(plan)?)?;
     files::write_output(&output.clone().unwrap_or_else(|| PathBuf::from("-")), &script.text)?;

@@ -113,7 +113,7 @@ pub fn import_items(
         match found
             .item
             .map_err(anyhow::Error::from)
-            .and_then(|item| parse_imported_item(&found.name, item))
+            .and_then(|item| open_imported_item(&found.name, item))
         {
             Ok(item) => opened.push(item),
             Err(error) => errors.push(error.context(found.name)),
@@ -134,7 +134,7 @@ pub fn import_items(
 /// A small archive can contain gigabytes.
 fn spawn_still_reading_notices(name: &str) -> mpsc::Sender<()> {
     let (done, until_done) = mpsc::channel();
-    let (name, start) = (crate::terminal::strip_control_chars(name), Instant::now());
+    let (name, start) = (crate::terminal::replace_control_chars_with_spaces(name), Instant::now());
     thread::spawn(move || {
         while until_done.recv_timeout(NOTICE_INTERVAL) == Err(mpsc::RecvTimeoutError::Timeout) {
             let seconds = start.elapsed().as_secs();
@@ -144,7 +144,7 @@ fn spawn_still_reading_notices(name: &str) -> mpsc::Sender<()> {
     done
 }
 
-fn parse_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
+fn open_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
     Ok(match item {
         ImportedItem::Run(file) => OpenedItem::Run(Box::new(LoadedRun::new(name, *file)?)),
         ImportedItem::Experiment(bytes) => OpenedItem::Experiment(Box::new(

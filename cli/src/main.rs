@@ -53,7 +53,8 @@ fn main() -> ExitCode {
             let stopped = matches!(error.downcast_ref(), Some(BrowserRunError::Stopped));
             let text = format!("{error:#}");
             // The text may contain a file's name or content.
-            let lines: Vec<String> = text.lines().map(terminal::strip_control_chars).collect();
+            let lines: Vec<String> =
+                text.lines().map(terminal::replace_control_chars_with_spaces).collect();
             let prefix = terminal::TerminalTone::Bad.paint("fwit:");
             terminal::print_stderr_line(&format!("{prefix} {}", lines.join("\n")));
             if stopped { ExitOutcome::Interrupted.into() } else { ExitCode::FAILURE }
@@ -70,7 +71,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         CliCommand::Ab(flags) => return ab::run_ab(&flags),
         #[cfg(unix)]
         CliCommand::Bisect(flags) => return ab::run_bisect(&flags),
-        CliCommand::Check(flags) => return run::check_saved_run(&flags),
+        CliCommand::Check(flags) => return run::evaluate_saved_run_checks(&flags),
         CliCommand::Serve(flags) => serve::run_serve(&flags),
         CliCommand::Demo(flags) => serve::run_demo(&flags),
         CliCommand::Gateway(flags) => serve::run_gateway(*flags),
@@ -81,7 +82,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         CliCommand::Compare(flags) => compare::run_compare(&flags),
         CliCommand::Convert(flags) => convert::run_convert(&flags),
         CliCommand::Report(flags) => convert::run_report(&flags),
-        CliCommand::Export(task) => export::run_export(&task),
+        CliCommand::Export(task) => export::export_plan_as_script(&task),
         CliCommand::Completions { shell } => {
             clap_complete::generate(shell, &mut Cli::command(), "fwit", &mut std::io::stdout());
             Ok(())

@@ -21,7 +21,7 @@ use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_gateway::tls;
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::cpu_usage::CpuUsageSampler;
-use fwit_native_transport::open_file_limit::raise_open_file_limit;
+use fwit_native_transport::open_file_limit::raise_and_get_connection_limit;
 use fwit_native_transport::runs;
 use fwit_native_transport::transport::{NativeTransport, NativeTransportConfig};
 use fwit_plan::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
@@ -71,7 +71,7 @@ impl NativeClientConfig {
             clock: NativeClock::start(),
             tls: None,
             max_connections_per_address: flags.connections,
-            max_total_connections: raise_open_file_limit(threads),
+            max_total_connections: raise_and_get_connection_limit(threads),
             threads,
             fault_injector: None,
         };
@@ -153,7 +153,7 @@ impl CpuMonitor {
 }
 
 fn describe_native_environment() -> Vec<(String, String)> {
-    let mut environment = run_metadata::describe_environment();
+    let mut environment = run_metadata::environment_facts();
     environment.push(("client".into(), "native".into()));
     environment
 }
@@ -211,7 +211,7 @@ pub fn run_plan_natively(
         .await;
         let ended = match ended {
             Err(RunStartError::NoNodeResponds) => {
-                let detail = describe_connection_error(&network, &cluster, clock).await;
+                let detail = probe_first_node_error_text(&network, &cluster, clock).await;
                 return Err(anyhow!("{}{detail}", RunStartError::NoNodeResponds));
             }
             ended => ended.map_err(start_error_with_trust_hint)?,
@@ -226,7 +226,7 @@ pub fn run_plan_natively(
 }
 
 /// The network error of the first node, as a sentence to append.
-async fn describe_connection_error(
+async fn probe_first_node_error_text(
     transport: &NativeTransport,
     cluster: &ClusterConfig,
     clock: NativeClock,
@@ -282,7 +282,7 @@ pub fn run_experiment_natively(
         before_period,
         environment: describe_native_environment(),
     };
-    let work = periods::run_periods(
+    let work = periods::run_remaining_periods(
         file,
         &experiment,
         setup,

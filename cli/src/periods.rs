@@ -38,7 +38,7 @@ pub struct PeriodRunnerSetup<'a, T, C> {
 ///
 /// # Errors
 /// When no node responds, the nodes reject the API key, or the leader's address is not trusted.
-pub async fn run_periods<T: Transport + Clone, C: Clock + Clone>(
+pub async fn run_remaining_periods<T: Transport + Clone, C: Clock + Clone>(
     file: &ExperimentFile,
     experiment: &Experiment,
     setup: PeriodRunnerSetup<'_, T, C>,

@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use crate::flags::MetricsFlags;
+use crate::flags::MetricsEndpointFlags;
 use crate::metrics::MetricsServer;
 use crate::terminal;
 
@@ -32,7 +32,7 @@ impl ProgressReporter {
     }
 
     /// Like [`ProgressReporter::new`], and also serves metrics if `--metrics` is set.
-    pub fn with_metrics_server(flags: &MetricsFlags) -> anyhow::Result<ProgressReporter> {
+    pub fn with_metrics_server(flags: &MetricsEndpointFlags) -> anyhow::Result<ProgressReporter> {
         let mut progress = ProgressReporter::new();
         progress.metrics = MetricsServer::serve(flags.metrics)?;
         Ok(progress)
@@ -43,19 +43,19 @@ impl ProgressReporter {
         let step = (fraction.clamp(0.0, 1.0) * BAR_STEPS as f64) as u64;
         if !self.bar.is_hidden() {
             self.bar.set_position(step);
-            self.bar.set_message(terminal::strip_control_chars(text));
+            self.bar.set_message(terminal::replace_control_chars_with_spaces(text));
         } else if step >= self.last_logged_step.get() + STEPS_PER_LOG_LINE {
             self.last_logged_step.set(step - step % STEPS_PER_LOG_LINE);
-            terminal::print_stderr_line(&terminal::strip_control_chars(text));
+            terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(text));
         }
     }
 
     /// Announces a step that may take long.
     pub fn announce_step(&self, text: &str) {
         if self.bar.is_hidden() {
-            terminal::print_stderr_line(&terminal::strip_control_chars(text));
+            terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(text));
         } else {
-            self.bar.set_message(terminal::strip_control_chars(text));
+            self.bar.set_message(terminal::replace_control_chars_with_spaces(text));
         }
     }
 

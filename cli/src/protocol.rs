@@ -9,11 +9,11 @@ use fwit_plan::plan::{PlanDraft, preset_plan, serialization};
 use fwit_plan::protocol::import::import_protocol;
 
 use crate::files;
-use crate::flags::ProtocolFlags;
+use crate::flags::ProtocolImportFlags;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
 /// Writes the protocol or the plan, and lists the parts of the input that were not imported.
-pub fn run_protocol_import(flags: &ProtocolFlags) -> Result<()> {
+pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     let text = files::read_text(&flags.file)?;
     let imported =
         import_protocol(&text).map_err(|error| anyhow!("{}: {error}", flags.file.display()))?;

@@ -42,7 +42,7 @@ fn unknown_preset_error(name: &str) -> anyhow::Error {
 pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     let mut plan = load_plan_or_preset(&flags.plan)?;
     if let Some(name) = &flags.sim_and_save.sim {
-        plan = simulate::with_simulated_cluster(plan, name)?;
+        plan = simulate::ensure_simulated_cluster(plan, name)?;
     }
     let protocol = plan.cluster.protocol.clone();
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
@@ -78,7 +78,8 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
     let saved = save_result(&flags.sim_and_save.save, &name, &json::to_compact_string(&run.file));
     let is_interrupted = interrupt.is_interrupted() && run.view.file.ended == RunEndReason::Stopped;
-    let exit = flags.gate.evaluate_run(&baselines, &mut run).unless_interrupted(is_interrupted);
+    let exit =
+        flags.gate.apply_gate_to_run(&baselines, &mut run).override_if_interrupted(is_interrupted);
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view);
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
@@ -113,7 +114,7 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     }
     let Some(opened) = files::open_items(path)?.pop() else { bail!("{name} is empty") };
     match opened {
-        OpenedItem::Plan(plan) => Ok(plan.with_generated_name()),
+        OpenedItem::Plan(plan) => Ok(plan.with_generated_name_if_unnamed()),
         // A run can be repeated: its file has the plan.
         OpenedItem::Run(run) if run.view.file.source.is_none() => {
             let plan = validate_plan(&run.view.file.plan);
@@ -172,8 +173,10 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
         &run_file_name(&view.name, &view.id),
         &json::to_compact_string(&file),
     );
-    let exit =
-        flags.verdict.evaluate_experiment(&mut view).unless_interrupted(interrupt.is_interrupted());
+    let exit = flags
+        .verdict
+        .apply_gate_to_experiment(&mut view)
+        .override_if_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
@@ -208,7 +211,7 @@ fn load_experiment(path: &Path, sim_cluster_name: Option<&str>) -> Result<Experi
     if let Some(name) = sim_cluster_name {
         let base = validate_plan(&file.base)
             .map_err(|_| anyhow!("{} has no valid base plan", path.display()))?;
-        file.base = serialization::to_plan_file(&simulate::with_simulated_cluster(base, name)?);
+        file.base = serialization::to_plan_file(&simulate::ensure_simulated_cluster(base, name)?);
     }
     Ok(file)
 }
@@ -262,11 +265,11 @@ pub fn print_result(
 }
 
 /// Evaluates the checks of a saved run.
-pub fn check_saved_run(flags: &CheckFlags) -> Result<ExitOutcome> {
+pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
     let mut run = files::open_single_run(&flags.run)?;
     let ops: Vec<&str> = run.view.by_op.iter().filter_map(|row| row.op.as_deref()).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
-    let exit = flags.gate.evaluate_run(&baselines, &mut run);
+    let exit = flags.gate.apply_gate_to_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;
     let list = fwit_view_model::document::lead::checks_summary_note(&run.view.file.checks)
         .context(

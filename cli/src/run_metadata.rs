@@ -20,7 +20,7 @@ pub fn new_run_id() -> Result<String> {
 }
 
 /// Labels and values that describe the fwit version and the system that generated the load.
-pub fn describe_environment() -> Vec<(String, String)> {
+pub fn environment_facts() -> Vec<(String, String)> {
     let system = format!("{} {}", std::env::consts::OS, std::env::consts::ARCH);
     [("fwit", env!("CARGO_PKG_VERSION")), ("system", &system)]
         .map(|(label, text)| (label.to_string(), text.to_string()))

@@ -68,7 +68,7 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
             };
             let link = format!("{origin}/{}", Route::Plan(form));
             println!("page: {link}\nCtrl-C stops the page and the cluster.");
-            if has_high_rtt_node(flags) {
+            if should_add_distant_node(flags) {
                 terminal::print_stderr_line(&format!(
                     "n1 is {FAR_NODE_RTT_MS} ms away on purpose, like a node on another continent."
                 ));
@@ -84,7 +84,7 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
 
 /// Whether the demo gives the first node a high round-trip time. It does unless the user passes
 /// latency flags.
-fn has_high_rtt_node(flags: &DemoFlags) -> bool {
+fn should_add_distant_node(flags: &DemoFlags) -> bool {
     let shapes_network =
         |arg: &String| LATENCY_FLAGS.contains(&arg.split('=').next().unwrap_or_default());
     !flags.cluster.iter().any(shapes_network)
@@ -99,7 +99,7 @@ fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
     args.push(format!("--nodes={}", flags.nodes));
     args.push(format!("--port={}", flags.cluster_port));
     args.push(format!("--page-origin={origin}"));
-    if has_high_rtt_node(flags) {
+    if should_add_distant_node(flags) {
         let near =
             std::iter::repeat_n(NEAR_NODE_RTT_MS, usize::from(flags.nodes).saturating_sub(1));
         let rtts: Vec<&str> = std::iter::once(FAR_NODE_RTT_MS).chain(near).collect();

@@ -33,7 +33,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Moves the plan's load to the simulated cluster of this name. A plan that already has a simulated
 /// cluster keeps it.
-pub fn with_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
+pub fn ensure_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
     if plan.cluster.sim.is_some() {
         return Ok(plan);
     }
@@ -119,7 +119,7 @@ pub fn run_simulated_experiment(
         before_period: &|_| Ok(()),
         environment: describe_simulated_environment(),
     };
-    let work = periods::run_periods(
+    let work = periods::run_remaining_periods(
         file,
         &experiment,
         setup,
@@ -133,7 +133,7 @@ pub fn run_simulated_experiment(
 }
 
 fn describe_simulated_environment() -> Vec<(String, String)> {
-    let mut environment = run_metadata::describe_environment();
+    let mut environment = run_metadata::environment_facts();
     environment.push(("cluster".into(), "simulated".into()));
     environment
 }

@@ -71,7 +71,7 @@ impl From<&LiveSnapshot> for StatusLine {
                 .file
                 .capacity
                 .as_ref()
-                .map(|found| capacity::search_progress_message(found, live.target_load)),
+                .map(|found| capacity::capacity_search_progress_message(found, live.target_load)),
         }
     }
 }

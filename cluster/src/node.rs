@@ -349,7 +349,7 @@ impl ClusterNode {
         let mut ticker = tokio::time::interval(Duration::from_secs(1));
         loop {
             ticker.tick().await;
-            let unsaved = self.machine.replay_backlog();
+            let unsaved = self.machine.log_backlog_size();
             let due = unsaved.bytes > MAX_REPLAY_BYTES || unsaved.entries > MAX_REPLAY_ENTRIES;
             if due && self.raft.trigger().snapshot().await.is_err() {
                 return;

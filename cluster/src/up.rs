@@ -36,13 +36,14 @@ pub struct StartedNode {
 }
 
 /// Runs a cluster until a signal, or the end of standard input, stops it. Each node is this
-/// executable, run with the `node` command. `ready` is called when the nodes have a leader.
+/// executable, run with the `node` command. `on_ready` is called when the nodes have a leader.
 ///
 /// # Errors
-/// When a port is in use, a node does not start, the data folder can't be used, or `ready` fails.
+/// When a port is in use, a node does not start, the data folder can't be used, or `on_ready`
+/// fails.
 pub async fn run_cluster(
     flags: Box<UpFlags>,
-    ready: impl FnOnce(&[StartedNode]) -> anyhow::Result<()>,
+    on_ready: impl FnOnce(&[StartedNode]) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     flags.cluster.validate()?;
     ensure_ports_free(&flags.cluster)?;
@@ -77,7 +78,7 @@ pub async fn run_cluster(
                 pid: child.id().unwrap_or(0),
             };
             let all: Vec<StartedNode> = nodes.iter().zip(&pings).map(started).collect();
-            ready(&all)?;
+            on_ready(&all)?;
             tokio::select! {
                 () = supervise_nodes(&flags, data, &mut nodes, &mut pipes) => Ok(()),
                 () = &mut stop => Ok(()),

@@ -131,7 +131,7 @@ pub fn shutdown_signal(on_stdin_eof: bool) -> io::Result<impl Future<Output = ()
             let _ = sender.send(());
         });
     }
-    let signal = signal()?;
+    let signal = wait_for_termination_signal()?;
     Ok(async move {
         tokio::select! {
             () = signal => {}
@@ -141,7 +141,7 @@ pub fn shutdown_signal(on_stdin_eof: bool) -> io::Result<impl Future<Output = ()
 }
 
 #[cfg(unix)]
-fn signal() -> io::Result<impl Future<Output = ()>> {
+fn wait_for_termination_signal() -> io::Result<impl Future<Output = ()>> {
     use tokio::signal::unix::{SignalKind, signal};
     let (mut interrupt, mut terminate) =
         (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);

@@ -83,7 +83,7 @@ pub struct GatewayState {
 }
 
 impl GatewayState {
-    /// Handles a request for a node. `local` is the address on which the request arrived.
+    /// Handles a request for a node. `local_ip` is the address on which the request arrived.
     pub async fn handle_request(
         &self,
         proxied: &ProxiedNode,

@@ -50,7 +50,7 @@ async fn serve_until_shutdown(
         origins: flags.allowed_origins()?,
         page_port: None,
         hosts: flags.allow_host.clone(),
-        token: if flags.token { Some(generate_token()?) } else { None },
+        token: if flags.token { Some(generate_token_path_prefix()?) } else { None },
     };
     let secure = nodes.iter().any(|node| node.url.scheme() == "https");
     // If all nodes use plain HTTP, no certificate is needed.
@@ -204,7 +204,7 @@ fn security_warnings(
 }
 
 /// `/` and 128 random bits.
-fn generate_token() -> anyhow::Result<String> {
+fn generate_token_path_prefix() -> anyhow::Result<String> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("no random numbers: {error}"))?;
     Ok(bytes.iter().fold("/".to_owned(), |text, byte| format!("{text}{byte:02x}")))

@@ -22,7 +22,7 @@ const CA_AS_END_ENTITY_ERROR: &str = "CaUsedAsEndEntity";
 /// The TLS configuration for connections to nodes.
 ///
 /// # Errors
-/// When a file of `ca` contains no certificate, or there is no certificate to trust.
+/// When one of `ca_files` contains no certificate, or there is no certificate to trust.
 pub fn build_client_config(ca_files: &[PathBuf], insecure: bool) -> anyhow::Result<ClientConfig> {
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider.clone())

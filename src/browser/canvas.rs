@@ -52,7 +52,7 @@ impl CanvasSurface {
 
     /// Clears the canvas. Sets the size of the backing store only when the size or the ratio has
     /// changed, because that allocates it again.
-    fn clear(&self, size: ChartSize, pixel_ratio: f64) {
+    fn resize_and_clear(&self, size: ChartSize, pixel_ratio: f64) {
         let new_size = (
             (size.width * pixel_ratio).round().max(1.0) as u32,
             (size.height * pixel_ratio).round().max(1.0) as u32,
@@ -143,7 +143,7 @@ impl CanvasPainter {
     /// Clears the canvas and paints the scene. The background stays transparent.
     pub fn paint(&self, surface: &CanvasSurface, scene: &Scene, pixel_ratio: f64) {
         let size = ChartSize::new(scene.width, scene.height);
-        surface.clear(size, pixel_ratio);
+        surface.resize_and_clear(size, pixel_ratio);
         let _ = surface.context.set_transform(pixel_ratio, 0.0, 0.0, pixel_ratio, 0.0, 0.0);
         let brush = DrawContext {
             painter: self,
@@ -380,7 +380,7 @@ impl DrawContext<'_> {
         let Ok(data) = ImageData::new_with_u8_clamped_array_and_sh(Clamped(&bytes), w, h) else {
             return;
         };
-        scratch.clear(ChartSize::new(f64::from(w), f64::from(h)), 1.0);
+        scratch.resize_and_clear(ChartSize::new(f64::from(w), f64::from(h)), 1.0);
         if scratch.context.put_image_data(&data, 0.0, 0.0).is_err() {
             return;
         }

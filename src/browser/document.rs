@@ -41,7 +41,7 @@ pub fn url_without_hash() -> String {
 }
 
 /// Returns the page's host and port. Empty for a `file:` URL.
-pub fn page_host() -> String {
+pub fn page_host_and_port() -> String {
     window().and_then(|w| w.location().host().ok()).unwrap_or_default()
 }
 

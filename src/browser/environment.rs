@@ -27,7 +27,7 @@ pub fn monotonic_now_s() -> f64 {
 }
 
 /// Formats an RFC 3339 timestamp in the user's time zone. Returns any other text unchanged.
-pub fn format_local_time(rfc3339: &str) -> String {
+pub fn format_local_date_time(rfc3339: &str) -> String {
     let date = Date::new(&JsValue::from_str(rfc3339));
     if date.get_time().is_nan() {
         return rfc3339.to_string();
@@ -45,8 +45,9 @@ pub fn format_local_time(rfc3339: &str) -> String {
     )
 }
 
-/// Like [`format_local_time`], followed by the user's UTC offset at that time, such as `UTC+1`.
-pub fn format_local_time_with_zone(rfc3339: &str) -> String {
+/// Like [`format_local_date_time`], followed by the user's UTC offset at that time, such as
+/// `UTC+1`.
+pub fn format_date_time_with_offset(rfc3339: &str) -> String {
     let minutes = -Date::new(&JsValue::from_str(rfc3339)).get_timezone_offset();
     if !minutes.is_finite() {
         return rfc3339.to_string();
@@ -57,7 +58,7 @@ pub fn format_local_time_with_zone(rfc3339: &str) -> String {
         (hours, 0) => format!("{sign}{hours}"),
         (hours, minutes) => format!("{sign}{hours}:{minutes:02}"),
     };
-    format!("{} UTC{zone}", format_local_time(rfc3339))
+    format!("{} UTC{zone}", format_local_date_time(rfc3339))
 }
 
 /// Converts an RFC 3339 timestamp to seconds since 1970 in the user's time zone. Returns 0 if it
@@ -70,7 +71,7 @@ pub fn local_epoch_seconds(rfc3339: &str) -> f64 {
 
 /// Returns the date of an RFC 3339 timestamp in the user's time zone.
 pub fn format_local_date(rfc3339: &str) -> String {
-    format_local_time(rfc3339).chars().take(10).collect()
+    format_local_date_time(rfc3339).chars().take(10).collect()
 }
 
 /// Returns a new id for a run: the time in UTC, to the second, and five random letters.

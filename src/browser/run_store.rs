@@ -181,7 +181,10 @@ impl RunStore {
 
     /// Removes runs atomically and returns them for [`Self::restore_runs`]. Unknown ids are
     /// ignored.
-    pub async fn remove_runs(&self, ids: &[&str]) -> Result<Vec<RemovedRun>, RunStoreError> {
+    pub async fn remove_runs_for_undo(
+        &self,
+        ids: &[&str],
+    ) -> Result<Vec<RemovedRun>, RunStoreError> {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
         let (runs, cards) =

@@ -106,7 +106,7 @@ impl PageActions {
     ) -> Result<(), String> {
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
-        let plan = plan.with_generated_name();
+        let plan = plan.with_generated_name_if_unnamed();
         let skip_tab_check = allow_concurrent || plan.cluster.sim.is_some();
         self.start_unless_other_tab_busy(skip_tab_check, on_end, move |on_end| {
             self.launch_run(mode.clone(), plan.clone(), api_key.clone(), on_end)
@@ -154,11 +154,11 @@ impl PageActions {
         on_end: Option<RunEndCallback>,
         begin: impl Fn(Option<RunEndCallback>) -> Result<(), String> + Send + Sync + 'static,
     ) {
-        self.engine.begin_pending_start();
+        self.engine.show_pending_start();
         leptos::task::spawn_local(async move {
             let other_tab_run =
                 if skip_tab_check { None } else { self.library.run_name_in_other_tab().await };
-            let stop_requested = self.engine.finish_pending_start();
+            let stop_requested = self.engine.take_pending_start_cancelled();
             let report_failure = |message: String| match &on_end {
                 Some(on_end) => on_end(Err(message.into())),
                 None => self.notices.show_error(message),
@@ -321,7 +321,7 @@ impl PageActions {
         leptos::task::spawn_local(async move {
             let outcome = match outcome {
                 Ok(item) => {
-                    let saved = self.add_to_library(item).await;
+                    let saved = self.add_and_try_to_persist(item).await;
                     // A run that could not be saved keeps its checkpoint.
                     if saved.1 {
                         self.library.delete_checkpoint(saved.0.id()).await;
@@ -365,7 +365,7 @@ impl PageActions {
     }
 
     /// Adds an item to the library. Returns it, and whether it was saved in the browser's store.
-    async fn add_to_library(self, item: LibraryItem) -> (LibraryItem, bool) {
+    async fn add_and_try_to_persist(self, item: LibraryItem) -> (LibraryItem, bool) {
         let added = self.library.save_item(item.clone()).await;
         if let Err(error) = &added {
             self.notices.show_error(format!("The run is not kept in this browser. {error}"));

@@ -13,7 +13,7 @@ use super::library::LibraryView;
 use super::live::LiveView;
 use super::notices::NoticeList;
 use super::plan_form::PlanFormView;
-use super::result::{LinkedRunView, RunResultView};
+use super::result::{LinkEncodedRunView, RunResultView};
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, ExperimentFormState, ImportQueue, LibraryListState,
     NoticeQueue, PlanFormState, RunLibrary, Theme, ThemeSetting, navigate_to,
@@ -57,7 +57,7 @@ fn App() -> impl IntoView {
     library.listen_to_other_tabs();
     leptos::task::spawn_local(crate::browser::worker_module::load_when_idle());
     leptos::task::spawn_local(async move { library.refresh_cards().await });
-    expect_context::<PageActions>().recover_interrupted_runs();
+    expect_context::<PageActions>().start_interrupted_run_recovery();
     let view_title = current_view_title();
     sync_title_theme_and_status(view_title);
     // These views track their URL parameters themselves, so they are not recreated when those
@@ -101,7 +101,7 @@ fn App() -> impl IntoView {
                 Route::Watch => view! { <WatchView /> }.into_any(),
                 Route::Library(_) => view! { <LibraryView /> }.into_any(),
                 Route::Result(id) => view! { <RunResultView id /> }.into_any(),
-                Route::Linked(run) => view! { <LinkedRunView run /> }.into_any(),
+                Route::Linked(run) => view! { <LinkEncodedRunView run /> }.into_any(),
                 Route::Experiment(None) => view! { <ExperimentSetupOrProgress /> }.into_any(),
                 Route::Experiment(Some(id)) => view! { <ExperimentResultView id /> }.into_any(),
                 Route::Compare(_) => view! { <CompareView /> }.into_any(),

@@ -192,7 +192,7 @@ fn live_summary_to_js(engine: EngineClient) -> Result<JsValue, JsValue> {
 }
 
 /// Returns a promise of the current run's checkpoint: its head, and its parts after the first
-/// `known_parts`. Resolves to null if there is no checkpoint.
+/// `parts_to_skip`. Resolves to null if there is no checkpoint.
 fn load_checkpoint(engine: EngineClient, library: RunLibrary, parts_to_skip: &JsValue) -> Promise {
     let parts_to_skip = parts_to_skip.as_f64().unwrap_or(0.0) as u32;
     future_to_promise(async move {

@@ -111,7 +111,7 @@ fn render_status_note(note: Memo<StatusNote>, interaction: DocumentInteraction) 
         <details
             class=move || note.with(html::note_css_class)
             data-verdict=move || note.read().health
-            open=move || note.read().shows_reasons()
+            open=move || note.read().are_reasons_initially_expanded()
         >
             <summary inner_html=move || note.with(html::render_note_line).into_string()></summary>
             {render_blocks(Arc::new(move || note.get().reasons), interaction)}

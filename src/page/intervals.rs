@@ -38,13 +38,13 @@ pub struct ConfidenceIntervalComputation {
 }
 
 /// The opened runs of a comparison, the baseline first.
-pub type OpenedRuns = Arc<Vec<Arc<OpenedRun>>>;
+pub type OpenedComparisonRuns = Arc<Vec<Arc<OpenedRun>>>;
 
 impl ConfidenceIntervalComputation {
     /// Computes the intervals for these runs, and recomputes them when the user selects another
     /// latency measure or time range.
     pub fn new(
-        runs: RwSignal<OpenedRuns>,
+        runs: RwSignal<OpenedComparisonRuns>,
         is_partial: Signal<bool>,
         has_own_control: bool,
         measure: RwSignal<Measure>,
@@ -67,7 +67,7 @@ impl ConfidenceIntervalComputation {
         // Dropped with the view, which cancels the request.
         let pending = StoredValue::new_local(None::<ComparisonHandle>);
         let selected_measure = Memo::new(move |_| time_series_measure(measure.get()));
-        Effect::new(move |before: Option<OpenedRuns>| {
+        Effect::new(move |before: Option<OpenedComparisonRuns>| {
             let (measure, runs) = (selected_measure.get(), runs.get());
             let Some(control) = computation.control.get() else { return runs };
             let mut list: Vec<Arc<OpenedRun>> = runs.to_vec();

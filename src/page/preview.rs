@@ -9,7 +9,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::blocks::{DocumentInteraction, memo_without_eq, render_blocks};
-use super::sections::render_byline;
+use super::sections::render_document_metadata_line;
 use crate::browser::document;
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::summary;
@@ -57,7 +57,7 @@ pub fn mount_linked_run_preview() -> Option<impl Sized> {
                         <div class="name-line"><h1>{move || document.read().title.clone()}</h1></div>
                         <div class="row acts"><button type="button" class="button" disabled>"Loading…"</button></div>
                     </div>
-                    <div class="row byline">{render_byline(document)}</div>
+                    <div class="row byline">{render_document_metadata_line(document)}</div>
                 </header>
                 <div class="first-screen">{render_blocks(Arc::new(move || document.read().lead.clone()), interaction)}</div>
             </article>

@@ -2,10 +2,10 @@
 
 use leptos::prelude::*;
 
-use super::resource::detached_resource;
+use super::resource::run_to_completion_resource;
 use super::state::RunLibrary;
 use crate::browser::document;
-use crate::browser::environment::format_local_time;
+use crate::browser::environment::format_local_date_time;
 use crate::browser::fetch::fetch_text;
 use fwit_view_model::library::published::{
     MAX_INDEX_BYTES, PublishedRunEntry, PublishedRunIndex, runs_offered_for_comparison,
@@ -22,7 +22,7 @@ type PublishedListResult = Result<Vec<PublishedRunEntry>, String>;
 fn load_published_list() -> Option<(LocalResource<PublishedListResult>, String)> {
     let url = document::meta_content("fwit-runs")?;
     let folder = url.rsplit_once('/').map_or_else(String::new, |(path, _)| format!("{path}/"));
-    let list = detached_resource(move || {
+    let list = run_to_completion_resource(move || {
         let url = url.clone();
         async move {
             let text = fetch_text(&url, MAX_INDEX_BYTES).await?;
@@ -84,7 +84,7 @@ pub fn PublishedRunsSection() -> impl IntoView {
     let line = move |run: PublishedRunEntry| {
         let href = open_runs_href(&folder, [&run]);
         let when = if has_start_time(&run.started_at) {
-            format_local_time(&run.started_at)
+            format_local_date_time(&run.started_at)
         } else {
             "–".into()
         };

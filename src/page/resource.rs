@@ -8,7 +8,7 @@ use leptos::task::spawn_local;
 
 /// Creates a resource whose future runs to completion even after the view is gone. IndexedDB would
 /// call back into a dropped future otherwise.
-pub fn detached_resource<T: 'static, F: Future<Output = T> + 'static>(
+pub fn run_to_completion_resource<T: 'static, F: Future<Output = T> + 'static>(
     work: impl Fn() -> F + 'static,
 ) -> LocalResource<T> {
     LocalResource::new(move || {

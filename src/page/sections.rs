@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::blocks::{DocumentInteraction, render_blocks};
 use super::components::{Icon, StatisticalMethodLink};
 use super::state::NoticeQueue;
-use crate::browser::environment::format_local_time_with_zone;
+use crate::browser::environment::format_date_time_with_offset;
 use crate::browser::files;
 use crate::browser::listener::EventListener;
 use fwit_export::ExportFormat;
@@ -15,10 +15,10 @@ use fwit_view_model::document::{Document, Section};
 use fwit_view_model::page::view_state::ResultTab;
 
 /// Renders the metadata line below a title, with the start in local time.
-pub fn render_byline(document: Memo<Document>) -> impl IntoView {
+pub fn render_document_metadata_line(document: Memo<Document>) -> impl IntoView {
     let text = move || {
         let document = document.read();
-        let start = document.started_at.as_deref().map(format_local_time_with_zone);
+        let start = document.started_at.as_deref().map(format_date_time_with_offset);
         document.facts.iter().cloned().chain(start).collect::<Vec<_>>().join(" · ")
     };
     view! { <p class="hint">{text}</p> }
@@ -111,6 +111,6 @@ pub fn SaveDocumentButtons(document: Memo<Document>, name: &'static str) -> impl
     };
     [
         button("Save report (HTML)", ExportFormat::HtmlReport, fwit_export::render_html_report),
-        button("Save Markdown", ExportFormat::Markdown, fwit_export::render_markdown),
+        button("Save Markdown", ExportFormat::Markdown, fwit_export::render_markdown_summary),
     ]
 }

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::chart::ChartOrPlaceholder;
 use super::components::{SimulatedBadge, StatisticalMethodLink};
 use super::state::{CurrentRoute, RunLibrary, navigate_to};
-use crate::browser::environment::{format_local_time, local_epoch_seconds};
+use crate::browser::environment::{format_local_date_time, local_epoch_seconds};
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::search::LibraryQuery;
@@ -28,7 +28,7 @@ pub fn TrendView() -> impl IntoView {
             ids => ids.contains(&card.id),
         };
         let moment = |text: &str| LocalTime {
-            text: format_local_time(text),
+            text: format_local_date_time(text),
             seconds: local_epoch_seconds(text),
         };
         library.cards.with(|cards| {
@@ -121,7 +121,7 @@ fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
     });
     let summary = move || {
         trend
-            .with(RunTrend::describe_runs)
+            .with(RunTrend::summary_sentences)
             .into_iter()
             .map(|text| view! { <p>{text}</p> })
             .collect_view()

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 
 use super::blocks::render_plain_blocks;
 use crate::browser::fetch::fetch_text;
-use fwit_analysis::run::remote_progress::RemoteRunStatus;
+use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
 use fwit_view_model::charts::{self, TimelineMarks};
 use fwit_view_model::document::{
     Block, ChartSync, DocumentTable, MetricTile, TableCell, charts_block, number_column,
@@ -27,12 +27,12 @@ const MAX_RESPONSE_BYTES: usize = 10_000_000;
 #[component]
 pub fn WatchView() -> impl IntoView {
     let (state, fetch_error) =
-        (RwSignal::new(None::<RemoteRunStatus>), RwSignal::new(None::<String>));
+        (RwSignal::new(None::<RemoteProgressWithHistory>), RwSignal::new(None::<String>));
     leptos::task::spawn_local(async move {
         loop {
             let text = fetch_text(STATE_URL, MAX_RESPONSE_BYTES).await;
             let update = text.and_then(|text| {
-                fwit_plan::json::parse_json::<RemoteRunStatus>(text.as_bytes())
+                fwit_plan::json::parse_json::<RemoteProgressWithHistory>(text.as_bytes())
                     .map_err(|e| e.to_string())
             });
             // `try_set` returns the value if the view no longer exists.
@@ -78,9 +78,10 @@ fn NoWatchedRunMessage(reason: String) -> impl IntoView {
 }
 
 #[component]
-fn WatchedRunView(watched: Signal<RemoteRunStatus>, is_over: bool) -> impl IntoView {
-    let text_of =
-        move |text: fn(&RemoteRunStatus) -> String| Signal::derive(move || watched.with(text));
+fn WatchedRunView(watched: Signal<RemoteProgressWithHistory>, is_over: bool) -> impl IntoView {
+    let text_of = move |text: fn(&RemoteProgressWithHistory) -> String| {
+        Signal::derive(move || watched.with(text))
+    };
     let progress_permille = Memo::new(move |_| {
         watched.with(|w| {
             (1_000 * w.now.elapsed.min(w.now.total).0).checked_div(w.now.total.0).unwrap_or(0)
@@ -117,7 +118,7 @@ fn WatchedRunView(watched: Signal<RemoteRunStatus>, is_over: bool) -> impl IntoV
     }
 }
 
-fn watched_run_blocks(watched: &RemoteRunStatus) -> Vec<Block> {
+fn watched_run_blocks(watched: &RemoteProgressWithHistory) -> Vec<Block> {
     let [answers, rate, errors, p50, p99, in_flight] = progress_cells(&watched.now.sum);
     let tile = |name, value, unit| MetricTile {
         name,

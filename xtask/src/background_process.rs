@@ -33,7 +33,7 @@ impl BackgroundProcess {
     /// If the program is missing, exits before it is ready (the error has its last lines), is not
     /// ready within `timeout`, or prints a line that `on_line` rejects, or if this process receives
     /// a stop signal. The program is stopped in each case.
-    pub fn start(
+    pub fn start_and_wait_until_ready(
         label: &'static str,
         command: &mut Command,
         timeout: Duration,
@@ -79,7 +79,11 @@ impl BackgroundProcess {
 
     /// Waits up to `timeout` for the next line of the program's log. Returns `false` if the program
     /// has exited.
-    pub fn poll_log_line(&mut self, timeout: Duration, on_line: impl FnOnce(&str)) -> bool {
+    pub fn poll_log_and_check_running(
+        &mut self,
+        timeout: Duration,
+        on_line: impl FnOnce(&str),
+    ) -> bool {
         match self.lines.recv_timeout(timeout) {
             Ok(line) => {
                 on_line(&line);

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use anyhow::Result;
 use fwit_builder::{
-    PageBuildProfile, WASM_TARGET, bindgen_build_command, is_wasm_target_installed,
-    page_cargo_command, write_page_bundle,
+    PageBuildProfile, WASM_TARGET, bindgen_build_command, bundle_compiled_page,
+    is_wasm_target_installed, page_cargo_command,
 };
 
 use crate::tools::{cargo_command, find_on_path};
@@ -48,16 +48,16 @@ fn page_command_with_target_installed(
 ///
 /// # Errors
 /// When a file of the page is missing or can't be written.
-pub fn assemble_page(profile: PageBuildProfile) -> Result<PathBuf> {
+pub fn assemble_compiled_page(profile: PageBuildProfile) -> Result<PathBuf> {
     let dist = workspace::dist_dir()?;
-    write_page_bundle(&workspace::root_dir()?, &page_target_dir()?, profile, &dist)?;
+    bundle_compiled_page(&workspace::root_dir()?, &page_target_dir()?, profile, &dist)?;
     Ok(dist)
 }
 
 /// Builds the page into `dist`, showing cargo's output. Returns that folder.
 pub fn build_page(profile: PageBuildProfile) -> Result<PathBuf> {
     process::run_checked(&mut page_compile_command(profile)?)?;
-    assemble_page(profile)
+    assemble_compiled_page(profile)
 }
 
 /// Returns the command that builds `fwit-cluster`.

@@ -12,7 +12,7 @@ use crate::background_process::BackgroundProcess;
 
 /// A node that the cluster announced.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ClusterNode {
+pub struct AnnouncedNode {
     /// `n1`, `n2`, ...
     pub name: String,
     /// Base URL without a slash at the end.
@@ -27,7 +27,7 @@ pub struct ClusterNode {
 #[derive(Debug)]
 pub struct ClusterProcess {
     service: BackgroundProcess,
-    nodes: Vec<ClusterNode>,
+    nodes: Vec<AnnouncedNode>,
 }
 
 impl ClusterProcess {
@@ -40,9 +40,12 @@ impl ClusterProcess {
         let mut command = Command::new(program);
         command.arg("up").args(flags).arg("--exit-on-stdin-eof");
         let mut announcements = StartupAnnouncements::default();
-        let service = BackgroundProcess::start("the cluster", &mut command, timeout, |line| {
-            announcements.parse_line(line)
-        })?;
+        let service = BackgroundProcess::start_and_wait_until_ready(
+            "the cluster",
+            &mut command,
+            timeout,
+            |line| announcements.parse_line_and_check_ready(line),
+        )?;
         for node in &mut announcements.nodes {
             node.pid = announcements.pids.get(&node.name).copied();
         }
@@ -50,14 +53,18 @@ impl ClusterProcess {
     }
 
     /// The nodes in the order of their names.
-    pub fn nodes(&self) -> &[ClusterNode] {
+    pub fn nodes(&self) -> &[AnnouncedNode] {
         &self.nodes
     }
 
     /// Waits up to `timeout` for the next line of the cluster's log. Returns `false` if the cluster
     /// has exited.
-    pub fn poll_log_line(&mut self, timeout: Duration, on_line: impl FnOnce(&str)) -> bool {
-        self.service.poll_log_line(timeout, on_line)
+    pub fn poll_log_while_running(
+        &mut self,
+        timeout: Duration,
+        on_line: impl FnOnce(&str),
+    ) -> bool {
+        self.service.poll_log_and_check_running(timeout, on_line)
     }
 
     /// The last lines of the cluster's log.
@@ -74,18 +81,18 @@ impl ClusterProcess {
 /// What the cluster has announced so far.
 #[derive(Default)]
 struct StartupAnnouncements {
-    nodes: Vec<ClusterNode>,
+    nodes: Vec<AnnouncedNode>,
     pids: BTreeMap<String, u32>,
 }
 
 impl StartupAnnouncements {
     /// Parses one line of output, and returns whether the cluster is ready. Ordinary log lines are
     /// ignored.
-    fn parse_line(&mut self, line: &str) -> Result<bool> {
+    fn parse_line_and_check_ready(&mut self, line: &str) -> Result<bool> {
         if let Some(rest) = line.strip_prefix("node: ") {
             let [name, url, role] = split_exact_words(rest)?;
             let url = url.trim_end_matches('/').to_owned();
-            self.nodes.push(ClusterNode {
+            self.nodes.push(AnnouncedNode {
                 name: name.to_owned(),
                 url,
                 role: role.to_owned(),
@@ -141,7 +148,7 @@ mod tests {
                     42'; echo 'node: n2 http://127.0.0.1:2 follower'; echo ready; cat > \
                     /dev/null; echo bye";
         let cluster = start_fake_cluster("good", body).unwrap();
-        let node = |name: &str, url: &str, role: &str, pid| ClusterNode {
+        let node = |name: &str, url: &str, role: &str, pid| AnnouncedNode {
             name: name.to_owned(),
             url: url.to_owned(),
             role: role.to_owned(),

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, bail};
 use fwit_builder::PageBuildProfile;
 
 use crate::cli::DemoOptions;
-use crate::cluster::{ClusterNode, ClusterProcess};
+use crate::cluster::{AnnouncedNode, ClusterProcess};
 use crate::page_server::PageServerProcess;
 use crate::ports::ensure_port_free;
 use crate::progress::{self, CargoBuild};
@@ -49,7 +49,7 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
         page.args(DISABLE_INCREMENTAL_ARGS)
             .args(["--config", "profile.dev.package.fwit-page.incremental = true"]);
         cluster.args(DISABLE_INCREMENTAL_ARGS);
-        let finish = Box::new(|| build::assemble_page(PageBuildProfile::Dev).map(drop));
+        let finish = Box::new(|| build::assemble_compiled_page(PageBuildProfile::Dev).map(drop));
         progress::run_builds_with_progress(vec![
             (PAGE_BUILD, page, Some(finish)),
             (BINDGEN_BUILD, with_low_priority(bindgen), None),
@@ -81,7 +81,7 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
         eprintln!("No browser could be opened ({error}): open the page by its URL.");
     }
     while !process::is_stop_requested() {
-        if !cluster.poll_log_line(Duration::from_millis(200), |line| eprintln!("cluster: {line}"))
+        if !cluster.poll_log_while_running(Duration::from_millis(200), |line| eprintln!("cluster: {line}"))
             // A signal ends the cluster too, which is not an error.
             && !process::is_stop_requested()
         {
@@ -130,7 +130,7 @@ fn is_latency_flag(flag: &OsString) -> bool {
 }
 
 /// Returns the page's URL with the nodes in it, so that the form is prefilled.
-fn page_url(origin: &str, nodes: &[ClusterNode]) -> String {
+fn page_url(origin: &str, nodes: &[AnnouncedNode]) -> String {
     let nodes: Vec<String> =
         nodes.iter().map(|node| format!("{}={}", node.name, node.url)).collect();
     format!("{origin}/#/?nodes={}&dialect=insi", nodes.join(","))
@@ -142,7 +142,7 @@ mod tests {
 
     #[test]
     fn page_url_lists_the_nodes() {
-        let node = |name: &str, port| ClusterNode {
+        let node = |name: &str, port| AnnouncedNode {
             name: name.to_owned(),
             url: format!("http://127.0.0.1:{port}"),
             role: "follower".to_owned(),

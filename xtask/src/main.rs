@@ -24,12 +24,12 @@ fn main() -> ExitCode {
             Ok(())
         }
         Task::Prove(proofs) => xtask::prove::run_proofs(&proofs),
-        Task::ProveSubset => xtask::prove::run_ci_subset_task(),
-        Task::Bench(options) => xtask::bench::run_benchmarks_as_task(&options),
+        Task::ProveSubset => xtask::prove::run_ci_subset_standalone(),
+        Task::Bench(options) => xtask::bench::run_benchmarks_with_signal_handler(&options),
         Task::Dist(options) => xtask::dist::build_hosted_page(&options),
         Task::E2e(name) => xtask::e2e::run_e2e_tests_matching(&name),
         Task::Package => xtask::package::run_package_task(),
-        Task::Publish(options) => xtask::publish::publish_runs(&options),
+        Task::Publish(options) => xtask::publish::add_runs_to_hosted_page(&options),
         Task::Screenshots(options) => xtask::screenshots::take_screenshots(&options),
     };
     match outcome {

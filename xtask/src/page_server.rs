@@ -28,12 +28,16 @@ impl PageServerProcess {
         let mut command = Command::new(program);
         command.arg("page").arg(folder).args(["--port", &port.to_string(), "--exit-on-stdin-eof"]);
         let mut origin = String::new();
-        let service =
-            BackgroundProcess::start("the page's server", &mut command, READY_TIMEOUT, |line| {
+        let service = BackgroundProcess::start_and_wait_until_ready(
+            "the page's server",
+            &mut command,
+            READY_TIMEOUT,
+            |line| {
                 let url = line.strip_prefix("page: ");
                 origin = url.unwrap_or_default().to_owned();
                 Ok(url.is_some())
-            })?;
+            },
+        )?;
         Ok(Self { service, origin })
     }
 

@@ -351,12 +351,12 @@ pub fn run_proofs(proofs: &[&'static ValidationProof]) -> Result<()> {
 }
 
 /// Runs the short forms of the proofs that CI runs, as a standalone task.
-pub fn run_ci_subset_task() -> Result<()> {
+pub fn run_ci_subset_standalone() -> Result<()> {
     process::install_signal_handler()?;
     run_ci_subset()
 }
 
-/// Like [`run_ci_subset_task`], for a caller that already handles signals.
+/// Like [`run_ci_subset_standalone`], for a caller that already handles signals.
 pub fn run_ci_subset() -> Result<()> {
     let built = workspace::target_dir()?.join("debug");
     let short = ALL_PROOFS.iter().filter_map(|proof| Some((proof.name, proof.ci_method.as_ref()?)));
@@ -378,7 +378,7 @@ fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
         ProofMethod::BrowserStudy(name, rounds) => {
             e2e::build_and_run_study(name, &[vec![(*rounds).to_owned()]])
         }
-        ProofMethod::EndToEnd(test, variable) => e2e::run_tests_with_env(test, *variable),
+        ProofMethod::EndToEnd(test, variable) => e2e::run_long_tests_with_env(test, *variable),
         ProofMethod::Tests(package, filter, (name, value)) => {
             let mut command = cargo_command();
             command.args(["test", "--locked", "--release", "--package", package, filter]);

@@ -23,7 +23,7 @@ pub struct PublishOptions {
 ///
 /// # Errors
 /// If the folder has no page built by `cargo xtask dist`, or a file is not an fwit run.
-pub fn publish_runs(options: &PublishOptions) -> Result<()> {
+pub fn add_runs_to_hosted_page(options: &PublishOptions) -> Result<()> {
     let folder = match &options.dist {
         Some(folder) => folder.clone(),
         None => dist::default_hosted_dir()?,

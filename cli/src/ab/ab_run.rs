@@ -178,7 +178,7 @@ impl<'a> AbRun<'a> {
                 build.stop();
             }
             build.check_still_running()?;
-            if build.start_if_stopped()? {
+            if build.start_and_report_needs_setup()? {
                 self.await_ready_and_prepare(build, cluster)
                     .with_context(|| BuildStartError(build.name.clone()))?;
             }
@@ -270,7 +270,7 @@ impl<'a> AbRun<'a> {
         for build in &mut *self.builds.borrow_mut() {
             build.stop();
             if succeeded {
-                build.delete_logs();
+                build.delete_temp_folder();
             }
         }
     }

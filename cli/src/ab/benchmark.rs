@@ -79,7 +79,7 @@ pub fn run_benchmark_periods(
         let (values, failure) = match measure_variant(variant) {
             _ if interrupt.is_interrupted() => break,
             Ok(output) => {
-                let values = register_metrics(&mut benchmark, &output, commas)?;
+                let values = register_metrics_and_get_values(&mut benchmark, &output, commas)?;
                 first_output.get_or_insert(output);
                 (values, None)
             }
@@ -112,7 +112,7 @@ pub fn run_benchmark_periods(
     let is_complete = benchmark.periods.len() == 2 * pairs as usize;
     file.ended = Some(if is_complete { RunEndReason::Completed } else { RunEndReason::Stopped });
     (file.benchmark, file.finished_at) = (Some(benchmark), run_metadata::now_rfc3339());
-    file.environment = run_metadata::describe_environment().into_iter().collect();
+    file.environment = run_metadata::environment_facts().into_iter().collect();
     file.set_required_version();
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
@@ -121,7 +121,7 @@ pub fn run_benchmark_periods(
 
 /// Adds the metrics that no earlier period reported. Returns the period's values in the order of
 /// `benchmark.numbers`.
-fn register_metrics(
+fn register_metrics_and_get_values(
     benchmark: &mut BenchmarkResults,
     output: &ParsedBenchmarkOutput,
     commas: &mut DecimalCommaResolver,

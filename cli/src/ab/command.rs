@@ -76,7 +76,7 @@ impl CommandOutputFolder {
         let [result, out, err] =
             OUTPUT_FILES.map(|name| fs::read(self.0.path().join(name)).unwrap_or_default());
         let outputs: &[&[u8]] = if result.is_empty() { &[&out, &err] } else { &[&result] };
-        reader.parse_streams(outputs).map_err(|error| self.append_tail_to_error(&error))
+        reader.parse_command_output(outputs).map_err(|error| self.append_tail_to_error(&error))
     }
 
     /// Returns an error with the reason in the first line and the tail of the output below it.
@@ -97,7 +97,9 @@ pub fn read_file_tail(path: &Path) -> Option<String> {
     let (mut file, mut bytes) = (File::open(path).ok()?, Vec::new());
     file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(MAX_TAIL_BYTES))).ok()?;
     file.take(MAX_TAIL_BYTES).read_to_end(&mut bytes).ok()?;
-    let lines: Vec<String> =
-        String::from_utf8_lossy(&bytes).lines().map(terminal::strip_control_chars).collect();
+    let lines: Vec<String> = String::from_utf8_lossy(&bytes)
+        .lines()
+        .map(terminal::replace_control_chars_with_spaces)
+        .collect();
     (!lines.is_empty()).then(|| lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n"))
 }

@@ -14,7 +14,7 @@ use rustix::process::{
     wait,
 };
 
-use crate::flags::GuardFlags;
+use crate::flags::ProcessGuardFlags;
 use fwit_process::{ProcessStat, list_process_ids, shell_command, use_new_process_group};
 
 /// How long a build may take to exit after SIGTERM before it is killed.
@@ -35,7 +35,7 @@ pub fn wrap_in_guard_process(command: &str, data_folder: &std::path::Path) -> Re
 ///
 /// # Errors
 /// When the folder can't be created, or there is no shell.
-pub fn run_guard(flags: &GuardFlags) -> Result<i32> {
+pub fn run_guard(flags: &ProcessGuardFlags) -> Result<i32> {
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(getpid())).context("cannot watch processes")?;
     let _ = fs::remove_dir_all(&flags.data);

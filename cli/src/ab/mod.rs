@@ -37,7 +37,7 @@ use self::process_faults::SignalFaultInjector;
 use self::variant_build::VariantBuild;
 use self::worktree::Worktree;
 use crate::exit::ExitOutcome;
-use crate::flags::{AbFlags, BuildFlags, NativeLoadFlags};
+use crate::flags::{AbFlags, ComparedBuildsFlags, NativeLoadFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
@@ -107,8 +107,10 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         &run_file_name(&view.name, &view.id),
         &json::to_compact_string(&file),
     );
-    let exit =
-        flags.verdict.evaluate_experiment(&mut view).unless_interrupted(interrupt.is_interrupted());
+    let exit = flags
+        .verdict
+        .apply_gate_to_experiment(&mut view)
+        .override_if_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
     let saved = run::print_result(&flags.save, flags.json, sheet, saved);
@@ -135,7 +137,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
 
 /// Prints the text as one line, however long: scripts read the last line.
 fn print_summary_line(text: &str, use_stderr: bool) -> Result<()> {
-    let text = TerminalTone::Strong.paint(&terminal::strip_control_chars(text));
+    let text = TerminalTone::Strong.paint(&terminal::replace_control_chars_with_spaces(text));
     if use_stderr {
         terminal::print_stderr_line(&text);
     } else {
@@ -145,7 +147,7 @@ fn print_summary_line(text: &str, use_stderr: bool) -> Result<()> {
 }
 
 /// The builds that the command line names, ready to start.
-fn prepare_builds(flags: &BuildFlags, progress: &ProgressReporter) -> Result<BuildPair> {
+fn prepare_builds(flags: &ComparedBuildsFlags, progress: &ProgressReporter) -> Result<BuildPair> {
     if !flags.a_nodes.is_empty() {
         let builds = [
             VariantBuild::from_running_cluster('a', &flags.a_nodes)?,

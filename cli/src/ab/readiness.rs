@@ -49,7 +49,7 @@ pub fn check_cluster_ready(
     cluster: &ClusterConfig,
     client_config: &NativeClientConfig,
 ) -> Result<()> {
-    let (responding, has_leader) = probe_cluster(cluster, client_config)?;
+    let (responding, has_leader) = probe_responding_count_and_leader(cluster, client_config)?;
     let nodes = cluster.nodes.iter().map(|node| node.url.to_string()).collect::<Vec<_>>();
     ensure!(
         responding == nodes.len() && has_leader,
@@ -62,7 +62,7 @@ pub fn check_cluster_ready(
 }
 
 /// Returns how many nodes respond, and whether there is a leader.
-fn probe_cluster(
+fn probe_responding_count_and_leader(
     cluster: &ClusterConfig,
     client_config: &NativeClientConfig,
 ) -> Result<(usize, bool)> {

@@ -12,7 +12,7 @@ use fwit_view_model::run::checks::describe_worst_problem;
 /// The complete verdict: why the comparison ended early, the most serious problem that another
 /// check found, and the difference.
 pub fn summary_line(view: &ExperimentView) -> String {
-    let mut parts = Vec::from_iter(view.problem.as_deref().map(condense_failure_message));
+    let mut parts = Vec::from_iter(view.problem.as_deref().map(condense_build_exit_message));
     parts.extend(describe_worst_problem(view.checks.iter().filter(|check| {
         !matches!(
             check.kind,
@@ -21,7 +21,7 @@ pub fn summary_line(view: &ExperimentView) -> String {
     })));
     parts.push(match view.comparisons.first() {
         None => "No pair of periods counts, so there is no answer.".into(),
-        Some(c) if view.is_benchmark && benchmark_has_problem(view, c) => {
+        Some(c) if view.is_benchmark && has_constant_metrics_or_hidden_failure(view, c) => {
             c.headline_without_warnings().into()
         }
         Some(c) => describe_comparison(c, view.is_benchmark),
@@ -30,7 +30,10 @@ pub fn summary_line(view: &ExperimentView) -> String {
 }
 
 /// Whether a benchmark's metrics are constant, or B fails in a way that no metric shows.
-fn benchmark_has_problem(view: &ExperimentView, comparison: &VariantComparison) -> bool {
+fn has_constant_metrics_or_hidden_failure(
+    view: &ExperimentView,
+    comparison: &VariantComparison,
+) -> bool {
     let has_worse_metric =
         comparison.primaries.iter().any(|m| has_relevant_difference(m) && !m.improves);
     view.checks.iter().any(|check| match check.kind {
@@ -82,7 +85,7 @@ fn describe_comparison(c: &VariantComparison, list_metrics: bool) -> String {
 
 /// Explains in one line why a build exited: `B has ended (exit status: 3): no such disk.` The
 /// remaining lines of `error` are the tail of the build's output.
-fn condense_failure_message(error: &str) -> String {
+fn condense_build_exit_message(error: &str) -> String {
     let mut lines = error.trim().lines();
     let first = lines.next().unwrap_or_default();
     match lines.next_back() {
@@ -221,9 +224,9 @@ mod tests {
     fn condenses_failure_message_to_one_line() {
         let text =
             "B has ended (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
-        assert_eq!(condense_failure_message(text), "B has ended (exit status: 3): two.");
+        assert_eq!(condense_build_exit_message(text), "B has ended (exit status: 3): two.");
         assert_eq!(
-            condense_failure_message("B has ended. It printed nothing."),
+            condense_build_exit_message("B has ended. It printed nothing."),
             "B has ended. It printed nothing."
         );
     }

@@ -123,7 +123,7 @@ impl VariantBuild {
 
     /// Starts the build unless it is running. Returns whether the caller still has to wait for it
     /// and prepare it.
-    pub fn start_if_stopped(&mut self) -> Result<bool> {
+    pub fn start_and_report_needs_setup(&mut self) -> Result<bool> {
         let Some(command) = &self.command else {
             return Ok(!std::mem::replace(&mut self.is_started, true));
         };
@@ -200,7 +200,7 @@ impl VariantBuild {
     }
 
     /// Deletes the build's temporary folder, which is not needed after a successful run.
-    pub fn delete_logs(&self) {
+    pub fn delete_temp_folder(&self) {
         if let Some(temp_folder) = self.log.parent().filter(|_| self.is_started_by_fwit()) {
             let _ = fs::remove_dir_all(temp_folder);
         }

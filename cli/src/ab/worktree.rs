@@ -110,9 +110,9 @@ impl Worktree {
     ///
     /// # Errors
     /// When there is no such revision, or git can't create the folder.
-    pub fn check_out_temporary(revision: &str, letter: char) -> Result<Worktree> {
+    pub fn check_out_temporary(revision: &str, variant_letter: char) -> Result<Worktree> {
         let commit = resolve_commit(revision)?;
-        let prefix = format!("{FOLDER_PREFIX}{}-{letter}-", std::process::id());
+        let prefix = format!("{FOLDER_PREFIX}{}-{variant_letter}-", std::process::id());
         let folder =
             tempfile::TempDir::with_prefix(prefix).context("cannot make a temporary folder")?;
         add_worktree(&commit, folder.path())?;

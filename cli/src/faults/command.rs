@@ -101,7 +101,7 @@ pub fn check_shell_syntax(text: &str) -> Result<(), String> {
     if output.status.success() {
         return Ok(());
     }
-    Err(terminal::strip_control_chars(String::from_utf8_lossy(&output.stderr).trim()))
+    Err(terminal::replace_control_chars_with_spaces(String::from_utf8_lossy(&output.stderr).trim()))
 }
 
 fn failure_message(status: ExitStatus, line: &str) -> String {
@@ -118,7 +118,10 @@ fn read_last_line(output: &mut File) -> String {
     let _ = output.seek(SeekFrom::Start(from)).and_then(|_| output.read_to_end(&mut tail));
     let text = String::from_utf8_lossy(&tail);
     let line = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
-    terminal::strip_control_chars(line.trim()).chars().take(MAX_MESSAGE_CHARS).collect()
+    terminal::replace_control_chars_with_spaces(line.trim())
+        .chars()
+        .take(MAX_MESSAGE_CHARS)
+        .collect()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::{BrowserFlags, ExperimentGateFlags, MetricsFlags, SaveFlags};
+use super::{BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags};
 
 #[derive(Debug, Args)]
 pub struct AbFlags {
@@ -17,7 +17,7 @@ pub struct AbFlags {
     pub json: bool,
 
     #[command(flatten)]
-    pub metrics: MetricsFlags,
+    pub metrics: MetricsEndpointFlags,
 
     /// Number of pairs: one period of A and one of B
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(2..=200))]
@@ -31,7 +31,7 @@ pub struct AbFlags {
     #[command(flatten)]
     pub save: SaveFlags,
     #[command(flatten)]
-    pub builds: BuildFlags,
+    pub builds: ComparedBuildsFlags,
     #[command(flatten)]
     pub load: BenchmarkFlags,
     /// Browsers that send the load instead of this program.
@@ -44,7 +44,7 @@ pub struct AbFlags {
 /// Two builds: two commands, two revisions, or two running clusters.
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "Builds")]
-pub struct BuildFlags {
+pub struct ComparedBuildsFlags {
     /// Starts build A: a command for `sh -c` that stays in the foreground. It gets FWIT_PORT (the
     /// first of twenty free ports), FWIT_DATA (an empty folder) and FWIT_SIDE (a or b)
     #[arg(long, value_name = "COMMAND", required_unless_present_any = ["git", "a_nodes"], requires = "b")]
@@ -104,7 +104,7 @@ pub struct BisectFlags {
 }
 
 #[derive(Debug, Args)]
-pub struct GuardFlags {
+pub struct ProcessGuardFlags {
     /// A folder to remove at the end.
     #[arg(long)]
     pub data: PathBuf,

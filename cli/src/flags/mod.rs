@@ -2,7 +2,7 @@
 
 mod ab;
 
-pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, BuildFlags, GuardFlags};
+pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -42,7 +42,7 @@ pub enum CliCommand {
     /// Print a plan to start from
     Plan(PlanFlags),
     /// Make a protocol from curl commands, a HAR file or an OpenAPI document
-    Protocol(ProtocolFlags),
+    Protocol(ProtocolImportFlags),
     /// Run a plan, and save the result
     Run(RunFlags),
     /// Find the highest rate at which a limit holds, and what fails first above it
@@ -76,7 +76,7 @@ pub enum CliCommand {
     /// Runs a build for `ab`, and ends it when `ab` ends.
     #[cfg(unix)]
     #[command(hide = true)]
-    Guard(GuardFlags),
+    Guard(ProcessGuardFlags),
     /// A node of `demo`.
     #[command(hide = true)]
     Node(Box<fwit_cluster::flags::NodeFlags>),
@@ -146,7 +146,7 @@ pub struct PlanFlags {
 }
 
 #[derive(Debug, Args)]
-pub struct ProtocolFlags {
+pub struct ProtocolImportFlags {
     /// A file with curl commands, a HAR file or an OpenAPI document; `-` is standard input
     pub file: PathBuf,
     /// Write a whole plan with this protocol and the addresses in the file
@@ -169,7 +169,7 @@ pub struct SimAndSaveFlags {
 }
 
 #[derive(Debug, Args)]
-pub struct MetricsFlags {
+pub struct MetricsEndpointFlags {
     /// Serve live numbers to Prometheus at /metrics, on 127.0.0.1 unless an address is given. At
     /// the end, wait up to 30 s for a last scrape
     #[arg(long, value_name = "[IP:]PORT", value_parser = crate::metrics::parse_listen_address)]
@@ -292,7 +292,7 @@ pub struct RunFlags {
     /// A plan's file, or the name of one that `fwit plan` prints
     pub plan: PathBuf,
     #[command(flatten)]
-    pub metrics: MetricsFlags,
+    pub metrics: MetricsEndpointFlags,
     #[command(flatten)]
     pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
@@ -326,12 +326,12 @@ pub struct CapacityFlags {
     #[command(flatten)]
     pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
-    pub sent: ConnectionFlags,
+    pub sent: ApiKeyAndTlsFlags,
 }
 
 /// How this program sends its load, and with which key.
 #[derive(Clone, Debug, Default, Args)]
-pub struct ConnectionFlags {
+pub struct ApiKeyAndTlsFlags {
     /// The environment variable that holds the nodes' API key
     #[arg(long, value_name = "VARIABLE")]
     pub key_env: Option<String>,
@@ -346,10 +346,10 @@ pub struct ConnectionFlags {
     pub insecure: bool,
 }
 
-impl ConnectionFlags {
+impl ApiKeyAndTlsFlags {
     /// The same settings as flags of `run --native`.
     pub fn into_native_flags(self) -> (NativeLoadFlags, BrowserFlags) {
-        let ConnectionFlags { key_env, trust, ca, insecure } = self;
+        let ApiKeyAndTlsFlags { key_env, trust, ca, insecure } = self;
         let native = NativeLoadFlags { native: true, ca, insecure, ..NativeLoadFlags::default() };
         (native, BrowserFlags { key_env, trust, ..BrowserFlags::default() })
     }
@@ -364,7 +364,7 @@ pub struct ExperimentFlags {
     #[arg(long)]
     pub json: bool,
     #[command(flatten)]
-    pub metrics: MetricsFlags,
+    pub metrics: MetricsEndpointFlags,
     #[command(flatten)]
     pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]

@@ -105,7 +105,7 @@ fn rule_status_and_detail(result: &RuleResult) -> (CheckStatus, String) {
 
 /// Why this run can't be a baseline for rules; `None` if it can.
 pub fn unusable_baseline_reason(run: &LoadedRun) -> Option<String> {
-    regression::baseline_rejection_reason(as_comparison_side(run))
+    regression::unusable_as_baseline_reason(as_comparison_side(run))
 }
 
 fn as_comparison_side(run: &LoadedRun) -> RunWithView<'_> {

@@ -5,7 +5,7 @@ use fwit_view_model::run::checks::describe_check;
 use quick_xml::escape::escape;
 
 use crate::flags::ExitPolicyFlags;
-use crate::terminal::strip_control_chars;
+use crate::terminal::replace_control_chars_with_spaces;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum JunitStatus {
@@ -78,7 +78,8 @@ fn render_test_case(run_name: &str, check: &Check, result: JunitStatus) -> Strin
 /// Escapes a text for XML, without the characters that XML does not allow.
 fn escape_xml(text: &str) -> String {
     let allowed = |c: &char| !matches!(c, '\u{fffe}' | '\u{ffff}');
-    escape(strip_control_chars(text).chars().filter(allowed).collect::<String>()).into_owned()
+    escape(replace_control_chars_with_spaces(text).chars().filter(allowed).collect::<String>())
+        .into_owned()
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use crate::files;
 const STEP_SUMMARY_ENV_VAR: &str = "GITHUB_STEP_SUMMARY";
 
 /// Writes the text to `path`. Also appends it to the step's summary, if this is a step on GitHub.
-pub fn write_markdown_report(path: Option<&Path>, text: &str) -> Result<()> {
+pub fn write_report_and_step_summary(path: Option<&Path>, text: &str) -> Result<()> {
     if let Some(path) = path {
         files::write_output(path, text)?;
     }

@@ -45,7 +45,7 @@ impl ExitPolicyFlags {
 
 impl RunGateFlags {
     /// Completes the run's checks with the rules and waivers of the command line.
-    pub fn evaluate_run(&self, baselines: &BaselineRules, run: &mut LoadedRun) -> ExitOutcome {
+    pub fn apply_gate_to_run(&self, baselines: &BaselineRules, run: &mut LoadedRun) -> ExitOutcome {
         let rules = baselines.evaluate(run);
         run.view.file.checks.extend(rules);
         self.policy.apply_waivers(&mut run.view.file.checks);
@@ -66,14 +66,14 @@ impl RunGateFlags {
         }
         let text =
             export_run(ExportFormat::Markdown, &run.file, view, &ExportSelection::default())?.text;
-        markdown::write_markdown_report(self.markdown.as_deref(), &text)
+        markdown::write_report_and_step_summary(self.markdown.as_deref(), &text)
     }
 }
 
 impl ExperimentGateFlags {
     /// Applies the command line's waivers to the experiment's checks. Without `--fail-if-worse`,
     /// only the checks of the comparison's own validity count.
-    pub fn evaluate_experiment(&self, view: &mut ExperimentView) -> ExitOutcome {
+    pub fn apply_gate_to_experiment(&self, view: &mut ExperimentView) -> ExitOutcome {
         self.policy.apply_waivers(&mut view.checks);
         let is_about_validity = |kind| {
             matches!(
@@ -93,10 +93,10 @@ impl ExperimentGateFlags {
                 &junit::render_junit_xml(&view.name, 0.0, &view.checks, self.policy),
             )?;
         }
-        let text = fwit_export::render_markdown(
+        let text = fwit_export::render_markdown_summary(
             &fwit_view_model::document::experiment::experiment_document(view),
         );
-        markdown::write_markdown_report(self.markdown.as_deref(), &text)
+        markdown::write_report_and_step_summary(self.markdown.as_deref(), &text)
     }
 }
 

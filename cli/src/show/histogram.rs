@@ -58,8 +58,8 @@ fn merge_bins_into_bars(histogram: &LogHistogram) -> Vec<(f64, u64)> {
 }
 
 /// A bar in steps of an eighth of a column, rounded up so that a small count is visible.
-fn render_bar(length: f64) -> String {
-    let eighths = (length * 8.0).ceil() as usize;
+fn render_bar(width_in_columns: f64) -> String {
+    let eighths = (width_in_columns * 8.0).ceil() as usize;
     let rest = match eighths % 8 {
         0 => "",
         1 => "▏",

@@ -12,7 +12,7 @@ use std::io::{self, Write as _};
 
 pub use table::{TerminalCell, TerminalColumn, TerminalTable, truncate_to_width};
 pub use text_builder::TerminalTextBuilder;
-pub use tone::{TerminalTone, strip_control_chars};
+pub use tone::{TerminalTone, replace_control_chars_with_spaces};
 
 /// Maximum width of prose: longer lines are hard to read.
 const MAX_PROSE_WIDTH: usize = 100;

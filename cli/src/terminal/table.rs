@@ -3,7 +3,7 @@
 
 use textwrap::core::display_width;
 
-use super::tone::{TerminalTone, strip_control_chars};
+use super::tone::{TerminalTone, replace_control_chars_with_spaces};
 
 const COLUMN_GAP: usize = 2;
 /// Minimum width of a truncated text column.
@@ -20,7 +20,7 @@ impl TerminalColumn {
     /// A column for numbers.
     pub fn right_aligned(header: &str) -> TerminalColumn {
         TerminalColumn {
-            header: strip_control_chars(header),
+            header: replace_control_chars_with_spaces(header),
             is_left_aligned: false,
             hide_priority: 0,
         }
@@ -46,7 +46,7 @@ pub struct TerminalCell {
 
 impl TerminalCell {
     pub fn new(text: &str, tone: TerminalTone) -> TerminalCell {
-        TerminalCell { text: strip_control_chars(text), tone }
+        TerminalCell { text: replace_control_chars_with_spaces(text), tone }
     }
 }
 

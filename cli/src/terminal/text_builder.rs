@@ -3,7 +3,7 @@
 use textwrap::Options;
 
 use super::table::TerminalTable;
-use super::tone::{TerminalTone, strip_control_chars};
+use super::tone::{TerminalTone, replace_control_chars_with_spaces};
 
 /// Text that is wrapped to a terminal's width.
 #[derive(Clone, Debug)]
@@ -46,7 +46,9 @@ impl TerminalTextBuilder {
         let options = Options::new(available_width)
             .word_separator(textwrap::WordSeparator::AsciiSpace)
             .word_splitter(textwrap::WordSplitter::NoHyphenation);
-        for (i, line) in textwrap::wrap(&strip_control_chars(text), options).iter().enumerate() {
+        for (i, line) in
+            textwrap::wrap(&replace_control_chars_with_spaces(text), options).iter().enumerate()
+        {
             let before = if i == 0 { mark_tone.paint(mark) } else { indent.clone() };
             self.text += &format!("{before}{}\n", tone.paint(line));
         }

@@ -33,7 +33,7 @@ impl TerminalTone {
 
 /// Replaces control characters, including line breaks, by spaces, and removes bidirectional
 /// overrides.
-pub fn strip_control_chars(text: &str) -> String {
+pub fn replace_control_chars_with_spaces(text: &str) -> String {
     let is_bidi_control = |c: &char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     text.chars()
         .filter(|c| !is_bidi_control(c))
@@ -47,7 +47,10 @@ mod tests {
 
     #[test]
     fn strips_control_and_bidi_characters() {
-        assert_eq!(strip_control_chars("a\x1b[31mb\r\n\u{202e}c\u{9b}"), "a [31mb  c ");
+        assert_eq!(
+            replace_control_chars_with_spaces("a\x1b[31mb\r\n\u{202e}c\u{9b}"),
+            "a [31mb  c "
+        );
         assert_eq!(TerminalTone::Bad.paint("no"), "\x1b[1m\x1b[31mno\x1b[0m");
         assert_eq!(TerminalTone::Plain.paint("yes"), "yes");
     }

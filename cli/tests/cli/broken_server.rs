@@ -94,7 +94,7 @@ impl BrokenServer {
     }
 
     /// Begins a request, and returns how long it takes.
-    fn begin_request(&self) -> Micros {
+    fn begin_request_and_get_latency(&self) -> Micros {
         let mut state = self.0.lock().unwrap();
         state.in_progress += 1;
         Micros(if state.defect == ServerDefect::Slow { 50_000 } else { 2_000 })
@@ -191,7 +191,7 @@ impl BrokenServer {
             if path.starts_with("/events") {
                 return self.subscribe(path)?.stream_events_to(stream);
             }
-            thread::sleep(Duration::from_micros(self.begin_request().0));
+            thread::sleep(Duration::from_micros(self.begin_request_and_get_latency().0));
             let (status, body) =
                 self.respond(0, Micros(start.elapsed().as_micros() as u64), path, &body);
             let response =
@@ -243,7 +243,7 @@ impl Transport for VirtualTimeServer {
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let VirtualTimeServer(server, clock) = self;
-        clock.sleep_until(clock.now() + server.begin_request()).await;
+        clock.sleep_until(clock.now() + server.begin_request_and_get_latency()).await;
         let (node, request) = (usize::from(call.base.ends_with('1')), call.request);
         let (status, text) = server.respond(node, clock.now(), &request.path, &request.body);
         Ok(TransportResponse {

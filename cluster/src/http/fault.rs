@@ -20,7 +20,7 @@ pub fn is_allowed_page_origin(node: &ClusterNode, origin: &HeaderValue) -> bool 
 }
 
 /// The response to a request that is refused, or is a preflight.
-pub fn reject_or_preflight(node: &ClusterNode, request: &Request) -> Option<Response> {
+pub fn rejection_or_preflight_response(node: &ClusterNode, request: &Request) -> Option<Response> {
     if !node.flags.faults {
         return Some(responses::text_response(
             StatusCode::NOT_FOUND,

@@ -183,7 +183,7 @@ fn reject_or_preflight(
         return Some(responses::text_response(StatusCode::MISDIRECTED_REQUEST, message));
     }
     if route == PublicRoute::Fault {
-        return fault::reject_or_preflight(node, request);
+        return fault::rejection_or_preflight_response(node, request);
     }
     if request.method() == Method::OPTIONS {
         return Some(responses::preflight_response(headers));

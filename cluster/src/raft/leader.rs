@@ -53,12 +53,12 @@ impl LeadershipView {
         self.leader.filter(|_| self.leader_alive)
     }
 
-    /// `alive` is whether the leader's process is running. If this node leads, `since_quorum_ack`
-    /// is the time since a majority last responded. It has a quorum as long as that is at most
-    /// `quorum_timeout`.
+    /// `leader_alive` is whether the leader's process is running. If this node leads,
+    /// `since_quorum_ack` is the time since a majority last responded. It has a quorum as long as
+    /// that is at most `quorum_timeout`.
     fn from_metrics(
         metrics: &RaftMetrics,
-        alive: bool,
+        leader_alive: bool,
         since_quorum_ack: Duration,
         quorum_timeout: Duration,
     ) -> Self {
@@ -70,7 +70,7 @@ impl LeadershipView {
             // openraft returns the node that has this node's vote. That can be this node itself,
             // long after it led.
             leader: metrics.current_leader.filter(|id| leading || *id != metrics.id),
-            leader_alive: alive || leading,
+            leader_alive: leader_alive || leading,
             leading,
             has_quorum: leading && since_quorum_ack <= quorum_timeout,
             candidate: metrics.state == ServerState::Candidate,

@@ -57,15 +57,15 @@ struct AppliedState {
 }
 
 #[derive(Debug, Default)]
-struct AppliedStateWithBacklog {
+struct AppliedStateWithBacklogSize {
     applied: AppliedState,
     /// Bytes and entries applied since the last snapshot.
-    backlog: ReplayBacklog,
+    backlog: LogBacklogSize,
 }
 
 /// What was applied since the last snapshot. A restart has to replay it.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct ReplayBacklog {
+pub struct LogBacklogSize {
     /// Log entries.
     pub entries: u64,
     /// Approximate size of their commands, in bytes.
@@ -75,7 +75,7 @@ pub struct ReplayBacklog {
 /// The state machine of one node; clones share the state.
 #[derive(Debug, Clone)]
 pub struct StateMachine {
-    data: Arc<RwLock<AppliedStateWithBacklog>>,
+    data: Arc<RwLock<AppliedStateWithBacklogSize>>,
     folder: PathBuf,
     events: broadcast::Sender<PublishedEvent>,
 }
@@ -94,7 +94,7 @@ impl StateMachine {
             Err(source) => return Err(SnapshotError::File { path, source }),
         };
         let (events, _) = broadcast::channel(MAX_SUBSCRIBER_LAG_EVENTS);
-        let inner = AppliedStateWithBacklog { applied, backlog: ReplayBacklog::default() };
+        let inner = AppliedStateWithBacklogSize { applied, backlog: LogBacklogSize::default() };
         let machine = Self {
             data: Arc::new(RwLock::new(inner)),
             folder: folder.to_path_buf(),
@@ -115,23 +115,23 @@ impl StateMachine {
     }
 
     /// What a restart would have to replay without a new snapshot.
-    pub fn replay_backlog(&self) -> ReplayBacklog {
+    pub fn log_backlog_size(&self) -> LogBacklogSize {
         self.read_lock().backlog
     }
 
     // A poisoned lock means a panic while entries were applied, so the state may contain half a
     // batch. But openraft has stopped then, so nothing more is acknowledged from this state.
-    fn read_lock(&self) -> RwLockReadGuard<'_, AppliedStateWithBacklog> {
+    fn read_lock(&self) -> RwLockReadGuard<'_, AppliedStateWithBacklogSize> {
         self.data.read().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn write_lock(&self) -> RwLockWriteGuard<'_, AppliedStateWithBacklog> {
+    fn write_lock(&self) -> RwLockWriteGuard<'_, AppliedStateWithBacklogSize> {
         self.data.write().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     fn apply_entry(
         &self,
-        inner: &mut AppliedStateWithBacklog,
+        inner: &mut AppliedStateWithBacklogSize,
         entry: Entry<TypeConfig>,
     ) -> BatchOutcomes {
         inner.applied.last = Some(entry.log_id);
@@ -154,7 +154,7 @@ impl StateMachine {
 
     fn apply_command(
         &self,
-        inner: &mut AppliedStateWithBacklog,
+        inner: &mut AppliedStateWithBacklogSize,
         command: &WriteCommand,
     ) -> super::state::CommandOutcome {
         if let WriteCommand::Publish { topic, data } = command {
@@ -259,7 +259,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         applied.last = meta.last_log_id;
         applied.membership = meta.last_membership.clone();
         self.save_snapshot(applied.clone()).await.map_err(|e| to_storage_error(&e))?;
-        *self.write_lock() = AppliedStateWithBacklog { applied, backlog: ReplayBacklog::default() };
+        *self.write_lock() =
+            AppliedStateWithBacklogSize { applied, backlog: LogBacklogSize::default() };
         Ok(())
     }
 

@@ -57,7 +57,7 @@ async fn every_response_is_readable_from_any_origin() {
         "only when asked for"
     );
 
-    let refused = c.get(leader, "get?key=k").await;
+    let refused = c.get_api(leader, "get?key=k").await;
     assert_eq!(refused.status(), 401);
     assert_cors_readable(&refused, "401");
     assert_eq!(refused.text().await.unwrap(), "Unauthorized\n");

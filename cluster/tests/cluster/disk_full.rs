@@ -15,7 +15,7 @@ const FILE_SIZE_LIMIT_BLOCKS: u32 = 16_384;
 async fn ping_all_nodes(c: &TestCluster) -> Vec<Value> {
     let mut pings = Vec::new();
     for index in 0..3 {
-        pings.push(c.get(index, "ping").await.json().await.unwrap());
+        pings.push(c.get_api(index, "ping").await.json().await.unwrap());
     }
     pings
 }
@@ -53,7 +53,7 @@ async fn full_disk_is_reported_and_no_acknowledged_write_is_lost() {
             for index in 0..3 {
                 let key = format!("k{number}");
                 number += 1;
-                let response = c.post(index, "set", &json!({"key":key,"value":value})).await;
+                let response = c.post_api(index, "set", &json!({"key":key,"value":value})).await;
                 let own_port = format!(":{}/", c.port + u16::try_from(index).unwrap());
                 assert!(
                     !header_value(&response, "location").contains(&own_port),
@@ -82,12 +82,12 @@ async fn full_disk_is_reported_and_no_acknowledged_write_is_lost() {
             }
             let body = json!({"key":"k","value":"v","topic":"t"});
             for path in ["set", "cache/set", "events", "bump", "blob/delete"] {
-                let response = c.post(index, path, &body).await;
+                let response = c.post_api(index, path, &body).await;
                 assert_eq!(response.status(), 503, "{path}");
                 let text = response.text().await.unwrap();
                 assert!(text.contains("consensus has stopped (") && text.len() > 80, "{text}");
             }
-            let read = c.get(index, &format!("get?key={}", acknowledged[0])).await;
+            let read = c.get_api(index, &format!("get?key={}", acknowledged[0])).await;
             assert_eq!(read.status(), 503, "its state would be old for ever");
             assert_eq!(wait_for_close_code(&mut sockets[index]).await, 1011);
             assert_eq!(subscribe(&c, index, "topic=t").await.err(), Some(503));
@@ -100,9 +100,9 @@ async fn full_disk_is_reported_and_no_acknowledged_write_is_lost() {
     let c = TestCluster::start_with_port_and_data(port, folder.path(), &[]);
     let leader = c.wait_for_leader().await;
     for key in &acknowledged {
-        let response = c.get(leader, &format!("get?key={key}")).await;
+        let response = c.get_api(leader, &format!("get?key={key}")).await;
         assert_eq!(response.status(), 200, "{key} was acknowledged");
         assert_eq!(response.bytes().await.unwrap().len(), 200_000 + 12);
     }
-    assert_eq!(c.post(leader, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
+    assert_eq!(c.post_api(leader, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
 }

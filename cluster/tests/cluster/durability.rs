@@ -14,13 +14,13 @@ async fn everything_acknowledged_survives_a_kill_of_all_nodes() {
         let leader = c.wait_for_leader().await;
         let writes = (0..count).map(|n| {
             let (c, body) = (&c, json!({"key":format!("k{n}"),"value":format!("v{n}")}));
-            async move { c.post(leader, "set", &body).await.status() }
+            async move { c.post_api(leader, "set", &body).await.status() }
         });
         for status in futures_util::future::join_all(writes).await {
             assert_eq!(status, 200);
         }
         assert_eq!(
-            c.post(leader, "cache/set", &json!({"key":"c","value":"cached"})).await.status(),
+            c.post_api(leader, "cache/set", &json!({"key":"c","value":"cached"})).await.status(),
             200
         );
         let blob = c.put_blob(leader, "b", &[9; 100_000]).await;
@@ -35,19 +35,19 @@ async fn everything_acknowledged_survives_a_kill_of_all_nodes() {
     for index in 0..3 {
         // After `ready`, every node has everything, so this does not wait.
         for n in [0, 1, count / 2, count - 1] {
-            let response = c.get(index, &format!("get?key=k{n}")).await;
+            let response = c.get_api(index, &format!("get?key=k{n}")).await;
             assert_eq!(
                 response.text().await.unwrap(),
                 format!("{{\"data\":\"v{n}\"}}\n"),
                 "node {index}"
             );
         }
-        let cached = c.get(index, "cache/get?key=c").await.text().await.unwrap();
+        let cached = c.get_api(index, "cache/get?key=c").await.text().await.unwrap();
         assert_eq!(cached, "{\"data\":\"cached\"}\n");
-        assert_eq!(c.get(index, "blob/get?key=b").await.bytes().await.unwrap().len(), 100_000);
+        assert_eq!(c.get_api(index, "blob/get?key=b").await.bytes().await.unwrap().len(), 100_000);
     }
     let leader = c.wait_for_leader().await;
-    let page = c.get(leader, "iterate/prefix?prefix=k&offset=0&limit=1000").await;
+    let page = c.get_api(leader, "iterate/prefix?prefix=k&offset=0&limit=1000").await;
     assert_eq!(
         page.json::<serde_json::Value>().await.unwrap()["data"].as_array().unwrap().len(),
         count
@@ -64,12 +64,15 @@ async fn node_that_missed_purged_entries_catches_up_by_snapshot() {
     let offline = c.find_follower().await;
     let next = 3 - leader - offline;
     c.kill_node(offline);
-    assert_eq!(c.post(leader, "set", &json!({"key":"early","value":"purged"})).await.status(), 200);
+    assert_eq!(
+        c.post_api(leader, "set", &json!({"key":"early","value":"purged"})).await.status(),
+        200
+    );
     let value = "x".repeat(1 << 20);
     // 64 MiB of log cause a snapshot.
     for n in 0..70 {
         let response =
-            c.post(leader, "set", &json!({"key":format!("big{}", n % 3),"value":value})).await;
+            c.post_api(leader, "set", &json!({"key":format!("big{}", n % 3),"value":value})).await;
         assert_eq!(response.status(), 200);
     }
     let snapshot = c.data.join(&c.nodes[next].name).join("snapshot");
@@ -77,13 +80,19 @@ async fn node_that_missed_purged_entries_catches_up_by_snapshot() {
     let step_down = c.client.post(c.public_url(leader, "/fault/step-down")).send().await.unwrap();
     assert_eq!(step_down.status(), 200);
     assert_eq!(c.wait_for_leader_among(&[leader, next]).await, next);
-    assert_eq!(c.post(next, "set", &json!({"key":"after","value":"snapshot"})).await.status(), 200);
+    assert_eq!(
+        c.post_api(next, "set", &json!({"key":"after","value":"snapshot"})).await.status(),
+        200
+    );
     c.restart_node(offline);
     c.assert_first_read_is_fresh(offline, "after", "snapshot").await;
-    assert_eq!(c.get(offline, "get?key=big2").await.bytes().await.unwrap().len(), value.len() + 12);
+    assert_eq!(
+        c.get_api(offline, "get?key=big2").await.bytes().await.unwrap().len(),
+        value.len() + 12
+    );
     c.wait_for_value(offline, "early", "purged").await;
     // From then on, the node gets log entries again.
-    assert_eq!(c.post(next, "set", &json!({"key":"more","value":"log"})).await.status(), 200);
+    assert_eq!(c.post_api(next, "set", &json!({"key":"more","value":"log"})).await.status(), 200);
     c.wait_for_value(offline, "more", "log").await;
 }
 
@@ -104,5 +113,8 @@ async fn data_of_the_first_release_opens() {
         &folder.path().join("d"),
         &["--nodes=1"],
     );
-    assert_eq!(c.get(0, "get?key=kept").await.text().await.unwrap(), "{\"data\":\"since 2026\"}\n");
+    assert_eq!(
+        c.get_api(0, "get?key=kept").await.text().await.unwrap(),
+        "{\"data\":\"since 2026\"}\n"
+    );
 }

@@ -49,13 +49,13 @@ async fn events_reach_every_subscriber_once_and_in_order() {
         async move {
             for number in 0..each {
                 let body = json!({"topic":"t","data":{"p":publisher,"n":number}});
-                assert_eq!(c.post(publisher, "events", &body).await.status(), 200);
+                assert_eq!(c.post_api(publisher, "events", &body).await.status(), 200);
             }
         }
     };
     futures_util::future::join_all((0..publishers).map(publish)).await;
-    assert_eq!(c.post(0, "events", &json!({"topic":"t","data":"last"})).await.status(), 200);
-    assert_eq!(c.post(0, "events", &json!({"topic":"other"})).await.status(), 200);
+    assert_eq!(c.post_api(0, "events", &json!({"topic":"t","data":"last"})).await.status(), 200);
+    assert_eq!(c.post_api(0, "events", &json!({"topic":"other"})).await.status(), 200);
 
     let mut orders = Vec::new();
     for socket in &mut sockets {
@@ -91,7 +91,7 @@ async fn browsers_may_give_the_key_in_the_query() {
         assert!(subscribe(&c, 0, &query).await.is_ok(), "{query}");
     }
     // Other routes ignore the key in the query.
-    assert_eq!(c.get(0, &format!("get?key={key}")).await.status(), 401);
+    assert_eq!(c.get_api(0, &format!("get?key={key}")).await.status(), 401);
 }
 
 /// Subscribes at a starting node as soon as it accepts subscribers.
@@ -110,7 +110,7 @@ async fn subscribe_when_ready(c: &TestCluster, index: usize) -> EventSocket {
 
 async fn publish_at_leader(c: &TestCluster, data: &str) {
     let leader = c.wait_for_leader().await;
-    let response = c.post(leader, "events", &json!({"topic":"t","data":data})).await;
+    let response = c.post_api(leader, "events", &json!({"topic":"t","data":data})).await;
     assert_eq!(response.status(), 200, "{data}");
 }
 
@@ -121,7 +121,7 @@ async fn restarted_node_sends_no_old_events() {
     let restarted = c.find_follower().await;
     let requests = (0..100).map(|n| {
         let (c, body) = (&c, json!({"topic":"t","data":n}));
-        async move { c.post(leader, "events", &body).await.status() }
+        async move { c.post_api(leader, "events", &body).await.status() }
     });
     for status in futures_util::future::join_all(requests).await {
         assert_eq!(status, 200);
@@ -167,7 +167,7 @@ async fn resumed_node_delivers_events_published_during_the_pause() {
     };
     fault("pause").await;
     for n in 0..100 {
-        let response = c.post(leader, "events", &json!({"topic":"t","data":n})).await;
+        let response = c.post_api(leader, "events", &json!({"topic":"t","data":n})).await;
         assert_eq!(response.status(), 200);
     }
     fault("resume").await;

@@ -21,7 +21,7 @@ async fn leadership_moves_by_step_down_and_by_pause() {
     assert!(succeeded, "{error}");
     let second = c.wait_for_leader().await;
     assert_ne!(first, second);
-    assert_eq!(c.post(second, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
+    assert_eq!(c.post_api(second, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
     let (succeeded, _, error) = run_cluster_binary(&["step-down", &c.nodes[first].url]);
     assert!(!succeeded && error.contains("does not lead"), "{error}");
 
@@ -31,7 +31,7 @@ async fn leadership_moves_by_step_down_and_by_pause() {
     assert!(mute.is_err_and(|error| error.is_timeout()), "a paused node does not answer");
     let others: Vec<usize> = (0..3).filter(|index| *index != second).collect();
     let third = c.wait_for_leader_among(&others).await;
-    assert_eq!(c.post(third, "set", &json!({"key":"k","value":"w"})).await.status(), 200);
+    assert_eq!(c.post_api(third, "set", &json!({"key":"k","value":"w"})).await.status(), 200);
     assert!(run_cluster_binary(&["resume", &c.nodes[second].url]).0);
     c.wait_for_value(second, "k", "w").await;
     c.wait_for_leader().await;

@@ -193,7 +193,7 @@ impl TestCluster {
         format!("http://127.0.0.1:{}{path}", self.port + 10 + u16::try_from(node_index).unwrap())
     }
 
-    pub async fn post(&self, node_index: usize, path: &str, body: &Value) -> Response {
+    pub async fn post_api(&self, node_index: usize, path: &str, body: &Value) -> Response {
         self.client
             .post(self.api_url(node_index, path))
             .body(body.to_string())
@@ -202,7 +202,7 @@ impl TestCluster {
             .unwrap()
     }
 
-    pub async fn get(&self, node_index: usize, path: &str) -> Response {
+    pub async fn get_api(&self, node_index: usize, path: &str) -> Response {
         self.client.get(self.api_url(node_index, path)).send().await.unwrap()
     }
 
@@ -305,8 +305,9 @@ impl TestCluster {
         .await;
     }
 
-    /// The value of the metric whose line begins with `line`, or 0 without such a line.
-    pub async fn fetch_metric_value(&self, node_index: usize, line: &str) -> f64 {
+    /// The value of the metric whose line begins with `metric_with_labels`, or 0 without such a
+    /// line.
+    pub async fn fetch_metric_value(&self, node_index: usize, metric_with_labels: &str) -> f64 {
         let text = self
             .client
             .get(self.public_url(node_index, "/metrics"))
@@ -317,7 +318,7 @@ impl TestCluster {
             .await
             .unwrap();
         text.lines()
-            .find_map(|l| l.strip_prefix(line)?.strip_prefix(' ')?.parse().ok())
+            .find_map(|l| l.strip_prefix(metric_with_labels)?.strip_prefix(' ')?.parse().ok())
             .unwrap_or(0.0)
     }
 }

@@ -13,22 +13,22 @@ async fn forwarding_followers_relay_the_leaders_response() {
     let c = TestCluster::start(&["--writes=forward", "--reads=forward"]);
     let leader = c.wait_for_leader().await;
     let follower = c.find_follower().await;
-    let set = c.post(follower, "set", &json!({"key":"k","value":"v"})).await;
+    let set = c.post_api(follower, "set", &json!({"key":"k","value":"v"})).await;
     assert_eq!(set.status(), 200);
     assert_eq!(header_value(&set, "x-served-by"), c.nodes[leader].name);
     assert_eq!(header_value(&set, "x-forwarded-by"), c.nodes[follower].name);
     assert_eq!(header_value(&set, "access-control-allow-origin"), "*");
     // A forwarded read sees the write immediately, so this does not wait.
-    let get = c.get(follower, "get?key=k").await;
+    let get = c.get_api(follower, "get?key=k").await;
     assert_eq!(header_value(&get, "x-served-by"), c.nodes[leader].name);
     assert_eq!(get.text().await.unwrap(), "{\"data\":\"v\"}\n");
-    let exists = c.post(follower, "setnx", &json!({"key":"k","value":"v"})).await;
+    let exists = c.post_api(follower, "setnx", &json!({"key":"k","value":"v"})).await;
     assert_eq!(exists.status(), 409);
     assert_eq!(exists.text().await.unwrap(), "key 'fwit:k' already exists\n");
     let blob = c.put_blob(follower, "b", &[1, 2]).await;
     assert_eq!(blob.status(), 200);
     assert_eq!(header_value(&blob, "x-blob-already-exists"), "false");
-    assert_eq!(c.get(follower, "blob/get?key=b").await.bytes().await.unwrap().as_ref(), [1, 2]);
+    assert_eq!(c.get_api(follower, "blob/get?key=b").await.bytes().await.unwrap().as_ref(), [1, 2]);
 }
 
 #[tokio::test]
@@ -36,11 +36,11 @@ async fn every_node_returns_the_latest_write_with_reads_newest() {
     let c = TestCluster::start(&["--reads=newest", "--hop-ms=20"]);
     let leader = c.wait_for_leader().await;
     for n in 0..20 {
-        let set = c.post(leader, "set", &json!({"key":"k","value":format!("v{n}")})).await;
+        let set = c.post_api(leader, "set", &json!({"key":"k","value":format!("v{n}")})).await;
         assert_eq!(set.status(), 200);
         // This does not wait, although a follower gets the write 20 ms later.
         for index in 0..3 {
-            let text = c.get(index, "get?key=k").await.text().await.unwrap();
+            let text = c.get_api(index, "get?key=k").await.text().await.unwrap();
             assert_eq!(text, format!("{{\"data\":\"v{n}\"}}\n"), "node {index}");
         }
     }
@@ -48,7 +48,7 @@ async fn every_node_returns_the_latest_write_with_reads_newest() {
     for index in (0..3).filter(|index| *index != leader) {
         c.kill_node(index);
     }
-    assert_eq!(c.get(leader, "get?key=k").await.status(), 503);
+    assert_eq!(c.get_api(leader, "get?key=k").await.status(), 503);
 }
 
 #[tokio::test]
@@ -100,7 +100,7 @@ async fn killed_leader_loses_no_acknowledged_write_and_rejoins() {
     assert!(codes.iter().all(|code| [200, 500, 502, 503].contains(code)), "{codes:?}");
     assert!(codes.contains(&502), "clients are told at once that the leader is gone");
     for (key, value) in &acknowledged {
-        let response = c.get(next, &format!("get?key={key}")).await;
+        let response = c.get_api(next, &format!("get?key={key}")).await;
         assert_eq!(
             response.text().await.unwrap(),
             format!("{{\"data\":\"{value}\"}}\n"),
@@ -113,7 +113,7 @@ async fn killed_leader_loses_no_acknowledged_write_and_rejoins() {
     c.assert_first_read_is_fresh(leader, last, value).await;
     c.wait_for_leader().await;
     for (key, value) in &acknowledged {
-        let response = c.get(leader, &format!("get?key={key}")).await;
+        let response = c.get_api(leader, &format!("get?key={key}")).await;
         assert_eq!(
             response.text().await.unwrap(),
             format!("{{\"data\":\"{value}\"}}\n"),
@@ -129,12 +129,12 @@ async fn followers_redirect_no_request_to_a_dead_leader() {
     let leader = c.wait_for_leader().await;
     let follower = c.find_follower().await;
     let body = json!({"key":"k","value":"v"});
-    assert_eq!(c.post(follower, "set", &body).await.status(), 307);
+    assert_eq!(c.post_api(follower, "set", &body).await.status(), 307);
     c.kill_node(leader);
     let (mut codes, old) =
         (Vec::new(), format!(":{}/", c.nodes[leader].url.rsplit(':').next().unwrap()));
     poll_until("another node leads", async || {
-        let response = c.post(follower, "set", &body).await;
+        let response = c.post_api(follower, "set", &body).await;
         let code = response.status().as_u16();
         if codes.last() != Some(&code) {
             codes.push(code);
@@ -157,11 +157,11 @@ async fn followers_redirect_no_request_to_a_dead_leader() {
 async fn without_a_majority_nothing_is_acknowledged_and_nothing_hangs() {
     let c = TestCluster::start(&["--write-timeout-ms=400"]);
     let leader = c.wait_for_leader().await;
-    assert_eq!(c.get(leader, "get?key=k").await.status(), 404);
+    assert_eq!(c.get_api(leader, "get?key=k").await.status(), 404);
     for index in (0..3).filter(|index| *index != leader) {
         c.kill_node(index);
     }
-    let response = c.post(leader, "set", &json!({"key":"k","value":"v"})).await;
+    let response = c.post_api(leader, "set", &json!({"key":"k","value":"v"})).await;
     match response.status().as_u16() {
         // It is not known whether the write will be applied.
         500 => assert!(response.text().await.unwrap().contains("may still be applied")),
@@ -186,14 +186,14 @@ async fn leader_without_quorum_rejects_writes_immediately() {
     .await;
     let body = json!({"key":"k","value":"refused"});
     for path in ["set", "cache/set", "delete"] {
-        let response = c.post(leader, path, &body).await;
+        let response = c.post_api(leader, path, &body).await;
         assert_eq!(response.status(), 503, "{path}");
         let text = response.text().await.unwrap();
         assert!(text.contains("no majority") && text.contains("nothing was changed"), "{text}");
     }
-    let event = c.post(leader, "events", &json!({"topic":"t","data":1})).await;
+    let event = c.post_api(leader, "events", &json!({"topic":"t","data":1})).await;
     assert_eq!(event.status(), 503);
-    assert_eq!(c.get(leader, "get?key=k").await.status(), 404, "reads go on");
+    assert_eq!(c.get_api(leader, "get?key=k").await.status(), 404, "reads go on");
     let rejected = "fwit_rejected_total{reason=\"no_majority\"}";
     assert_eq!(c.fetch_metric_value(leader, rejected).await, 4.0);
 
@@ -201,11 +201,11 @@ async fn leader_without_quorum_rejects_writes_immediately() {
     c.restart_node(others[0]);
     poll_until("writes are taken again", async || {
         let now = c.wait_for_leader_among(&[leader, others[0]]).await;
-        c.post(now, "set", &json!({"key":"k2","value":"v"})).await.status() == 200
+        c.post_api(now, "set", &json!({"key":"k2","value":"v"})).await.status() == 200
     })
     .await;
     c.wait_for_value(others[0], "k2", "v").await;
     for index in [leader, others[0]] {
-        assert_eq!(c.get(index, "get?key=k").await.status(), 404, "nothing was changed");
+        assert_eq!(c.get_api(index, "get?key=k").await.status(), 404, "nothing was changed");
     }
 }

@@ -19,14 +19,14 @@ async fn counts_are_exact_and_forwarded_requests_count_at_both_nodes() {
         let (c, body) = (&c, json!({"key":format!("k{n}"),"value":"v"}));
         async move {
             let node_index = if n % 4 == 0 { leader } else { follower };
-            assert_eq!(c.post(node_index, "set", &body).await.status(), 200);
+            assert_eq!(c.post_api(node_index, "set", &body).await.status(), 200);
         }
     });
     futures_util::future::join_all(requests).await;
     for _ in 0..3 {
         c.send_options_request(c.api_url(follower, "set")).await;
-        assert_eq!(c.get(follower, "get?key=absent").await.status(), 404);
-        assert_eq!(c.get(follower, "nonsense").await.status(), 404);
+        assert_eq!(c.get_api(follower, "get?key=absent").await.status(), 404);
+        assert_eq!(c.get_api(follower, "nonsense").await.status(), 404);
     }
     assert_eq!(count(leader, "set", "POST", 200, "client").await, 10.0);
     assert_eq!(count(leader, "set", "POST", 200, "peer").await, 30.0);
@@ -51,7 +51,7 @@ async fn counts_are_exact_and_forwarded_requests_count_at_both_nodes() {
     assert!(c.fetch_metric_value(leader, "fwit_raft_term").await >= 1.0);
     assert!(c.fetch_metric_value(leader, "process_resident_memory_bytes").await > 1e6);
     poll_until("CPU time is counted", async || {
-        c.get(leader, "get?key=k1").await;
+        c.get_api(leader, "get?key=k1").await;
         c.fetch_metric_value(leader, "process_cpu_seconds_total").await > 0.0
     })
     .await;

@@ -69,7 +69,7 @@ async fn peer_ports_accept_only_cluster_nodes() {
     }
     assert_eq!(refused, [81.0, 81.0]);
     for index in 0..3 {
-        assert_eq!(c.get(index, "get?key=k").await.status(), 404, "nothing was changed");
+        assert_eq!(c.get_api(index, "get?key=k").await.status(), 404, "nothing was changed");
     }
 
     // With the secret, any name of this machine is accepted.
@@ -92,7 +92,7 @@ async fn manually_started_node_joins_with_the_shared_secret() {
     // The node has asked the leader and caught up. Then it forwards writes, and gets the leader's
     // entries.
     c.wait_for_leader().await;
-    assert_eq!(c.post(restarted, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
+    assert_eq!(c.post_api(restarted, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
     c.wait_for_value(restarted, "k", "v").await;
 
     // With another secret, the node reports that, and gets no entries.
@@ -101,5 +101,5 @@ async fn manually_started_node_joins_with_the_shared_secret() {
     let folder = tempfile::tempdir().unwrap();
     let error = c.start_node_expecting_error(stranger, folder.path()).await;
     assert!(error.contains("peer-secret") && error.contains("--data"), "{error}");
-    assert_eq!(c.get(stranger, "get?key=k").await.status(), 503);
+    assert_eq!(c.get_api(stranger, "get?key=k").await.status(), 503);
 }

@@ -12,7 +12,7 @@ async fn assert_post_response(
     code: u16,
     text: &str,
 ) {
-    let response = cluster.post(node, path, &body).await;
+    let response = cluster.post_api(node, path, &body).await;
     assert_eq!(response.status(), code, "{path} {body}");
     assert_eq!(response.text().await.unwrap(), text, "{path} {body}");
 }
@@ -22,7 +22,7 @@ async fn get_status_type_and_body(
     node: usize,
     path: &str,
 ) -> (u16, String, String) {
-    let response = cluster.get(node, path).await;
+    let response = cluster.get_api(node, path).await;
     let kind = header_value(&response, "content-type").to_owned();
     (response.status().as_u16(), kind, response.text().await.unwrap())
 }
@@ -215,7 +215,7 @@ async fn assert_blob_routes(c: &TestCluster, node: usize) {
     assert_eq!(again.status(), 400);
     assert_eq!(header_value(&again, "x-blob-already-exists"), "true");
     assert_eq!(again.text().await.unwrap(), "Blob already exists\n");
-    let got = c.get(node, "blob/get?key=b1").await;
+    let got = c.get_api(node, "blob/get?key=b1").await;
     assert_eq!(got.status(), 200);
     assert_eq!(got.bytes().await.unwrap().as_ref(), [0, 159, 146, 150]);
     let part = c
@@ -235,7 +235,7 @@ async fn assert_blob_routes(c: &TestCluster, node: usize) {
     assert_post_response(c, node, "blob/delete", json!({"key":"b1"}), 202, "").await;
     assert_post_response(c, node, "blob/delete", json!({"key":"b1"}), 404, "404 page not found\n")
         .await;
-    assert_eq!(c.get(node, "blob/get?key=b1").await.status(), 404);
+    assert_eq!(c.get_api(node, "blob/get?key=b1").await.status(), 404);
     assert_eq!(put("b1", vec![2]).await.status(), 200, "a deleted blob may be set again at once");
     assert_eq!(put("big", vec![7; 1 << 20]).await.status(), 200);
     assert_eq!(put("bigger", vec![7; (1 << 20) + 1]).await.status(), 400);

@@ -10,10 +10,10 @@ use crate::harness::{TestCluster, server_timing_ms};
 #[tokio::test]
 async fn reads_are_served_one_at_a_time_per_node() {
     let c = TestCluster::start(&["--nodes=1", "--read-ms=20"]);
-    c.get(0, "get?key=k").await;
+    c.get_api(0, "get?key=k").await;
     let start = Instant::now();
     let requests = (0..20).map(|_| async {
-        let response = c.get(0, "get?key=k").await;
+        let response = c.get_api(0, "get?key=k").await;
         (server_timing_ms(&response), start.elapsed())
     });
     let mut seen = futures_util::future::join_all(requests).await;
@@ -28,8 +28,9 @@ async fn reads_are_served_one_at_a_time_per_node() {
     // disk can be busy during one.
     let mut writes = Vec::new();
     for _ in 0..5 {
-        writes
-            .push(server_timing_ms(&c.post(0, "cache/set", &json!({"key":"k","value":"v"})).await));
+        writes.push(server_timing_ms(
+            &c.post_api(0, "cache/set", &json!({"key":"k","value":"v"})).await,
+        ));
     }
     writes.sort_by(f64::total_cmp);
     assert!(writes[0] < times[19], "{writes:?} {times:?}");
@@ -40,7 +41,7 @@ async fn client_rtt_adds_latency_but_not_server_timing() {
     let c = TestCluster::start(&["--client-ms=0,80", "--redirect-ms=40"]);
     let timed_get = async |index: usize| {
         let start = Instant::now();
-        let response = c.get(index, "get?key=k").await;
+        let response = c.get_api(index, "get?key=k").await;
         (start.elapsed(), server_timing_ms(&response))
     };
     let (far, server_ms) = timed_get(1).await;
@@ -53,7 +54,7 @@ async fn client_rtt_adds_latency_but_not_server_timing() {
     assert!(near < far, "{near:?} {far:?}");
     let leader = c.wait_for_leader().await;
     let follower = (0..3).find(|index| *index != leader).unwrap();
-    let redirected = c.post(follower, "set", &json!({"key":"k","value":"v"})).await;
+    let redirected = c.post_api(follower, "set", &json!({"key":"k","value":"v"})).await;
     assert_eq!(redirected.status(), 307);
     assert!(server_timing_ms(&redirected) >= 40.0);
 }
@@ -64,10 +65,10 @@ async fn hop_delay_applies_to_consensus_and_forwarding() {
     let leader = c.wait_for_leader().await;
     let follower = c.find_follower().await;
     let body = json!({"key":"k","value":"v"});
-    let at_leader = server_timing_ms(&c.post(leader, "set", &body).await);
+    let at_leader = server_timing_ms(&c.post_api(leader, "set", &body).await);
     assert!(at_leader >= 40.0, "a majority is one round trip away: {at_leader}");
-    let forwarded = server_timing_ms(&c.post(follower, "set", &body).await);
+    let forwarded = server_timing_ms(&c.post_api(follower, "set", &body).await);
     assert!(forwarded >= 80.0, "and the leader another: {forwarded}");
-    let read = server_timing_ms(&c.get(follower, "get?key=k").await);
+    let read = server_timing_ms(&c.get_api(follower, "get?key=k").await);
     assert!(read >= 40.0, "{read}");
 }

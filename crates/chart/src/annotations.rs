@@ -98,15 +98,15 @@ impl TimeAnnotations {
         }
     }
 
-    /// Returns the highlights to draw behind the data, and adds labels and lanes to `unclipped`. If
-    /// a raster fills the plot (`over_raster`), ranges are outlined instead, and excluded ranges
-    /// fade the raster.
+    /// Returns the highlights to draw behind the data, and adds labels and lanes to
+    /// `out_unclipped`. If a raster fills the plot (`over_raster`), ranges are outlined instead,
+    /// and excluded ranges fade the raster.
     pub fn draw_highlights_and_lanes(
         &self,
         frame: &PlotFrame,
         measure: MeasureText<'_>,
         over_raster: bool,
-        unclipped: &mut Vec<SceneItem>,
+        out_unclipped: &mut Vec<SceneItem>,
     ) -> Vec<SceneItem> {
         let plot = frame.plot;
         let mut items = Vec::new();
@@ -142,7 +142,7 @@ impl TimeAnnotations {
             if r.kind == HighlightKind::Excluded {
                 // On a raster, the label is readable only where the raster is faded.
                 let right = if over_raster { rect.right() } else { plot.right() };
-                unclipped.extend(truncated_label(
+                out_unclipped.extend(truncated_label(
                     &r.label,
                     rect.x + 3.0,
                     right,
@@ -151,7 +151,7 @@ impl TimeAnnotations {
                 ));
             }
         }
-        self.draw_lanes(frame, measure, unclipped);
+        self.draw_lanes(frame, measure, out_unclipped);
         items
     }
 

@@ -250,7 +250,7 @@ pub struct RowLayout {
 
 /// For a frame from [`layout_rows`]: the position of the data within a row (0 is the top, 1 the
 /// bottom), and the height available for it, in pixels.
-pub fn row_center_and_height(frame: &PlotFrame) -> (f64, f64) {
+pub fn row_data_center_and_height(frame: &PlotFrame) -> (f64, f64) {
     let pitch = (frame.plot.h / frame.y.domain()[1].max(1.0)).max(1.0);
     let over = if frame.plot.x <= STACKED_LEFT_MARGIN_PX { 15.0f64.min(pitch * 0.6) } else { 0.0 };
     (0.5 + over / pitch / 2.0, (pitch - over).max(1.0))
@@ -284,7 +284,7 @@ pub fn layout_rows(
         y: AxisScale::new(ScaleKind::Linear, [0.0, n], [plot.y, plot.bottom()]),
     };
     let pitch = plot.h / n;
-    let (middle, available_px) = row_center_and_height(&frame);
+    let (middle, available_px) = row_data_center_and_height(&frame);
     let mut items = Vec::new();
     draw_x_axis(&frame, x, size, measure, &mut items);
     let lines = (1..names.len())

@@ -21,22 +21,22 @@ fn civil_from_days(days: i64) -> (i64, usize, i64) {
     (year, month as usize, day_of_year - (153 * shifted + 2) / 5 + 1)
 }
 
-fn hour_and_minute(seconds: f64) -> (i64, i64) {
-    let minutes = (seconds.rem_euclid(SECONDS_PER_DAY) / 60.0).floor() as i64;
+fn hour_and_minute(epoch_s: f64) -> (i64, i64) {
+    let minutes = (epoch_s.rem_euclid(SECONDS_PER_DAY) / 60.0).floor() as i64;
     (minutes / 60, minutes % 60)
 }
 
 /// Date and time to the minute: `2026-12-18 14:03`.
-pub(super) fn format_date_time(seconds: f64) -> String {
-    let (year, month, day) = civil_from_days((seconds / SECONDS_PER_DAY).floor() as i64);
-    let (hour, minute) = hour_and_minute(seconds);
+pub(super) fn format_date_time(epoch_s: f64) -> String {
+    let (year, month, day) = civil_from_days((epoch_s / SECONDS_PER_DAY).floor() as i64);
+    let (hour, minute) = hour_and_minute(epoch_s);
     format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}")
 }
 
 /// The label of a tick: `18 Dec`. It has the year if the axis is long, and the time if ticks are
 /// less than a day apart.
-pub(super) fn format_date_tick(seconds: f64, with_time: bool, with_year: bool) -> String {
-    let (y, month, day) = civil_from_days((seconds / SECONDS_PER_DAY).floor() as i64);
+pub(super) fn format_date_tick(epoch_s: f64, with_time: bool, with_year: bool) -> String {
+    let (y, month, day) = civil_from_days((epoch_s / SECONDS_PER_DAY).floor() as i64);
     let name =
         month.checked_sub(1).and_then(|m| MONTH_ABBREVIATIONS.get(m)).copied().unwrap_or_default();
     let mut out = format!("{day} {name}");
@@ -45,7 +45,7 @@ pub(super) fn format_date_tick(seconds: f64, with_time: bool, with_year: bool) -
         let _ = write!(out, " {y}");
     }
     if with_time {
-        let (hour, minute) = hour_and_minute(seconds);
+        let (hour, minute) = hour_and_minute(epoch_s);
         let _ = write!(out, " {hour}:{minute:02}");
     }
     out

@@ -29,7 +29,7 @@ pub fn decimate_line(
     let columns = sx.length_px().max(1.0);
     if ((to - from) as f64) <= columns * 2.0 {
         for i in from..to {
-            push_point(out, project_point(sx, sy, x[i], y[i]));
+            push_point_merging_breaks(out, project_point(sx, sy, x[i], y[i]));
         }
         return;
     }
@@ -46,7 +46,7 @@ pub fn decimate_line(
             column.pixel_x = pixel_x;
         }
         if column.has_gap && column.count == 0 {
-            push_point(out, PixelPoint::BREAK);
+            push_point_merging_breaks(out, PixelPoint::BREAK);
             column.has_gap = false;
         }
         column.add_point(p);
@@ -63,7 +63,7 @@ fn project_point(sx: &AxisScale, sy: &AxisScale, x: f64, y: f64) -> PixelPoint {
 }
 
 /// Adds a point; several breaks in a row become one.
-fn push_point(out: &mut Vec<PixelPoint>, p: PixelPoint) {
+fn push_point_merging_breaks(out: &mut Vec<PixelPoint>, p: PixelPoint) {
     if p.is_drawable() || out.last().is_some_and(|l| l.is_drawable()) {
         out.push(p);
     }
@@ -123,7 +123,7 @@ impl PixelColumn {
             out.push(self.last);
         }
         if std::mem::take(&mut self.has_gap) {
-            push_point(out, PixelPoint::BREAK);
+            push_point_merging_breaks(out, PixelPoint::BREAK);
         }
         self.count = 0;
     }

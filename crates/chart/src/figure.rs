@@ -207,8 +207,8 @@ pub trait Chart: CursorNavigation + Send + Sync {
     fn data_table(&self) -> ChartTable<'_>;
 }
 
-/// Moves the cursor through the ascending positions `x`. `First` and `Last` go to the first and
-/// last visible position.
+/// Moves the cursor through the ascending `positions`. `First` and `Last` go to the first and last
+/// visible position.
 pub fn step_cursor_through(
     positions: &[f64],
     view: &Viewport,

@@ -166,7 +166,7 @@ impl Heatmap {
 
     /// Returns the function that maps a count to a colour level. It is logarithmic, so that one
     /// request among thousands is visible.
-    fn count_to_level_fn(&self) -> impl Fn(u32) -> u8 + use<> {
+    fn count_to_colour_level_fn(&self) -> impl Fn(u32) -> u8 + use<> {
         let log_max = libm::log1p(f64::from(self.max_count)).max(f64::MIN_POSITIVE);
         let level = move |c: u32| {
             if c == 0 {
@@ -186,7 +186,7 @@ impl Heatmap {
         let (columns, bins) = (to - from, high + 1 - low);
         let width = columns.min(width.max(1));
         let mut levels = vec![0u8; width * bins];
-        let level = self.count_to_level_fn();
+        let level = self.count_to_colour_level_fn();
         for i in 0..columns {
             let x = i * width / columns;
             for (row, count) in self.column_counts(from + i)[low..=high].iter().enumerate() {

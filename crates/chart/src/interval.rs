@@ -33,7 +33,7 @@ pub struct EstimateRow {
 
 /// A forest plot.
 #[derive(Clone, Debug)]
-pub struct IntervalChart {
+pub struct ConfidenceIntervalChart {
     title: String,
     axis: ChartAxis,
     rows: Vec<EstimateRow>,
@@ -41,7 +41,7 @@ pub struct IntervalChart {
     margins: Option<[f64; 2]>,
 }
 
-impl IntervalChart {
+impl ConfidenceIntervalChart {
     /// A chart that compares estimates with `reference`. Values within `margins` count as equal to
     /// it.
     ///
@@ -93,7 +93,7 @@ impl IntervalChart {
     }
 }
 
-impl CursorNavigation for IntervalChart {
+impl CursorNavigation for ConfidenceIntervalChart {
     fn x_domain(&self) -> [f64; 2] {
         let ends = self.rows.iter().flat_map(|r| r.interval).chain([self.reference]);
         let ends = ends.chain(self.margins.into_iter().flatten());
@@ -118,12 +118,12 @@ impl CursorNavigation for IntervalChart {
         };
         Some(ChartCursor {
             x: self.rows[i].value,
-            y: Some(i as f64 + axis::row_center_and_height(frame).0),
+            y: Some(i as f64 + axis::row_data_center_and_height(frame).0),
         })
     }
 }
 
-impl Chart for IntervalChart {
+impl Chart for ConfidenceIntervalChart {
     fn title(&self) -> &str {
         &self.title
     }
@@ -348,13 +348,14 @@ mod tests {
         }
     }
 
-    fn sample_chart() -> IntervalChart {
+    fn sample_chart() -> ConfidenceIntervalChart {
         let rows = vec![
             estimate_row("get", -0.4, [-0.45, -0.35]),
             estimate_row("set", 0.02, [-0.01, 0.05]),
         ];
         let axis = ChartAxis::linear("change of the median", AxisQuantity::Change);
-        IntervalChart::new("Sticky against not", axis, rows, 0.0, Some([-0.05, 0.05])).unwrap()
+        ConfidenceIntervalChart::new("Sticky against not", axis, rows, 0.0, Some([-0.05, 0.05]))
+            .unwrap()
     }
 
     #[test]
@@ -368,8 +369,14 @@ mod tests {
         for bad in [[0.1, 0.2], [f64::NAN, 1.0], [0.0, f64::INFINITY]] {
             let axis = ChartAxis::linear("", AxisQuantity::Change);
             assert!(
-                IntervalChart::new("", axis, vec![estimate_row("get", 0.0, bad)], 0.0, None)
-                    .is_err(),
+                ConfidenceIntervalChart::new(
+                    "",
+                    axis,
+                    vec![estimate_row("get", 0.0, bad)],
+                    0.0,
+                    None
+                )
+                .is_err(),
                 "{bad:?}"
             );
         }

@@ -89,15 +89,15 @@ fn si_divisor_and_prefix(v: f64) -> (f64, &'static str) {
     }
 }
 
-/// Seconds as `m:ss`, or as `h:mm:ss` if `hours` is set. `decimals`: number of decimals of the
+/// Seconds as `m:ss`, or as `h:mm:ss` if `show_hours` is set. `decimals`: number of decimals of the
 /// seconds.
-fn format_clock_time(v: f64, decimals: usize, hours: bool) -> String {
+fn format_minutes_and_seconds(seconds: f64, decimals: usize, show_hours: bool) -> String {
     let unit = 10f64.powi(decimals as i32);
-    let total = (v.abs() * unit).round();
+    let total = (seconds.abs() * unit).round();
     let (secs, part) = ((total / unit).floor(), remainder(total, unit));
-    let sign = if v < 0.0 && total > 0.0 { "\u{2212}" } else { "" };
+    let sign = if seconds < 0.0 && total > 0.0 { "\u{2212}" } else { "" };
     let (h, m, s) = ((secs / 3600.0).floor(), (secs / 60.0).floor(), remainder(secs, 60.0));
-    let mut out = if hours {
+    let mut out = if show_hours {
         format!("{sign}{h}:{:02}:{s:02}", remainder(m, 60.0))
     } else {
         format!("{sign}{m}:{s:02}")
@@ -113,7 +113,7 @@ pub fn format_run_time(seconds: f64) -> String {
     if seconds < 59.995 {
         format!("{seconds:.2} s")
     } else {
-        format_clock_time(seconds, 2, seconds >= 3600.0)
+        format_minutes_and_seconds(seconds, 2, seconds >= 3600.0)
     }
 }
 
@@ -147,7 +147,7 @@ impl AxisQuantity {
                 let sign = if v < 0.0 && text != "0" { "\u{2212}" } else { "" };
                 format!("{sign}{text} s")
             }
-            Self::Elapsed => format_clock_time(v, 0, v.abs() >= 3599.5),
+            Self::Elapsed => format_minutes_and_seconds(v, 0, v.abs() >= 3599.5),
             Self::Date => date::format_date_time(v),
             Self::PerSecond => {
                 let (div, unit) = si_divisor_and_prefix(round_to_three_digits(v));
@@ -244,7 +244,7 @@ impl TickFormat {
                 let sign = if self.quantity == AxisQuantity::Change && v > 0.0 { "+" } else { "" };
                 format!("{sign}{}{}", format_fixed(v / self.divisor, self.decimals), self.suffix)
             }
-            LabelStyle::Clock { hours } => format_clock_time(v, self.decimals, hours),
+            LabelStyle::Clock { hours } => format_minutes_and_seconds(v, self.decimals, hours),
             LabelStyle::Date { time, year } => date::format_date_tick(v, time, year),
             LabelStyle::UnitPerLabel => format_with_own_unit(self.quantity, v),
         }

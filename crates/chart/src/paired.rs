@@ -70,7 +70,10 @@ impl PairedPeriodsChart {
         Ok(Self { title: title.to_owned(), x_axis, y_axis, variants, periods, starts })
     }
 
-    fn visible_periods<'a>(&'a self, view: &'a Viewport) -> impl Iterator<Item = &'a PeriodPoint> {
+    fn periods_of_visible_variants<'a>(
+        &'a self,
+        view: &'a Viewport,
+    ) -> impl Iterator<Item = &'a PeriodPoint> {
         self.periods.iter().filter(|p| view.is_series_visible(p.variant))
     }
 
@@ -161,7 +164,7 @@ impl Chart for PairedPeriodsChart {
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let log = self.y_axis.kind == ScaleKind::Log;
         let values = self
-            .visible_periods(view)
+            .periods_of_visible_variants(view)
             .map(|p| p.value)
             .filter(|v| v.is_finite() && (!log || *v > 0.0));
         let (lo, hi) =
@@ -193,7 +196,8 @@ impl Chart for PairedPeriodsChart {
             });
         }
         for (variant, (_, colour)) in self.variants.iter().enumerate() {
-            let of_variant = || self.visible_periods(view).filter(move |p| p.variant == variant);
+            let of_variant =
+                || self.periods_of_visible_variants(view).filter(move |p| p.variant == variant);
             let counted: Vec<PixelPoint> =
                 of_variant().filter(|p| p.exclusion_reason.is_none()).map(project).collect();
             let stroke = Stroke::solid(*colour, 2.0).with_dash(DashPattern::for_series(variant));

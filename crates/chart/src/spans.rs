@@ -18,7 +18,7 @@ const SPAN_HEIGHT_PX: f64 = 22.0;
 
 /// A span of time.
 #[derive(Clone, Debug, PartialEq)]
-pub struct TimelineSpan {
+pub struct SpanChartBar {
     /// Index of its row.
     pub row: usize,
     /// When it began, seconds since the start.
@@ -37,7 +37,7 @@ pub struct TimelineChart {
     summary: String,
     axis: ChartAxis,
     rows: Vec<String>,
-    spans: Vec<TimelineSpan>,
+    spans: Vec<SpanChartBar>,
     legend: Vec<(String, ColourName)>,
 }
 
@@ -51,7 +51,7 @@ impl TimelineChart {
         (title, summary): (&str, &str),
         axis: ChartAxis,
         rows: Vec<String>,
-        spans: Vec<TimelineSpan>,
+        spans: Vec<SpanChartBar>,
         legend: Vec<(String, ColourName)>,
     ) -> Result<Self, ChartError> {
         for span in &spans {
@@ -77,7 +77,7 @@ impl TimelineChart {
         Ok(Self { title, summary, axis, rows, spans, legend })
     }
 
-    fn format_time_range(span: &TimelineSpan) -> String {
+    fn format_time_range(span: &SpanChartBar) -> String {
         match span.to {
             Some(to) => format!("{} to {}", format_run_time(span.from), format_run_time(to)),
             None => format!("from {}, no answer", format_run_time(span.from)),
@@ -127,7 +127,7 @@ impl CursorNavigation for TimelineChart {
         let span = &self.spans[i];
         Some(ChartCursor {
             x: span.from,
-            y: Some(span.row as f64 + axis::row_center_and_height(frame).0),
+            y: Some(span.row as f64 + axis::row_data_center_and_height(frame).0),
         })
     }
 }
@@ -239,16 +239,14 @@ mod tests {
     use super::super::scene::estimate_text_width;
     use super::*;
 
-    fn timeline_span(row: usize, from: f64, to: Option<f64>, text: &str) -> TimelineSpan {
-        TimelineSpan { row, from, to, text: text.into(), colour: ColourName::for_series(row) }
+    fn sample_bar(row: usize, from: f64, to: Option<f64>, text: &str) -> SpanChartBar {
+        SpanChartBar { row, from, to, text: text.into(), colour: ColourName::for_series(row) }
     }
 
     fn sample_chart() -> TimelineChart {
         let rows = vec!["client 12".into(), "client 4".into()];
-        let spans = vec![
-            timeline_span(0, 3.1, None, "writes B"),
-            timeline_span(1, 3.3, Some(3.4), "reads A"),
-        ];
+        let spans =
+            vec![sample_bar(0, 3.1, None, "writes B"), sample_bar(1, 3.3, Some(3.4), "reads A")];
         let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
         let legend = vec![("A".into(), ColourName::for_series(0))];
         TimelineChart::new(("One key", "It contradicts itself."), axis, rows, spans, legend)
@@ -286,9 +284,9 @@ mod tests {
     #[test]
     fn rejects_invalid_spans() {
         for bad in [
-            timeline_span(0, 2.0, Some(1.0), ""),
-            timeline_span(7, 0.0, None, ""),
-            timeline_span(0, f64::NAN, None, ""),
+            sample_bar(0, 2.0, Some(1.0), ""),
+            sample_bar(7, 0.0, None, ""),
+            sample_bar(0, f64::NAN, None, ""),
         ] {
             let axis = ChartAxis::linear("", AxisQuantity::Elapsed);
             assert!(

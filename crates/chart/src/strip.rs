@@ -109,7 +109,7 @@ impl StripChart {
         view: &Viewport,
         frame: &PlotFrame,
     ) -> (Vec<PixelPoint>, f64) {
-        let (middle, height) = axis::row_center_and_height(frame);
+        let (middle, height) = axis::row_data_center_and_height(frame);
         let radius = swarm::dot_radius(self.clients.len(), frame.plot.w, height);
         let xs: Vec<f64> = self.strips[row]
             .means

@@ -83,7 +83,7 @@ fn multiples_in_domain([lo, hi]: [f64; 2], step: f64) -> Vec<f64> {
         .collect()
 }
 
-/// Widens the domain to whole steps, about `n` of them, for a linear axis.
+/// Widens the domain to whole steps, about `step_count` of them, for a linear axis.
 pub fn nice_linear_domain(quantity: AxisQuantity, [lo, hi]: [f64; 2], step_count: f64) -> [f64; 2] {
     let s = nice_step(quantity, (hi - lo) / step_count.max(1.0));
     [(lo / s + 1e-9).floor() * s, (hi / s - 1e-9).ceil() * s]
@@ -106,7 +106,8 @@ pub fn nice_log_domain([lo, hi]: [f64; 2]) -> [f64; 2] {
     [near(lo, false), near(hi, true)]
 }
 
-/// Powers of ten times the factors, within the domain. Only every `every`-th decade is used.
+/// Powers of ten times the factors, within the domain. Only every `decade_stride`-th decade is
+/// used.
 fn log_tick_values([lo, hi]: [f64; 2], factors: &[f64], decade_stride: i32) -> Vec<f64> {
     let (a, b) = (lo.log10().floor() as i32, hi.log10().ceil() as i32);
     (a..=b)

@@ -53,7 +53,7 @@ impl Viewport {
         !self.hidden_series.contains(&series_index)
     }
 
-    /// The part of `full` that is shown.
+    /// The part of `full_domain` that is shown.
     pub fn visible_domain(&self, full_domain: [f64; 2]) -> [f64; 2] {
         self.x_range.unwrap_or(full_domain)
     }
@@ -66,7 +66,7 @@ impl Viewport {
 
 /// A key that charts handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ChartKey {
+pub enum ChartKeyboardKey {
     /// Moves the cursor one value back.
     Left,
     /// Moves the cursor one value forward.
@@ -89,7 +89,7 @@ pub enum ChartKey {
     Escape,
 }
 
-impl ChartKey {
+impl ChartKeyboardKey {
     /// The key for a DOM `KeyboardEvent.key`. `None` if charts do not handle it.
     pub fn parse(key: &str) -> Option<Self> {
         Some(match key {
@@ -122,7 +122,7 @@ pub enum ChartInput {
     /// A double click, which resets the zoom.
     DoubleClick,
     /// A key, and whether Shift was pressed.
-    Key(ChartKey, bool),
+    Key(ChartKeyboardKey, bool),
     /// Shows or hides the n-th series.
     ToggleSeries(usize),
     /// Shows only the n-th series, or all of them if it already was the only one. The second value
@@ -244,19 +244,19 @@ fn cursor_at_point(frame: &PlotFrame, p: PixelPoint, is_dragging: bool) -> Optio
 
 fn handle_key<C: CursorNavigation + ?Sized>(
     view: &mut Viewport,
-    key: ChartKey,
+    key: ChartKeyboardKey,
     shift: bool,
     frame: &PlotFrame,
     chart: &C,
 ) {
     let step = match key {
-        ChartKey::Left => CursorStep::Previous,
-        ChartKey::Right => CursorStep::Next,
-        ChartKey::Up => CursorStep::Up,
-        ChartKey::Down => CursorStep::Down,
-        ChartKey::Home => CursorStep::First,
-        ChartKey::End => CursorStep::Last,
-        ChartKey::Plus | ChartKey::Enter => {
+        ChartKeyboardKey::Left => CursorStep::Previous,
+        ChartKeyboardKey::Right => CursorStep::Next,
+        ChartKeyboardKey::Up => CursorStep::Up,
+        ChartKeyboardKey::Down => CursorStep::Down,
+        ChartKeyboardKey::Home => CursorStep::First,
+        ChartKeyboardKey::End => CursorStep::Last,
+        ChartKeyboardKey::Plus | ChartKeyboardKey::Enter => {
             match view.selection.take() {
                 Some(s) => {
                     view.x_range = clamp_zoom_range(
@@ -265,13 +265,13 @@ fn handle_key<C: CursorNavigation + ?Sized>(
                         chart.extend_to_period_end(s.sorted_range()),
                     );
                 }
-                None if key == ChartKey::Plus => zoom_by(view, 0.5, frame, chart),
+                None if key == ChartKeyboardKey::Plus => zoom_by(view, 0.5, frame, chart),
                 None => {}
             }
             return;
         }
-        ChartKey::Minus => return zoom_by(view, 2.0, frame, chart),
-        ChartKey::Escape => {
+        ChartKeyboardKey::Minus => return zoom_by(view, 2.0, frame, chart),
+        ChartKeyboardKey::Escape => {
             if view.selection.take().is_none() {
                 view.x_range = None;
                 view.cursor = None;
@@ -436,21 +436,21 @@ mod tests {
     fn arrows_move_and_shift_selects_and_enter_zooms() {
         let key = |k, s| ChartInput::Key(k, s);
         let v = viewport_after(&[
-            key(ChartKey::Right, false),
-            key(ChartKey::Right, true),
-            key(ChartKey::Right, true),
+            key(ChartKeyboardKey::Right, false),
+            key(ChartKeyboardKey::Right, true),
+            key(ChartKeyboardKey::Right, true),
         ]);
         assert_eq!(v.selection.map(RangeSelection::sorted_range), Some([0.0, 2.0]));
         let v = viewport_after(&[
-            key(ChartKey::Right, false),
-            key(ChartKey::Right, true),
-            key(ChartKey::Enter, false),
+            key(ChartKeyboardKey::Right, false),
+            key(ChartKeyboardKey::Right, true),
+            key(ChartKeyboardKey::Enter, false),
         ]);
         assert_eq!((v.x_range, v.selection), (Some([0.0, 1.0]), None));
         let v = viewport_after(&[
-            key(ChartKey::Right, false),
-            key(ChartKey::Right, true),
-            key(ChartKey::Right, false),
+            key(ChartKeyboardKey::Right, false),
+            key(ChartKeyboardKey::Right, true),
+            key(ChartKeyboardKey::Right, false),
         ]);
         assert_eq!(v.selection, None);
     }
@@ -459,18 +459,26 @@ mod tests {
     fn escape_drops_the_selection_first_and_then_the_zoom() {
         let mut v = Viewport { x_range: Some([10.0, 20.0]), ..Viewport::default() };
         v.selection = Some(RangeSelection { anchor: 11.0, head: 12.0 });
-        let v =
-            apply_input(&v, ChartInput::Key(ChartKey::Escape, false), &frame_for(&v), &StubChart);
+        let v = apply_input(
+            &v,
+            ChartInput::Key(ChartKeyboardKey::Escape, false),
+            &frame_for(&v),
+            &StubChart,
+        );
         assert_eq!((v.x_range, v.selection), (Some([10.0, 20.0]), None));
-        let v =
-            apply_input(&v, ChartInput::Key(ChartKey::Escape, false), &frame_for(&v), &StubChart);
+        let v = apply_input(
+            &v,
+            ChartInput::Key(ChartKeyboardKey::Escape, false),
+            &frame_for(&v),
+            &StubChart,
+        );
         assert_eq!(v.x_range, None);
     }
 
     #[test]
     fn plus_and_minus_undo_each_other_and_never_leave_the_data() {
-        let plus = ChartInput::Key(ChartKey::Plus, false);
-        let minus = ChartInput::Key(ChartKey::Minus, false);
+        let plus = ChartInput::Key(ChartKeyboardKey::Plus, false);
+        let minus = ChartInput::Key(ChartKeyboardKey::Minus, false);
         assert_eq!(viewport_after(&[plus]).x_range, Some([25.0, 75.0]));
         assert_eq!(viewport_after(&[plus, minus]).x_range, None);
         assert_eq!(viewport_after(&[minus]).x_range, None);
@@ -483,8 +491,12 @@ mod tests {
     fn view_pans_to_keep_the_cursor_visible() {
         let mut v = Viewport { x_range: Some([10.0, 20.0]), ..Viewport::default() };
         v.cursor = Some(ChartCursor { x: 20.0, y: None });
-        let v =
-            apply_input(&v, ChartInput::Key(ChartKey::Right, false), &frame_for(&v), &StubChart);
+        let v = apply_input(
+            &v,
+            ChartInput::Key(ChartKeyboardKey::Right, false),
+            &frame_for(&v),
+            &StubChart,
+        );
         let [lo, hi] = v.x_range.unwrap();
         assert!((lo - 11.0).abs() < 1e-9 && (hi - 21.0).abs() < 1e-9);
     }

@@ -180,7 +180,7 @@ pub trait Transport {
 
     /// Whether requests may only go to the plan's own origins, even without an API key. In a
     /// browser, CORS protects other servers.
-    fn restricts_origins(&self) -> bool {
+    fn allows_only_plan_origins(&self) -> bool {
         false
     }
 

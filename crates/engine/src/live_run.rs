@@ -20,7 +20,7 @@ use crate::consistency::results::ReadBackResult;
 use crate::events::subscriber;
 use crate::load::arrivals::ArrivalSchedule;
 use crate::load::capacity::CapacitySearch;
-use crate::load::client::SimulatedClient;
+use crate::load::client::VirtualClient;
 use crate::load::controls::RunControl;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::run_windows::RunWindows;
@@ -98,7 +98,7 @@ impl StopHandle {
 pub struct LiveRun<T, C> {
     /// The state that all clients share.
     pub shared: Rc<SharedRunState<T, C>>,
-    pub clients: Vec<Rc<SimulatedClient<T, C>>>,
+    pub clients: Vec<Rc<VirtualClient<T, C>>>,
     pub phase: Cell<LiveRunPhase>,
     /// The result of the check after the load.
     pub read_back: RefCell<Option<ReadBackResult>>,
@@ -175,7 +175,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared =
             Rc::new(SharedRunState::new(plan, transport, clock, run_id, api_key.is_some()));
         let clients = (0..shared.max_clients())
-            .map(|e| Rc::new(SimulatedClient::new(shared.clone(), e)))
+            .map(|e| Rc::new(VirtualClient::new(shared.clone(), e)))
             .collect();
         LiveRun {
             shared,
@@ -290,7 +290,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             return Err(error);
         }
         let all_unreachable = match select(
-            pin!(shared.are_all_nodes_unreachable()),
+            pin!(shared.probe_if_all_nodes_unreachable()),
             pin!(self.stop.wait_for_stop_request()),
         )
         .await
@@ -339,10 +339,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 _ => RunEndReason::Completed,
             };
             shared.recorder.borrow_mut().end_measured_window(shared.clock.now());
-            shared.leadership.borrow_mut().end_load(shared.clock.now());
+            shared.leadership.borrow_mut().record_load_end(shared.clock.now());
             self.phase.set(LiveRunPhase::Draining);
             if ended == RunEndReason::Completed {
-                shared.permits.close();
+                shared.permits.close_to_new_requests();
                 let finished = async {
                     shared.undo_all_faults(false).await;
                     let empty = || shared.recorder.borrow().requests_in_system() == 0;
@@ -386,7 +386,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     async fn wait_for_outstanding_events(&self) {
         let shared = &self.shared;
         let end = shared.clock.now() + shared.plan.load.timeout;
-        while shared.ledger.borrow().has_outstanding_events() {
+        while shared.ledger.borrow().has_unexcused_missing_events() {
             if shared.clock.now() >= end || self.stop.is_stop_requested() {
                 return shared.excuse_losses_at_unreachable_nodes().await;
             }
@@ -501,7 +501,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Whether no node responds on any of its addresses within the plan's timeout.
-    async fn are_all_nodes_unreachable(&self) -> bool {
+    async fn probe_if_all_nodes_unreachable(&self) -> bool {
         if self.any_node_responded.get() {
             return false;
         }

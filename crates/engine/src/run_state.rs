@@ -106,8 +106,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let protocol = plan.cluster.protocol.clone();
         let limits = transport.concurrency_limits();
         let (restricts_origins, resends) =
-            (has_key || transport.restricts_origins(), transport.may_resend_writes());
-        let slots = PermitPool::new(&topology.connection_limits(limits.per_address), limits.total);
+            (has_key || transport.allows_only_plan_origins(), transport.may_resend_writes());
+        let slots = PermitPool::new(
+            &topology.connection_limits_per_address(limits.per_address),
+            limits.total,
+        );
         let nodes = topology.nodes.len();
         let shared = SharedRunState {
             protocol,
@@ -168,7 +171,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let from = start + self.plan.load.warmup;
         let to = from + self.plan.load.duration;
         self.windows.set(RunWindows { start, measured_from: from, measured_to: to });
-        self.leadership.borrow_mut().start_load(start);
+        self.leadership.borrow_mut().reset_at_load_start(start);
         self.timeline.borrow_mut().clear();
         self.server_metrics.borrow_mut().clear();
         self.disturbances.borrow_mut().reset_for_load_start(start, (from, to));
@@ -192,13 +195,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The leader that the status of `reporting_node` names by its base URL. If the plan does not
     /// have it, it is added, provided that requests may go there.
-    pub fn resolve_leader_url(&self, url: &str, reporting_node: u16) -> Option<u16> {
+    pub fn leader_node_from_url(&self, url: &str, reporting_node: u16) -> Option<u16> {
         self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, reporting_node)
     }
 
     /// The node at the URL to which `redirecting_node` redirected a request. If the plan does not
     /// have it, it is added, provided that requests may go there.
-    pub fn resolve_redirect_target(
+    pub fn node_from_redirect_url(
         &self,
         url: &str,
         path: &str,
@@ -245,7 +248,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.history
             .borrow_mut()
             .linearizability
-            .confirm_leader_reads(now, self.leadership.borrow().leader_and_start_time());
+            .resolve_due_leader_reads(now, self.leadership.borrow().leader_and_start_time());
         self.record_resource_timings();
         let mut recorder = self.recorder.borrow_mut();
         // If a network timing has not arrived two seconds after the response, the browser has
@@ -280,7 +283,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub fn record_untrusted_leader_failure(&self, issued: Micros) -> Option<String> {
         let mut trust = self.trust.borrow_mut();
         // Only the CLI has this flag.
-        let remedy = if self.transport.restricts_origins() { " (--trust)" } else { "" };
+        let remedy = if self.transport.allows_only_plan_origins() { " (--trust)" } else { "" };
         let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
         trust.failed_requests += u64::from(issued >= self.windows.get().measured_from);
         Some(message)

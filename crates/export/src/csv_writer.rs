@@ -12,7 +12,7 @@ pub(crate) fn escape_formula(name: &str) -> String {
 }
 
 /// Writes rows as CSV, with CRLF line endings.
-pub(crate) fn write_csv(
+pub(crate) fn rows_to_csv_text(
     header: &[&str],
     rows: impl IntoIterator<Item = Vec<String>>,
 ) -> Result<String, ExportError> {
@@ -52,9 +52,12 @@ mod tests {
     #[test]
     fn quotes_commas_and_lines_stay_within_their_cell() {
         let rows = [vec![escape_formula("a \"b\", c\r\nd"), "1".into()]];
-        assert_eq!(write_csv(&["x", "y"], rows).unwrap(), "x,y\r\n\"a \"\"b\"\", c\r\nd\",1\r\n");
+        assert_eq!(
+            rows_to_csv_text(&["x", "y"], rows).unwrap(),
+            "x,y\r\n\"a \"\"b\"\", c\r\nd\",1\r\n"
+        );
         assert!(
-            write_csv(&["x", "y"], [vec!["1".to_string()]]).is_err(),
+            rows_to_csv_text(&["x", "y"], [vec!["1".to_string()]]).is_err(),
             "a row that is too short"
         );
     }

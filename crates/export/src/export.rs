@@ -29,7 +29,7 @@ pub fn export_run(
         ExportFormat::HtmlReport => {
             html::embed_run_in_report(&html::render_html_report(&document()), file)
         }
-        ExportFormat::Markdown => markdown::render_markdown(&document()),
+        ExportFormat::Markdown => markdown::render_markdown_summary(&document()),
         ExportFormat::SecondsCsv => seconds_csv::export_seconds_csv(file, view)?,
         ExportFormat::SummaryCsv => summary_csv::export_summary_csv(view)?,
         ExportFormat::HdrPercentiles => hgrm::export_hgrm(file, selection)?,
@@ -44,12 +44,12 @@ pub fn export_run(
     Ok(RunExportFile {
         name: name + format.file_suffix(),
         mime: format.mime_type(),
-        text: replace_control_characters(&text),
+        text: control_characters_to_symbols(&text),
     })
 }
 
 /// Replaces control characters, which a terminal would execute, with their symbols: `␛` for ESC.
-fn replace_control_characters(text: &str) -> String {
+fn control_characters_to_symbols(text: &str) -> String {
     const CONTROL_PICTURES: u32 = 0x2400;
     let symbol = |c: char| match c {
         '\t' | '\n' | '\r' => c,

@@ -9,7 +9,7 @@ use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
 use fwit_plan::json;
-use fwit_plan::secret::redact_secrets_in_json;
+use fwit_plan::secret::redact_headers_in_json_text;
 use fwit_run_file::format::RunFile;
 use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
 use fwit_view_model::document::{Block, ChartPanel, Document, DocumentTable};
@@ -36,7 +36,7 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inl
 /// Embeds the run file in a report, so that fwit can import the report. Secrets in the plan's
 /// headers are removed.
 pub(crate) fn embed_run_in_report(report: &str, run: &RunFile) -> String {
-    let run = redact_secrets_in_json(&json::to_compact_string(run)).into_owned();
+    let run = redact_headers_in_json_text(&json::to_compact_string(run)).into_owned();
     let mut packed = GzEncoder::new(Vec::new(), Compression::best());
     // Writing to memory does not fail.
     let packed = packed.write_all(run.as_bytes()).and_then(|()| packed.finish());
@@ -127,7 +127,7 @@ impl HtmlRenderer {
                     html! { (block_html::render_leaf_block(block)) "\n" }
                 }
                 reasons => html! {
-                    details class=(block_html::note_css_class(note)) open[note.shows_reasons()] {
+                    details class=(block_html::note_css_class(note)) open[note.are_reasons_initially_expanded()] {
                         summary { (block_html::render_note_line(note)) } "\n"
                         div.blocks { (reasons) }
                     } "\n"

@@ -32,4 +32,4 @@ pub use error::ExportError;
 pub use export::export_run;
 pub use format::{ExportFormat, ExportSelection, RunExportFile};
 pub use html::render_html_report;
-pub use markdown::{escape_markdown, render_markdown};
+pub use markdown::{escape_markdown, render_markdown_summary};

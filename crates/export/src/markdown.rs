@@ -10,7 +10,7 @@ use fwit_view_model::tone::ColorTone;
 const MAX_TEXT_CHARS: usize = 2_000;
 
 /// Renders a document's lead and its brief sections. All sections but the first are collapsed.
-pub fn render_markdown(document: &Document) -> String {
+pub fn render_markdown_summary(document: &Document) -> String {
     let mut out =
         format!("### {}\n\n{}", escape_markdown(&document.title), render_blocks(&document.lead));
     for (i, section) in document.sections.iter().filter(|section| section.is_brief).enumerate() {

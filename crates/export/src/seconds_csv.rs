@@ -29,7 +29,7 @@ pub(crate) fn export_seconds_csv(file: &RunFile, view: &RunView) -> Result<Strin
     for second in &file.series.seconds {
         rows.extend(rows_for_second(file, second, &ops));
     }
-    csv_writer::write_csv(&header, rows)
+    csv_writer::rows_to_csv_text(&header, rows)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

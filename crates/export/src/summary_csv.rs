@@ -47,7 +47,7 @@ pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
             .map(move |measure| summary_row_cells(run, scope, row, *measure))
             .collect::<Vec<_>>()
     });
-    csv_writer::write_csv(&header, rows)
+    csv_writer::rows_to_csv_text(&header, rows)
 }
 
 /// The column name for a percentile: `p50`, `p99_9`.
@@ -76,7 +76,7 @@ fn summary_row_cells(run: &RunView, scope: &str, row: &StatsRow, measure: Measur
     out.extend([summary.count, summary.censored.map_or(0, |c| c.count)].map(|n| n.to_string()));
     let mean = summary.count > 0 && summary.has_mean();
     out.push(if mean { format_csv_number(summary.mean_us) } else { String::new() });
-    let percentiles_us = Percentile::ALL.map(|p| summary.visible_percentile_us(p));
+    let percentiles_us = Percentile::ALL.map(|p| summary.percentile_us_if_enough_samples(p));
     out.extend(percentiles_us.map(|us| us.map_or_else(String::new, |us| us.to_string())));
     let max = summary.count_including_censored() > 0 && summary.has_max();
     out.push(if max { summary.max_us.to_string() } else { String::new() });

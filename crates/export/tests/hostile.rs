@@ -160,7 +160,7 @@ fn hostile_names_are_escaped_in_every_format() {
         intervals: None,
     });
     assert!(!fwit_export::render_html_report(&document).contains("<script"));
-    let text = fwit_export::render_markdown(&document);
+    let text = fwit_export::render_markdown_summary(&document);
     assert!(!text.contains("<script") && !text.contains("@all"), "{text}");
 }
 

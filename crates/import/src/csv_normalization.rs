@@ -85,7 +85,8 @@ impl CsvStyle {
                 if line.iter().filter(|b| **b == delimiter).count() < 2 {
                     continue;
                 }
-                let (mut numbers, is_nonstandard) = NumberFormat::infer_from_rows(from, delimiter);
+                let (mut numbers, is_nonstandard) =
+                    NumberFormat::infer_format_and_is_nonstandard(from, delimiter);
                 // The tools don't quote the first column name.
                 let is_nonstandard = is_nonstandard || line.starts_with(b"\"");
                 if let (Some(number), Some(comma)) =
@@ -195,7 +196,7 @@ impl IntegerColumnEvidence {
 
     /// The separator of the ambiguous numbers, as `(is a comma, is a decimal separator)`. `None` if
     /// there is no evidence.
-    fn infer_separator(&self) -> Option<(bool, bool)> {
+    fn infer_is_comma_and_decimal(&self) -> Option<(bool, bool)> {
         let comma = self.ambiguous_number.as_ref()?.contains(',');
         match self.saw_unseparated {
             _ if self.saw_fraction => Some((comma, true)),
@@ -209,7 +210,7 @@ impl IntegerColumnEvidence {
 impl NumberFormat {
     /// Infers the number format from the first rows. Also returns whether any cell differs from
     /// what the tools write.
-    fn infer_from_rows(head: &[u8], delimiter: u8) -> (NumberFormat, bool) {
+    fn infer_format_and_is_nonstandard(head: &[u8], delimiter: u8) -> (NumberFormat, bool) {
         let mut rows = csv_reader(head, delimiter);
         let mut row = csv::StringRecord::new();
         let mut names = None::<[Vec<bool>; 2]>;
@@ -248,7 +249,8 @@ impl NumberFormat {
             }
             is_nonstandard |= row.iter().all(|cell| cell.trim().is_empty());
         }
-        for separator in whole.iter().filter_map(IntegerColumnEvidence::infer_separator) {
+        for separator in whole.iter().filter_map(IntegerColumnEvidence::infer_is_comma_and_decimal)
+        {
             // The decimal separator is a comma if commas separate decimals, or if points separate
             // thousands.
             let (comma, is_decimal) = separator;
@@ -256,7 +258,7 @@ impl NumberFormat {
         }
         let decided = points + commas > 0;
         let fractions =
-            whole.iter().any(|whole| matches!(whole.infer_separator(), Some((_, true))));
+            whole.iter().any(|whole| matches!(whole.infer_is_comma_and_decimal(), Some((_, true))));
         let first = whole.into_iter().find_map(|whole| whole.ambiguous_number);
         is_nonstandard |= first.is_some();
         let decimal_comma = match (&first, &ambiguous) {
@@ -508,7 +510,11 @@ mod tests {
     fn other_rows_resolve_ambiguous_separator() {
         let numbers = |cells: &str, delimiter: u8| {
             let text = cells.replace(' ', "\n");
-            NumberFormat::infer_from_rows(format!("a\n{text}\n").as_bytes(), delimiter).0
+            NumberFormat::infer_format_and_is_nonstandard(
+                format!("a\n{text}\n").as_bytes(),
+                delimiter,
+            )
+            .0
         };
         for (cells, delimiter, comma) in [
             ("1,234 0,5", b';', true),
@@ -537,7 +543,7 @@ mod tests {
             ("850.0 1200.0", false, None),
         ] {
             let text = format!("label;elapsed\na;{}\n", cells.replace(' ', "\na;"));
-            let found = NumberFormat::infer_from_rows(text.as_bytes(), b';').0;
+            let found = NumberFormat::infer_format_and_is_nonstandard(text.as_bytes(), b';').0;
             assert_eq!(
                 (found.decimal_comma, found.ambiguous_number.as_deref()),
                 (decimal_comma, ambiguous),

@@ -155,7 +155,7 @@ pub struct SkippedLineCounter {
 }
 
 impl SkippedLineCounter {
-    pub fn record_line(&mut self, line: u64) {
+    pub fn record_skipped_line(&mut self, line: u64) {
         if self.count == 0 {
             self.first = line;
         }

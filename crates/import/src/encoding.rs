@@ -19,7 +19,7 @@ pub(crate) const NOT_UTF8_WARNING: &str = "The file is not in UTF-8. It was read
     (Windows-1252): names in other alphabets may be wrong.";
 
 /// Passes UTF-8 through, and decodes all other bytes of a text as Windows-1252.
-pub(crate) struct Utf8Transcoder<R> {
+pub(crate) struct Windows1252FallbackReader<R> {
     inner: R,
     /// Bytes that were read but not yet decoded, because a character may span two chunks.
     pending: Vec<u8>,
@@ -27,14 +27,16 @@ pub(crate) struct Utf8Transcoder<R> {
     saw_non_utf8: Rc<Cell<bool>>,
 }
 
-impl<R: Read> Utf8Transcoder<R> {
+impl<R: Read> Windows1252FallbackReader<R> {
     /// Returns the transcoding reader, and a flag that is set once it meets bytes that are not
     /// UTF-8.
-    pub(crate) fn wrap_reader(inner: R) -> (ChunkReader<Utf8Transcoder<R>>, Rc<Cell<bool>>) {
+    pub(crate) fn wrap_with_non_utf8_flag(
+        inner: R,
+    ) -> (ChunkReader<Windows1252FallbackReader<R>>, Rc<Cell<bool>>) {
         let saw_non_utf8 = Rc::new(Cell::new(false));
         let flag = Rc::clone(&saw_non_utf8);
         (
-            ChunkReader::new(Utf8Transcoder {
+            ChunkReader::new(Windows1252FallbackReader {
                 inner,
                 pending: Vec::new(),
                 is_text: None,
@@ -66,7 +68,7 @@ impl<R: Read> Utf8Transcoder<R> {
     }
 }
 
-impl<R: Read> ChunkSource for Utf8Transcoder<R> {
+impl<R: Read> ChunkSource for Windows1252FallbackReader<R> {
     fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
         let pending_len = self.pending.len();
         self.pending.resize(pending_len + CHUNK_BYTES, 0);
@@ -101,7 +103,7 @@ mod tests {
 
     fn transcode(bytes: &[u8], bytes_per_read: usize) -> (Vec<u8>, bool) {
         let (mut reader, saw_non_utf8) =
-            Utf8Transcoder::wrap_reader(ShortReader(bytes, bytes_per_read));
+            Windows1252FallbackReader::wrap_with_non_utf8_flag(ShortReader(bytes, bytes_per_read));
         let mut all = Vec::new();
         reader.read_to_end(&mut all).unwrap();
         (all, saw_non_utf8.get())

@@ -112,22 +112,22 @@ impl JsonDocumentExtractor {
 }
 
 /// Whether the start of a file has more than one JSON document, or a document and other text.
-pub(crate) fn has_mixed_content(head: &[u8]) -> bool {
+pub(crate) fn needs_json_extraction(head: &[u8]) -> bool {
     let mut splitter = JsonDocumentExtractor::default();
     splitter.feed_bytes(head, &mut Vec::new());
     splitter.documents_started > 1 || (splitter.documents_started == 1 && splitter.has_text)
 }
 
 /// Yields the JSON documents of a text, one per line.
-pub(crate) struct JsonDocumentReader<R> {
+pub(crate) struct JsonLinesExtractingReader<R> {
     inner: R,
     splitter: JsonDocumentExtractor,
     buffer: Vec<u8>,
 }
 
-impl<R: Read> JsonDocumentReader<R> {
-    pub(crate) fn new(inner: R) -> JsonDocumentReader<R> {
-        JsonDocumentReader {
+impl<R: Read> JsonLinesExtractingReader<R> {
+    pub(crate) fn new(inner: R) -> JsonLinesExtractingReader<R> {
+        JsonLinesExtractingReader {
             inner,
             splitter: JsonDocumentExtractor::default(),
             buffer: vec![0; CHUNK_BYTES],
@@ -135,7 +135,7 @@ impl<R: Read> JsonDocumentReader<R> {
     }
 }
 
-impl<R: Read> ChunkSource for JsonDocumentReader<R> {
+impl<R: Read> ChunkSource for JsonLinesExtractingReader<R> {
     fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool> {
         let read = self.inner.read(&mut self.buffer)?;
         self.splitter.feed_bytes(self.buffer.get(..read).unwrap_or_default(), out);
@@ -151,7 +151,7 @@ mod tests {
 
     fn extract_json_lines(text: &str) -> String {
         let mut all = String::new();
-        ChunkReader::new(JsonDocumentReader::new(text.as_bytes()))
+        ChunkReader::new(JsonLinesExtractingReader::new(text.as_bytes()))
             .read_to_string(&mut all)
             .unwrap();
         all
@@ -172,11 +172,14 @@ mod tests {
             assert_eq!(extract_json_lines(text), expected);
         }
         assert!(
-            has_mixed_content(b"{}{}")
-                && has_mixed_content(b"a\n{\"b\": 1")
-                && has_mixed_content(b"{}\n$ ")
+            needs_json_extraction(b"{}{}")
+                && needs_json_extraction(b"a\n{\"b\": 1")
+                && needs_json_extraction(b"{}\n$ ")
         );
-        assert!(!has_mixed_content(b" {\"a\": [{}, {}]}\n") && !has_mixed_content(b"a,b\n1,2\n"));
+        assert!(
+            !needs_json_extraction(b" {\"a\": [{}, {}]}\n")
+                && !needs_json_extraction(b"a,b\n1,2\n")
+        );
     }
 
     proptest! {

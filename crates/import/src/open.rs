@@ -10,11 +10,11 @@ use fwit_run_file::{RunFileError, gzip};
 
 use crate::csv_normalization::CsvStyle;
 use crate::draft::RunDraft;
-use crate::encoding::Utf8Transcoder;
+use crate::encoding::Windows1252FallbackReader;
 use crate::error::ImportError;
 use crate::file_groups::{JoinedRun, PendingFileGroups};
 use crate::input::{ChunkReader, HEAD_BYTES, ImportInput, MAX_TEXT_BYTES, cancellation_error};
-use crate::json_extraction::{self, JsonDocumentReader};
+use crate::json_extraction::{self, JsonLinesExtractingReader};
 use crate::log_cleanup::LogDecoration;
 use crate::overrides::{ImportOverrides, ValueInterpretation};
 use crate::tools::{self, Importer, MAX_RUNS_PER_FILE, RecordLayout, locust_files};
@@ -138,7 +138,7 @@ fn parse_file_content(
     name: &str,
     text: Box<dyn Read + '_>,
 ) -> Result<ParsedFileContent, ImportError> {
-    let (text, saw_non_utf8) = Utf8Transcoder::wrap_reader(text);
+    let (text, saw_non_utf8) = Windows1252FallbackReader::wrap_with_non_utf8_flag(text);
     let mut input = ImportInput::new(name, text)?.with_overrides(overrides);
     if input.head().is_empty() {
         return Err(ImportError::UnknownFormat("it is empty".into()));
@@ -191,7 +191,7 @@ fn parse_file_content(
     });
     // `jq -s` puts a single result into a list.
     let is_list = importer.is_none() && input.head().trim_ascii_start().starts_with(b"[");
-    if is_document && (is_list || json_extraction::has_mixed_content(input.head())) {
+    if is_document && (is_list || json_extraction::needs_json_extraction(input.head())) {
         let unknown = tools::unsupported_format_error(input.head());
         let is_complete = input.head().len() < HEAD_BYTES;
         let unknown =
@@ -212,7 +212,7 @@ fn parse_file_content(
                     .into(),
             ));
         }
-        let kind = FwitFileKind::from_name(&format)
+        let kind = FwitFileKind::from_format_name(&format)
             .ok_or_else(|| prefer_json_syntax_error(unknown, &bytes))?;
         return Ok(ParsedFileContent::Items(vec![kind.parse_item(bytes)]));
     };
@@ -282,8 +282,10 @@ fn parse_embedded_json_results(
     input: ImportInput<'_>,
     unknown_format_error: ImportError,
 ) -> Result<ParsedFileContent, ImportError> {
-    let mut input =
-        ImportInput::new(name, ChunkReader::new(JsonDocumentReader::new(input.into_reader())))?;
+    let mut input = ImportInput::new(
+        name,
+        ChunkReader::new(JsonLinesExtractingReader::new(input.into_reader())),
+    )?;
     let (mut all, mut first_error) = (Vec::new(), None);
     let (mut found, mut others) = (None, 0);
     while let Some(line) = input.next_line()? {
@@ -392,10 +394,10 @@ impl FwitFileKind {
 
     /// Parses the whole file to find its format.
     fn from_whole_file(file: &[u8]) -> Option<FwitFileKind> {
-        FwitFileKind::from_name(&read_format_field(file)?)
+        FwitFileKind::from_format_name(&read_format_field(file)?)
     }
 
-    fn from_name(format: &str) -> Option<FwitFileKind> {
+    fn from_format_name(format: &str) -> Option<FwitFileKind> {
         FwitFileKind::FORMATS.into_iter().find(|(name, _)| *name == format).map(|(_, kind)| kind)
     }
 

@@ -28,14 +28,14 @@ impl RunDraft {
             let format = format!("{} {}", self.source_info.tool, self.source_info.format);
             return Err(ImportError::no_requests(&format, "it counts none"));
         }
-        if let Some((from, count, length)) = self.find_long_pauses() {
+        if let Some((from, count, length)) = self.summarize_long_pauses() {
             let pauses = if count == 1 { "a pause" } else { &format!("{count} pauses") };
             self.warn(format!(
                 "It has {pauses} of {length} without requests: the file may have several runs, of which \
                  the first is {from} long. Rates include the time without requests."
             ));
         }
-        let (start_us, shift) = self.start_us_and_shift();
+        let (start_us, shift) = self.start_us_and_shift_s();
         let measured_s = self.measured_duration_s();
         let name = if self.name.trim().is_empty() {
             format!("{}: {}", self.source_info.tool, file_stem(source_file_name))
@@ -108,7 +108,7 @@ impl RunDraft {
 
     /// If long pauses make up more than a quarter of the run, returns the time before the first
     /// pause, the number of pauses and their total length.
-    fn find_long_pauses(&self) -> Option<(Micros, usize, Micros)> {
+    fn summarize_long_pauses(&self) -> Option<(Micros, usize, Micros)> {
         const MIN_PAUSE_S: i64 = 30;
         let (first, last) = (self.seconds.first_key_value()?.0, self.seconds.last_key_value()?.0);
         let pairs = self.seconds.keys().zip(self.seconds.keys().skip(1));
@@ -147,7 +147,7 @@ impl RunDraft {
 
     /// The start time (µs, on the same clock as the samples), and the shift in seconds that makes
     /// the first second 0.
-    fn start_us_and_shift(&self) -> (i64, i64) {
+    fn start_us_and_shift_s(&self) -> (i64, i64) {
         let base = self.base_us.or(self.started_us).unwrap_or_default();
         let first = self.first_us.saturating_sub(base).div_euclid(1_000_000);
         let shift = first.min(self.seconds.keys().next().copied().unwrap_or(first));

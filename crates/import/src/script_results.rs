@@ -20,20 +20,20 @@ const MAX_TRACKED_NODES: usize = 100;
 
 /// The plan and hop counts from the results of a script exported by fwit.
 #[derive(Clone, Debug, Default)]
-pub struct ExportedScriptResults {
+pub struct ScriptPlanAndHopCounts {
     plan: Option<(PlanFile, Box<Plan>)>,
     /// Per node key: hops in the measured window, and status requests.
     hops: BTreeMap<String, [u64; 2]>,
 }
 
-impl ExportedScriptResults {
+impl ScriptPlanAndHopCounts {
     /// Starts with the plan in the file. An invalid plan is ignored.
-    pub fn new(plan: Option<PlanFile>) -> ExportedScriptResults {
+    pub fn new(plan: Option<PlanFile>) -> ScriptPlanAndHopCounts {
         let plan = plan.and_then(|file| {
             let plan = validate_plan(&file).ok()?;
             Some((file, Box::new(plan)))
         });
-        ExportedScriptResults { plan, ..ExportedScriptResults::default() }
+        ScriptPlanAndHopCounts { plan, ..ScriptPlanAndHopCounts::default() }
     }
 
     pub fn plan(&self) -> Option<&Plan> {
@@ -48,7 +48,7 @@ impl ExportedScriptResults {
 
     /// The name of a node in a draft. Nodes of the plan are named by their position, since their
     /// names may contain anything; other nodes by their host and port.
-    pub fn node_key(&self, node: &str) -> String {
+    pub fn draft_node_name(&self, node: &str) -> String {
         let nodes = self.plan().map(|plan| plan.cluster.nodes.as_slice()).unwrap_or_default();
         let index = nodes.iter().position(|n| n.name == node);
         let host = || url_origin(node).rsplit("://").next().unwrap_or_default().to_string();

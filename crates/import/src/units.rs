@@ -2,7 +2,7 @@
 //!
 //! Invariant: negative and infinite values, and values above [`MAX_LATENCY_US`], are rejected.
 
-pub use fwit_run_file::timestamp::{format_rfc3339, parse_rfc3339};
+pub use fwit_run_file::timestamp::{format_rfc3339, parse_rfc3339_to_epoch_us};
 
 /// A unit's name, and its length in µs.
 pub type TimeUnit = (&'static str, f64);

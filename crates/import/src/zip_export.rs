@@ -58,7 +58,11 @@ impl ZipPacker {
     ///
     /// # Errors
     /// There are too many files, or the archive grew too large.
-    pub fn add_file(&mut self, name: &str, text: &[u8]) -> Result<Vec<u8>, ZipExportError> {
+    pub fn add_file_and_take_output(
+        &mut self,
+        name: &str,
+        text: &[u8],
+    ) -> Result<Vec<u8>, ZipExportError> {
         if self.names.len() >= MAX_ARCHIVE_FILES {
             return Err(ZipExportError::TooManyFiles);
         }
@@ -146,7 +150,8 @@ mod tests {
         let mut packer = ZipPacker::new();
         let mut bytes = Vec::new();
         for json in [&plain, &labelled] {
-            bytes.extend(packer.add_file("run.fwit.json", json.as_bytes()).unwrap());
+            bytes
+                .extend(packer.add_file_and_take_output("run.fwit.json", json.as_bytes()).unwrap());
             // No bytes remain in memory.
             assert!(packer.out.0.borrow().is_empty());
         }
@@ -179,9 +184,12 @@ mod tests {
     fn rejects_too_many_files() {
         let mut packer = ZipPacker::new();
         for n in 0..MAX_ARCHIVE_FILES {
-            packer.add_file(&format!("{n}.json"), b"{}").unwrap();
+            packer.add_file_and_take_output(&format!("{n}.json"), b"{}").unwrap();
         }
-        assert_eq!(packer.add_file("one-more.json", b"{}"), Err(ZipExportError::TooManyFiles));
+        assert_eq!(
+            packer.add_file_and_take_output("one-more.json", b"{}"),
+            Err(ZipExportError::TooManyFiles)
+        );
         assert!(packer.finish().is_ok());
     }
 }

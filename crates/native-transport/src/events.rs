@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
 use fwit_engine::environment::{Clock as _, EventStream, EventStreamItem, TransportError};
-use fwit_plan::protocol::stream_splitter::{MessageOrPosition, StreamSplitter};
+use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use http_body_util::{BodyExt as _, Full};
 use hyper::header::{self, HeaderName, HeaderValue};
@@ -137,8 +137,10 @@ impl EventStreamReader {
             let now = inner.settings.clock.now();
             for part in splitter.push_chunk(&take_complete_utf8(&mut rest)) {
                 self.forward_item(match part {
-                    MessageOrPosition::Message(text) => EventStreamItem::Message(clean(text), now),
-                    MessageOrPosition::Position(text) => EventStreamItem::Position(text),
+                    MessageOrResumePosition::Message(text) => {
+                        EventStreamItem::Message(clean(text), now)
+                    }
+                    MessageOrResumePosition::Position(text) => EventStreamItem::Position(text),
                 })
                 .await?;
             }

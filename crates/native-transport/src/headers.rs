@@ -64,7 +64,7 @@ pub(crate) fn parse_keep_alive_timeout(headers: &HeaderMap) -> Option<Micros> {
 }
 
 /// The longest duration of `Server-Timing`: that of the whole handler.
-pub(crate) fn parse_server_timing(headers: &HeaderMap) -> Option<Micros> {
+pub(crate) fn longest_server_timing(headers: &HeaderMap) -> Option<Micros> {
     let entries = headers.get_all("server-timing").iter().filter_map(|value| value.to_str().ok());
     let parts = entries.flat_map(|entry| entry.split([',', ';']));
     let ms =
@@ -95,7 +95,7 @@ mod tests {
         );
         assert_eq!(parse_keep_alive_timeout(&single_header("keep-alive", "max=9")), None);
         let timing = single_header("server-timing", "db;dur=2.5, app;desc=\"all\";dur=7, cache");
-        assert_eq!(parse_server_timing(&timing), Some(Micros(7_000)));
-        assert_eq!(parse_server_timing(&HeaderMap::new()), None);
+        assert_eq!(longest_server_timing(&timing), Some(Micros(7_000)));
+        assert_eq!(longest_server_timing(&HeaderMap::new()), None);
     }
 }

@@ -287,7 +287,7 @@ impl ThreadHttpClient {
             connect: connect.unwrap_or_default(),
             new_connection: connect.is_some(),
             from_cache: false,
-            server: headers::parse_server_timing(&head.headers),
+            server: headers::longest_server_timing(&head.headers),
             http_version: connection.http_version(),
         };
         if is_whole {
@@ -368,7 +368,7 @@ impl ThreadHttpClient {
     }
 
     /// Sends a request, and reads the answer to its last byte.
-    pub(crate) async fn send_and_read_response(
+    pub(crate) async fn send_and_handle_redirects(
         &self,
         call: &TransportRequest<'_>,
     ) -> Result<CompletedResponse, TransportError> {

@@ -9,7 +9,7 @@ const OPEN_MAX: u64 = 10_240;
 
 /// Raises the limit of open files as far as the system allows, and returns how many connections fit
 /// into it. `None` if there is no limit.
-pub fn raise_open_file_limit(threads: usize) -> Option<u32> {
+pub fn raise_and_get_connection_limit(threads: usize) -> Option<u32> {
     #[cfg(unix)]
     {
         use rustix::process::{Resource, getrlimit, setrlimit};
@@ -59,6 +59,6 @@ mod tests {
             higher_limit_candidates(Some(60), Some(60)).is_empty()
                 && higher_limit_candidates(None, None).is_empty()
         );
-        assert!(raise_open_file_limit(0).is_some());
+        assert!(raise_and_get_connection_limit(0).is_some());
     }
 }

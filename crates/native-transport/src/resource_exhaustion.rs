@@ -35,10 +35,13 @@ impl ExhaustedResource {
         }
     }
 
-    /// The exhausted resource, if a connection failed for that reason. `was_reached` means that the
-    /// address was reached before. Otherwise, the same error means that this machine has no route
-    /// to it.
-    pub(crate) fn from_error(error: &io::Error, was_reached: bool) -> Option<ExhaustedResource> {
+    /// The exhausted resource, if a connection failed for that reason. Unless
+    /// `address_was_reached_before`, the same error means that this machine has no route to the
+    /// address.
+    pub(crate) fn from_error(
+        error: &io::Error,
+        address_was_reached_before: bool,
+    ) -> Option<ExhaustedResource> {
         #[cfg(unix)]
         {
             use rustix::io::Errno;
@@ -49,7 +52,9 @@ impl ExhaustedResource {
             }
         }
         match error.kind() {
-            io::ErrorKind::AddrNotAvailable if was_reached => Some(ExhaustedResource::Ports),
+            io::ErrorKind::AddrNotAvailable if address_was_reached_before => {
+                Some(ExhaustedResource::Ports)
+            }
             io::ErrorKind::OutOfMemory => Some(ExhaustedResource::Memory),
             _ => None,
         }

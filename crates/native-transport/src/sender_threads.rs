@@ -150,7 +150,7 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         follow_redirects: follow,
     };
     let reply =
-        match select(pin!(client.send_and_read_response(&call)), pin!(response_sender.closed()))
+        match select(pin!(client.send_and_handle_redirects(&call)), pin!(response_sender.closed()))
             .await
         {
             Either::Left((reply, _)) => reply,

@@ -95,7 +95,7 @@ impl Transport for NativeTransport {
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let completed = match &self.threads {
             Some(threads) => threads.send_on_pool_thread(call).await,
-            None => self.inner.send_and_read_response(call).await,
+            None => self.inner.send_and_handle_redirects(call).await,
         };
         if completed.is_err() {
             // It may have failed without any wait.
@@ -124,7 +124,7 @@ impl Transport for NativeTransport {
         self.limits
     }
 
-    fn restricts_origins(&self) -> bool {
+    fn allows_only_plan_origins(&self) -> bool {
         true
     }
 

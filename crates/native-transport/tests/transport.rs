@@ -48,9 +48,9 @@ async fn send_get(
     transport: &NativeTransport,
     base: &str,
     path: &str,
-    follow: bool,
+    follow_redirects: bool,
 ) -> Result<TransportResponse, TransportError> {
-    common::send_request(transport, base, &ProtocolRequest::get(path), follow).await
+    common::send_request(transport, base, &ProtocolRequest::get(path), follow_redirects).await
 }
 
 fn event_subscription(kind: EventStreamKind, path: &str, send: &str) -> EventSubscription {

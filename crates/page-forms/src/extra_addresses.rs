@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use fwit_engine::cluster::addresses::{
     ExtraAddressError, ExtraAddressSearchResult, address_probe_plan, address_search_results,
-    candidate_addresses, extra_addresses_per_node,
+    addresses_needed_per_node, candidate_addresses,
 };
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_plan::plan::{BaseUrl, NodeConfig, NodeDraft, Plan, PlanDraft};
@@ -45,7 +45,7 @@ pub enum AddressSearchTrigger {
 }
 
 /// A plan with the addresses to probe in a search, for the nodes that may get extra addresses.
-pub fn plan_address_probes(
+pub fn probe_plan_for_eligible_nodes(
     plan: &Plan,
     states: &ExtraAddressStates,
     trigger: AddressSearchTrigger,
@@ -68,7 +68,7 @@ fn may_get_extra_addresses(
         AddressSearchTrigger::UserRequest => {
             let generated =
                 candidate_addresses(plan, node, node.extra_addresses.len()) == node.extra_addresses;
-            generated && node.extra_addresses.len() < extra_addresses_per_node(plan)
+            generated && node.extra_addresses.len() < addresses_needed_per_node(plan)
         }
     }
 }
@@ -103,7 +103,7 @@ pub fn apply_search_results(
 /// any changed.
 pub fn adjust_found_address_count(draft: &mut PlanDraft, states: &mut ExtraAddressStates) -> bool {
     let Some(plan) = real_cluster_plan(draft) else { return false };
-    let count = extra_addresses_per_node(&plan);
+    let count = addresses_needed_per_node(&plan);
     let mut changed = false;
     for (node, node_draft) in plan.cluster.nodes.iter().zip(&mut draft.nodes) {
         if states.get(&node.url)
@@ -204,7 +204,7 @@ pub fn add_loopback_addresses(node: &mut NodeDraft, kind: LoopbackAliasKind, cou
 pub fn address_count_to_add(draft: &PlanDraft) -> usize {
     draft
         .to_plan()
-        .map_or(DEFAULT_LOOPBACK_ADDRESS_COUNT, |plan| extra_addresses_per_node(&plan).max(2))
+        .map_or(DEFAULT_LOOPBACK_ADDRESS_COUNT, |plan| addresses_needed_per_node(&plan).max(2))
 }
 
 #[cfg(test)]
@@ -245,7 +245,7 @@ mod tests {
         trigger: AddressSearchTrigger,
         aliases_respond: bool,
     ) -> bool {
-        let probe_plan = plan_address_probes(&draft.to_plan().unwrap(), states, trigger);
+        let probe_plan = probe_plan_for_eligible_nodes(&draft.to_plan().unwrap(), states, trigger);
         if let Some(probe_plan) = &probe_plan {
             apply_search_results(
                 draft,

@@ -60,7 +60,7 @@ pub fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<S
     plan_form::edit_draft_updating_name(draft, |draft| {
         draft.protocol = CUSTOM_PROTOCOL.into();
         draft.custom = fwit_plan::json::to_pretty_string(&imported.file);
-        draft.apply_protocol_change();
+        draft.adapt_to_new_protocol();
         added = add_missing_nodes(&mut draft.nodes, &imported.nodes);
     });
     let operations = if count == 1 { "operation was" } else { "operations were" };

@@ -99,12 +99,12 @@ fn has_host_name(address: &&BaseUrl) -> bool {
     !host.starts_with('[') && host.bytes().any(|b| b != b'.' && !b.is_ascii_digit())
 }
 
-/// Which of these addresses the browser allows a page to reach. `secure`: whether the page is a
-/// secure context (over https, or from this machine). `permission`: the state of the permission for
-/// a space; `None` if the browser has no such permission.
-pub fn check_reachability(
+/// Which of these addresses the browser allows a page to reach. `is_secure_context`: whether the
+/// page is a secure context (over https, or from this machine). `permission`: the state of the
+/// permission for a space; `None` if the browser has no such permission.
+pub fn predict_browser_reachability(
     page: &BaseUrl,
-    secure: bool,
+    is_secure_context: bool,
     addresses: &[BaseUrl],
     permission: impl Fn(IpAddressSpace) -> Option<BrowserPermissionState>,
 ) -> ReachabilityReport {
@@ -154,7 +154,7 @@ pub fn check_reachability(
         let Some(first) = nearer.first() else { continue };
         let (label, all) = (space.label(), list(&nearer));
         match permission(space) {
-            _ if !secure => report.notes.push(format!(
+            _ if !is_secure_context => report.notes.push(format!(
                 "Chromium blocks http pages of other machines from reaching {label} ({all}): open \
                  this page over https or from this machine."
             )),
@@ -172,7 +172,7 @@ pub fn check_reachability(
             Some(BrowserPermissionState::Granted) | None => {}
         }
     }
-    if secure
+    if is_secure_context
         && page_space == IpAddressSpace::Public
         && permission(IpAddressSpace::Local) == Some(BrowserPermissionState::Prompt)
     {
@@ -206,7 +206,7 @@ mod tests {
         let nodes: Vec<BaseUrl> = nodes.iter().map(|n| parse_url(n)).collect();
         let page = parse_url(page);
         let secure = page.is_secure() || page.is_loopback();
-        check_reachability(&page, secure, &nodes, |_| permission)
+        predict_browser_reachability(&page, secure, &nodes, |_| permission)
     }
 
     #[test]

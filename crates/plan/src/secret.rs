@@ -120,7 +120,7 @@ pub fn redact_secret_headers(json: &mut Value) -> bool {
 }
 
 /// Like [`redact_secret_headers`], for JSON text. Text without secrets is returned unchanged.
-pub fn redact_secrets_in_json(text: &str) -> Cow<'_, str> {
+pub fn redact_headers_in_json_text(text: &str) -> Cow<'_, str> {
     let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
     let clean = json.and_then(|mut json| redact_secret_headers(&mut json).then_some(json));
     clean.map_or(Cow::Borrowed(text), |json| Cow::Owned(crate::json::to_pretty_string(&json)))
@@ -372,10 +372,10 @@ mod tests {
         assert!(redact_secret_headers(&mut plan));
         assert_eq!(plan["cluster"]["custom"], protocol(REDACTED_HEADER_VALUE));
         let text = r#"{"b": 1, "a": {"headers": {"Accept": "a"}}}"#;
-        assert_eq!(redact_secrets_in_json(text), text);
+        assert_eq!(redact_headers_in_json_text(text), text);
         for header in ["authorization", "Key", "cookie"] {
             let text = format!(r#"{{"headers": {{"{header}": "me"}}}}"#);
-            assert!(!redact_secrets_in_json(&text).contains("me"), "{header}");
+            assert!(!redact_headers_in_json_text(&text).contains("me"), "{header}");
         }
     }
 }

@@ -3,7 +3,7 @@
 //! Descriptions never use a factor below 1, because “0.48 times as long” is hard to read. Fractions
 //! are compared by their difference in percentage points, not by a ratio.
 
-use crate::units::{format_thousands, format_three_significant_digits};
+use crate::units::{format_three_significant_digits, format_with_digit_groups};
 
 /// From this ratio on, a change is shown as a factor, not in percent.
 const MIN_FACTOR_RATIO: f64 = 1.5;
@@ -117,7 +117,11 @@ fn format_percent_change(ratio: f64) -> String {
 
 /// Formats a factor of at least 1: `2.00`, `21`.
 fn format_factor_at_least_one(factor: f64) -> String {
-    if factor < 9.995 { format!("{factor:.2}") } else { format_thousands(factor.round() as i64) }
+    if factor < 9.995 {
+        format!("{factor:.2}")
+    } else {
+        format_with_digit_groups(factor.round() as i64)
+    }
 }
 
 /// Any factor: `2.00`, `0.45`, `1/21`.

@@ -295,7 +295,7 @@ impl LatencyBreakdown {
     }
 
     /// The latency at the cluster: earlier hops plus the last one.
-    pub fn cluster_latency(&self) -> Micros {
+    pub fn redirect_plus_service_time(&self) -> Micros {
         self.redirect + self.service
     }
 }
@@ -468,7 +468,7 @@ mod tests {
             first_byte: Some(Micros(58)),
         };
         assert_eq!((parts, parts.total()), (expected, s.response_time()));
-        assert_eq!(parts.cluster_latency(), Micros(78));
+        assert_eq!(parts.redirect_plus_service_time(), Micros(78));
         let unsplit = s.latency_breakdown(None);
         assert_eq!((unsplit.service, unsplit.total()), (Micros(65), s.response_time()));
         assert_eq!(unsplit.first_byte, None);

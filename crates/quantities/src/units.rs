@@ -122,7 +122,7 @@ pub fn format_three_significant_digits(value: f64) -> String {
     if !value.is_finite() {
         "–".to_string()
     } else if size >= 99.95 {
-        format_thousands(value.round() as i64)
+        format_with_digit_groups(value.round() as i64)
     } else if size >= 9.995 {
         format!("{value:.1}")
     } else if size == 0.0 {
@@ -134,7 +134,7 @@ pub fn format_three_significant_digits(value: f64) -> String {
 
 /// A whole number in groups of three digits: `12 345`. Lines do not break at the narrow spaces
 /// between the groups.
-pub fn format_thousands(value: i64) -> String {
+pub fn format_with_digit_groups(value: i64) -> String {
     let digits = value.unsigned_abs().to_string();
     let mut out = String::with_capacity(digits.len() + digits.len() / 3 + 1);
     if value < 0 {
@@ -202,9 +202,9 @@ mod tests {
 
     #[test]
     fn numbers_are_grouped() {
-        assert_eq!(format_thousands(1_234), "1234");
-        assert_eq!(format_thousands(12_345), "12\u{202f}345");
-        assert_eq!(format_thousands(-1_234_567), "−1\u{202f}234\u{202f}567");
+        assert_eq!(format_with_digit_groups(1_234), "1234");
+        assert_eq!(format_with_digit_groups(12_345), "12\u{202f}345");
+        assert_eq!(format_with_digit_groups(-1_234_567), "−1\u{202f}234\u{202f}567");
         assert_eq!(format_three_significant_digits(0.0), "0");
         assert_eq!(format_three_significant_digits(99.96), "100");
         assert_eq!(format_three_significant_digits(f64::NAN), "–");

@@ -149,7 +149,7 @@ impl Check {
     }
 
     /// Whether it is a fault that was not injected or not undone. These are reported first.
-    pub fn is_failed_fault(&self) -> bool {
+    pub fn is_failed_fault_injection(&self) -> bool {
         self.kind == CheckKind::Fault && self.is_failed_or_unchecked()
     }
 }

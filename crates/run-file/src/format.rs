@@ -380,7 +380,7 @@ impl LatencyRecord {
 
 impl NodeCountsRecord {
     /// The successful requests that the rate of the measured window is computed from.
-    pub fn completed_count(&self) -> u64 {
+    pub fn successes_for_rate(&self) -> u64 {
         self.completed.unwrap_or_else(|| self.counts.successes())
     }
 }

@@ -76,7 +76,7 @@ impl LatencyHistograms {
             *cluster = Some(service.clone().unwrap_or_else(new_latency_histogram));
         }
         if let Some(cluster) = cluster {
-            record_latency(cluster, parts.cluster_latency().0);
+            record_latency(cluster, parts.redirect_plus_service_time().0);
         }
         record_latency(self.observed_histogram_mut(Measure::Service), parts.service.0);
         if let Some(first_byte) = parts.first_byte {
@@ -96,24 +96,23 @@ impl LatencyHistograms {
         self.breakdown.add_request(parts, server_time, source);
     }
 
-    /// Records a request that ended without a response, `last_hop` after its last hop was sent.
-    /// `issued` and `due` are whether it was issued, and due, in the measured window. Its wait for
-    /// connections is known exactly.
+    /// Records a request that ended without a response, `last_hop` after its last hop was sent. Its
+    /// wait for connections is known exactly.
     pub fn record_without_response(
         &mut self,
         sample: &RequestSample,
         last_hop: Micros,
-        issued: bool,
-        due: bool,
+        is_issued_in_window: bool,
+        is_due_in_window: bool,
     ) {
-        if issued {
+        if is_issued_in_window {
             record_latency(
                 self.censored_histogram_mut(Measure::Cluster),
                 (sample.redirect + last_hop).0,
             );
             record_latency(self.censored_histogram_mut(Measure::Service), last_hop.0);
         }
-        if due {
+        if is_due_in_window {
             record_latency(
                 self.observed_histogram_mut(Measure::Wait),
                 sample.connection_wait_time().0,

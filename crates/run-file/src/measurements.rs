@@ -122,7 +122,7 @@ impl From<&NodeCountsRecord> for RequestCounts {
             outcomes: entry.counts.counts_by_outcome(),
             redirected: entry.redirected,
             preflights: entry.preflights,
-            completed: entry.completed_count(),
+            completed: entry.successes_for_rate(),
             bytes: entry.bytes.unwrap_or_default(),
             lacks_bytes: entry.bytes.is_none(),
         }
@@ -240,7 +240,10 @@ impl Measurements {
     }
 
     /// The sum of the selected latency breakdowns.
-    pub fn total_breakdown(&self, is_selected: OperationNodeFilter<'_>) -> LatencyBreakdownSums {
+    pub fn total_latency_breakdown(
+        &self,
+        is_selected: OperationNodeFilter<'_>,
+    ) -> LatencyBreakdownSums {
         let times =
             self.filtered_stats(is_selected).flat_map(OperationNodeStats::latencies_by_redirect);
         times.fold(LatencyBreakdownSums::default(), |mut sum, (_, times)| {

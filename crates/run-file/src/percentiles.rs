@@ -107,7 +107,7 @@ impl LatencySummary {
     }
 
     /// The percentile's value, µs. `None` if it is unknown, or has too few samples to be shown.
-    pub fn visible_percentile_us(&self, percentile: Percentile) -> Option<u64> {
+    pub fn percentile_us_if_enough_samples(&self, percentile: Percentile) -> Option<u64> {
         let visibility =
             percentile_visibility(percentile.quantile(), self.count_including_censored());
         (visibility != PercentileVisibility::Hidden && self.has_percentile(percentile))

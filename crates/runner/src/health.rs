@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use crate::littles_law;
-use fwit_engine::cluster::failover::PauseTotals;
+use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
@@ -95,7 +95,7 @@ pub(crate) struct HealthInput<'a> {
     /// Resources that this machine ran out of, with the number of affected requests.
     pub resource_shortages: &'a BTreeMap<String, u64>,
     /// How long a client paused on average.
-    pub paused: PauseTotals,
+    pub paused: ClientPauseTotals,
 }
 
 /// Evaluates the health of a run up to `input.now`.
@@ -151,12 +151,12 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         .iter()
         .any(|(time, _)| time.0 * NOTABLE_PAUSE_DIVISOR >= input.measured_duration().0)
     {
-        health.add_hint(WarningKind::ClientsPaused, clients_paused_hint(input));
+        health.add_hint(WarningKind::ClientsPaused, client_backoff_hint(input));
     }
     if let Some(text) = resent_writes_hint(input) {
         health.add_hint(WarningKind::RepeatedWrites, text);
     }
-    if let Some(second) = recorder.first_truncated_second() {
+    if let Some(second) = recorder.first_second_with_dropped_latencies() {
         let text = format!(
             "From second {second} on, the run was too long to keep latencies second by second. \
              Those of the whole run are complete."
@@ -197,7 +197,7 @@ impl HealthInput<'_> {
     }
 
     /// The p50 and p99 above which a client-side delay is significant for these service times.
-    fn significant_delay_limits_us(&self) -> [u64; 2] {
+    fn p50_p99_delay_limits_us(&self) -> [u64; 2] {
         let scaled = |share: f64, us: u64| (share * us as f64) as u64;
         let limits = [
             scaled(MAX_DELAY_FRACTION_OF_P50, self.service_p50_us),
@@ -207,7 +207,7 @@ impl HealthInput<'_> {
     }
 
     fn is_significant_delay(&self, delay: &Histogram<u64>) -> bool {
-        let [p50, p99] = self.significant_delay_limits_us();
+        let [p50, p99] = self.p50_p99_delay_limits_us();
         delay.value_at_quantile(0.5) > p50 || delay.value_at_quantile(0.99) > p99
     }
 }
@@ -343,7 +343,7 @@ fn suspension_warning(input: &HealthInput) -> Option<String> {
 fn late_timers_warning(input: &HealthInput) -> Option<String> {
     let lag = input.instrument.heartbeat_lag();
     let is_repeated =
-        input.instrument.count_late_heartbeats(Micros(input.significant_delay_limits_us()[0]))
+        input.instrument.count_late_heartbeats(Micros(input.p50_p99_delay_limits_us()[0]))
             >= MIN_LATE_HEARTBEATS;
     (lag.len() >= 100 && is_repeated && input.is_significant_delay(lag)).then(|| {
         // Closed-model clients send fewer requests if responses are delivered late.
@@ -430,13 +430,13 @@ fn new_connections_warning(input: &HealthInput) -> Option<String> {
 
 /// How long a client paused on average, and why.
 fn mean_pauses_by_reason(input: &HealthInput) -> Vec<(Micros, &'static str)> {
-    let PauseTotals { after_failures, retry_after } = input.paused;
+    let ClientPauseTotals { after_failures, retry_after } = input.paused;
     let all =
         [(after_failures, "after failed connections"), (retry_after, "because nodes asked for it")];
     all.into_iter().filter(|(time, _)| *time > Micros::ZERO).collect()
 }
 
-fn clients_paused_hint(input: &HealthInput) -> String {
+fn client_backoff_hint(input: &HealthInput) -> String {
     let all: Vec<String> = mean_pauses_by_reason(input)
         .iter()
         .map(|(time, reason)| format!("{time} {reason}"))

@@ -56,11 +56,12 @@ mod tests {
 
     const SECOND_US: u64 = 1_000_000;
 
-    /// Records consecutive requests of 100 ms. The cluster hangs during `hang`, and the page does
-    /// not run during `suspended`. `recorded` converts a request's true time to the recorded one.
+    /// Records consecutive requests of 100 ms. The cluster hangs during `hang_s`, and the page does
+    /// not run during `suspended_s`. `to_recorded_time` converts a request's true time to the
+    /// recorded one.
     fn record_sequential_requests(
-        hang: std::ops::Range<u64>,
-        suspended: std::ops::Range<u64>,
+        hang_s: std::ops::Range<u64>,
+        suspended_s: std::ops::Range<u64>,
         to_recorded_time: impl Fn(u64) -> u64,
     ) -> Recorder {
         let within = |at: u64, span: &std::ops::Range<u64>| span.contains(&(at / SECOND_US));
@@ -73,9 +74,12 @@ mod tests {
         );
         let mut at = 0;
         while at < 60 * SECOND_US {
-            let responded = if within(at, &hang) { hang.end * SECOND_US } else { at } + 100_000;
-            let done =
-                if within(responded, &suspended) { suspended.end * SECOND_US } else { responded };
+            let responded = if within(at, &hang_s) { hang_s.end * SECOND_US } else { at } + 100_000;
+            let done = if within(responded, &suspended_s) {
+                suspended_s.end * SECOND_US
+            } else {
+                responded
+            };
             r.record_request_arrival(Micros(at), Micros(at));
             r.record_request_issued(0, 0, Micros(at));
             r.record_request_departure(Micros(done));
@@ -103,7 +107,7 @@ mod tests {
                 server: None,
                 http_version: HttpVersion::Http1,
             };
-            r.record_ended(sample, Some(0), Some(wire), None);
+            r.record_request_outcome(sample, Some(0), Some(wire), None);
             at = done;
         }
         r.advance_gauges(Micros(60 * SECOND_US));

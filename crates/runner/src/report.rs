@@ -11,7 +11,7 @@ use fwit_analysis::run::{summary, warmup_check};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::events::ledger::EventStreamStatus;
 use fwit_engine::live_run::LiveRun;
-use fwit_engine::load::client::SimulatedClient;
+use fwit_engine::load::client::VirtualClient;
 use fwit_engine::recorder::{ClientTally, Recorder};
 use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::{LoadModel, serialization};
@@ -117,7 +117,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             deliveries: (!delivery.is_empty()).then(|| EncodedHistogram::from_histogram(delivery)),
             slowest: recorder
                 .slowest
-                .slowest_first()
+                .sorted_by_operation_slowest_first()
                 .into_iter()
                 .map(|slow| self.to_slow_request(slow))
                 .collect(),
@@ -410,7 +410,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let measured = recorder.measurements();
         let name = |names: &[String], i: usize| names.get(i).cloned().unwrap_or_default();
         let client_record =
-            |(client, tally): (&Rc<SimulatedClient<T, C>>, &ClientTally)| ClientRecord {
+            |(client, tally): (&Rc<VirtualClient<T, C>>, &ClientTally)| ClientRecord {
                 name: format!("entity-{}", client.number),
                 home: name(&measured.nodes, client.home.into()),
                 sticky_node: client
@@ -434,7 +434,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             };
         // Clients beyond the plan are included only if the user added them.
         let planned = self.run.shared.plan.load.clients;
-        let took_part = |(client, tally): &(&Rc<SimulatedClient<T, C>>, &ClientTally)| {
+        let took_part = |(client, tally): &(&Rc<VirtualClient<T, C>>, &ClientTally)| {
             client.number < planned || tally.errors > 0 || tally.ops.iter().any(|m| m.count() > 0)
         };
         self.run

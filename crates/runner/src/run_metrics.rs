@@ -10,7 +10,7 @@ use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
     ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, SubscriberResults, ThresholdResult,
 };
-use fwit_engine::cluster::failover::PauseTotals;
+use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::SlowestSample;
 use fwit_engine::recorder::{Recorder, SecondTally};
@@ -47,17 +47,17 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             },
             calibration: self.run.calibration.borrow().as_ref(),
             trust: &self.run.shared.trust.borrow(),
-            is_finished: self.is_finished(),
+            is_finished: self.is_drained_and_recorded(),
             concurrency_limits: self.run.shared.transport.concurrency_limits(),
             in_browser: self.run.shared.transport.may_resend_writes(),
-            connections_needed: self.run.shared.permits.peak_connections(),
+            connections_needed: self.run.shared.permits.sum_of_peak_connections(),
             resource_shortages: &self.run.shared.resource_errors.borrow(),
             paused: self.mean_client_pauses(recorder, now),
         })
     }
 
     /// How long the clients have paused in the measured window, on average.
-    fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> PauseTotals {
+    fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> ClientPauseTotals {
         let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
         let window = (from, now.min(to));
         let all = self.run.clients.iter().map(|client| client.pauses.totals_in_window(window));
@@ -65,7 +65,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             (failures + paused.after_failures.0, retry_after + paused.retry_after.0)
         });
         let clients = u64::from(self.run.shared.plan.load.clients.max(1));
-        PauseTotals {
+        ClientPauseTotals {
             after_failures: Micros(sum.0 / clients),
             retry_after: Micros(sum.1 / clients),
         }
@@ -103,7 +103,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     }
 
     /// Whether every request has ended and is recorded.
-    pub(crate) fn is_finished(&self) -> bool {
+    pub(crate) fn is_drained_and_recorded(&self) -> bool {
         let recorder = self.run.shared.recorder.borrow();
         self.run.phase.get() == LiveRunPhase::Draining
             && recorder.requests_in_system() == 0
@@ -112,7 +112,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
     /// The ratio of Little's law over the measured window; `None` while requests are in flight.
     pub(crate) fn littles_law_ratio(&self, recorder: &Recorder, now: Micros) -> Option<f64> {
-        recorder.littles_law_ratio(now).filter(|_| self.is_finished())
+        recorder.littles_law_ratio(now).filter(|_| self.is_drained_and_recorded())
     }
 
     /// Arrivals per second that were due in the measured window so far; `None` in the closed model.
@@ -169,7 +169,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let middle = Micros(second as u64 * 1_000_000 + 500_000);
         let target = (!load.stages.is_empty())
             .then(|| round_to_three_decimals(load.target_load_at(middle)) as f32);
-        let ratio = if self.is_finished() {
+        let ratio = if self.is_drained_and_recorded() {
             littles_law::ratio_ending_at_second(recorder, second)
         } else {
             None

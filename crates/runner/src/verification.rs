@@ -29,7 +29,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
     let found = match read_back.as_ref() {
         Some(found) => found,
         None if ended == RunEndReason::Recovered && history.is_enabled() => {
-            let (keys, counters) = history.read_back_counts();
+            let (keys, counters) = history.stored_key_and_counter_counts();
             let unchecked = |count| match count {
                 0 => Vec::new(),
                 count => {
@@ -97,7 +97,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
             unchecked: found.counters_unchecked.clone(),
         },
         reads: history
-            .read_counts()
+            .reads_by_operation_and_node()
             .map(|((op, node), r)| ReadVerification {
                 op: op_name(op),
                 node: node_name(node),

@@ -25,7 +25,7 @@ fn plans_and_protocols_open() {
     assert!(
         protocol.operations().len() > 3
             && protocol.supports_leader_discovery()
-            && protocol.has_events()
+            && protocol.supports_event_subscriptions()
     );
 }
 

@@ -15,7 +15,7 @@ fn link_preserves_tables_and_verdicts() {
     let back = decode_run_link(&link).unwrap();
     println!("{} characters; left out: {:?}", link.len(), back.left_out);
     let (before, after) = (build_run_view(&file), build_run_view(&back));
-    assert!(before.has_all_data() && !after.has_all_data());
+    assert!(before.is_complete_fwit_recording() && !after.is_complete_fwit_recording());
     let same = |a: &StatsRow, b: &StatsRow| {
         let counts = |row: &StatsRow| (row.issued, row.outcomes, row.redirected, row.completed);
         assert_eq!(counts(a), counts(b));

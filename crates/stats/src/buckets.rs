@@ -49,23 +49,28 @@ impl BucketedSample {
         out
     }
 
-    /// Single values with a resolution of `tick` (the clock's step, 0 for exact numbers). Each
+    /// Single values measured with `clock_resolution` (the clock's step, 0 for exact numbers). Each
     /// becomes a bucket of that width around the value, so that a clock's rounding does not cause
     /// gaps.
     ///
     /// # Errors
     /// A value that is not finite; a negative or non-finite tick.
-    pub fn from_values(values: &[f64], tick: f64) -> Result<Self, StatsError> {
-        super::error::require_finite("a sample", values, 0)?;
-        require_in_range("the clock's tick", tick, 0.0, f64::MAX)?;
+    pub fn from_values(values: &[f64], clock_resolution: f64) -> Result<Self, StatsError> {
+        super::error::require_enough_finite_values("a sample", values, 0)?;
+        require_in_range("the clock's tick", clock_resolution, 0.0, f64::MAX)?;
         let mut out = Self::default();
         for v in super::error::sorted_copy(values) {
             match out.buckets.last_mut() {
-                Some(last) if v - last.reported < tick * 0.5 || v == last.reported => {
+                Some(last) if v - last.reported < clock_resolution * 0.5 || v == last.reported => {
                     last.count += 1;
                     out.total += 1;
                 }
-                _ => out.push(Bucket { low: v - tick / 2.0, width: tick, reported: v, count: 1 }),
+                _ => out.push(Bucket {
+                    low: v - clock_resolution / 2.0,
+                    width: clock_resolution,
+                    reported: v,
+                    count: 1,
+                }),
             }
         }
         Ok(out)

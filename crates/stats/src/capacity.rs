@@ -125,7 +125,7 @@ impl CapacityEstimator {
                 Some(libm::sqrt(passed * failed))
             }
             _ => {
-                let (best, slope) = self.fit_logistic(None);
+                let (best, slope) = self.fit_log_capacity_and_slope(None);
                 let offset = (PROBE_OFFSET_LOGITS / slope).clamp(0.003, 0.1);
                 let offset = if self.steps.len().is_multiple_of(2) { offset } else { -offset };
                 Some(libm::exp(best + offset).clamp(self.min_rate, self.max_rate))
@@ -138,10 +138,10 @@ impl CapacityEstimator {
     /// step.
     pub fn estimate(&self, undetectable_overload: f64) -> Option<CapacityInterval> {
         let (Some(passed), Some(failed)) = self.passing_and_failing_rates() else { return None };
-        let (best, _) = self.fit_logistic(None);
+        let (best, _) = self.fit_log_capacity_and_slope(None);
         let near = |s: &&RateStepResult| (libm::log(s.rate) - best).abs() < JACKKNIFE_WINDOW;
         let n = self.steps.iter().filter(near).count() as f64;
-        let without = |(i, _)| self.fit_logistic(Some(i)).0;
+        let without = |(i, _)| self.fit_log_capacity_and_slope(Some(i)).0;
         let leave_one_out = self.steps.iter().enumerate().filter(|(_, s)| near(s)).map(without);
         let leave_one_out: Vec<f64> = leave_one_out.collect();
         let mean = leave_one_out.iter().sum::<f64>() / n.max(1.0);
@@ -162,7 +162,7 @@ impl CapacityEstimator {
 
     /// Fits the curve, optionally leaving out one step. Returns the logarithm of the rate at which
     /// the fraction of late requests equals the allowed one, and the slope.
-    fn fit_logistic(&self, excluded_step: Option<usize>) -> (f64, f64) {
+    fn fit_log_capacity_and_slope(&self, excluded_step: Option<usize>) -> (f64, f64) {
         let offset = libm::log(self.allowed_late_fraction / (1.0 - self.allowed_late_fraction));
         let steps = || self.steps.iter().enumerate().filter(|(i, _)| Some(*i) != excluded_step);
         let late_fraction = |step: &RateStepResult, capacity: f64, slope: f64| {

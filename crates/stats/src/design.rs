@@ -71,7 +71,12 @@ pub fn balanced_block_orders(variants: usize, blocks: usize, seed: u64) -> Vec<V
 
 /// A random order for one pair (or block), independent of the others, for experiments that may be
 /// extended. A repeated pair (`attempt` from 2 on) gets a new random order.
-pub fn draw_random_order(variants: usize, pair: usize, attempt: u32, seed: u64) -> Vec<usize> {
+pub fn draw_variant_order_for_pair(
+    variants: usize,
+    pair: usize,
+    attempt: u32,
+    seed: u64,
+) -> Vec<usize> {
     let mut stream = RandomStream::new(seed, "coin-order", (pair as u64) << 8 | u64::from(attempt));
     let mut order: Vec<usize> = (0..variants).collect();
     stream.shuffle(&mut order);
@@ -111,11 +116,12 @@ mod tests {
 
     #[test]
     fn random_orders_are_fair_and_independent() {
-        let ab = |pair: usize, seed: u64| draw_random_order(2, pair, 1, seed) == [0, 1];
+        let ab = |pair: usize, seed: u64| draw_variant_order_for_pair(2, pair, 1, seed) == [0, 1];
         let heads = (0..1_000).filter(|seed| ab(3, *seed)).count();
         let same = (0..1_000).filter(|seed| ab(3, *seed) == ab(4, *seed)).count();
-        let again =
-            (0..1_000).filter(|s| ab(3, *s) == (draw_random_order(2, 3, 2, *s) == [0, 1])).count();
+        let again = (0..1_000)
+            .filter(|s| ab(3, *s) == (draw_variant_order_for_pair(2, 3, 2, *s) == [0, 1]))
+            .count();
         assert!([heads, same, again].iter().all(|n| (430..570).contains(n)), "{heads} {same}");
     }
 

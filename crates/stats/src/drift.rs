@@ -1,7 +1,7 @@
 //! Tests whether a series drifts: the Mann-Kendall test, and Theil and Sen's slope.
 
 use super::distributions::normal_cdf;
-use super::error::{StatsError, median_of_sorted, require_finite};
+use super::error::{StatsError, median_of_sorted, require_enough_finite_values};
 
 /// A trend test with its slope.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -32,7 +32,7 @@ impl MannKendallTrend {
 ///
 /// Sources: Mann, Econometrica 13, 1945; Kendall, *Rank Correlation Methods*; Sen, JASA 63, 1968.
 pub fn mann_kendall_test(x: &[f64]) -> Result<MannKendallTrend, StatsError> {
-    require_finite("Mann-Kendall drift test", x, 4)?;
+    require_enough_finite_values("Mann-Kendall drift test", x, 4)?;
     let n = x.len();
     let (mut s, mut slopes) = (0_i64, Vec::with_capacity(n * (n - 1) / 2));
     for i in 0..n {

@@ -14,7 +14,7 @@
 //! Sources: Ramdas, Grünwald, Vovk and Shafer, "Game-theoretic statistics and safe anytime-valid
 //! inference", Statistical Science 38, 2023; de la Peña, Ann. Probab. 27, 1999, for the factor.
 
-use super::error::{StatsError, require_finite, require_in_range};
+use super::error::{StatsError, require_enough_finite_values, require_in_range};
 use super::paired::LogRatioInterval;
 
 /// The values of `lambda` that are averaged.
@@ -113,7 +113,7 @@ pub fn anytime_valid_interval(
 }
 
 fn validate_inputs(log_ratios: &[f64], first_scale: f64) -> Result<(), StatsError> {
-    require_finite("e-process", log_ratios, 0)?;
+    require_enough_finite_values("e-process", log_ratios, 0)?;
     require_in_range("the first pair's scale", first_scale, f64::MIN_POSITIVE, f64::MAX)
 }
 

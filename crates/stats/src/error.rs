@@ -61,7 +61,7 @@ pub enum StatsError {
 }
 
 /// Checks that there are at least `needed` values and that each is finite.
-pub(crate) fn require_finite(
+pub(crate) fn require_enough_finite_values(
     subject: &'static str,
     values: &[f64],
     needed: usize,

@@ -62,7 +62,7 @@ pub struct ErrorAggregator {
 impl ErrorAggregator {
     /// Counts a failed request.
     pub fn record(&mut self, mut key: ErrorGroupKey, sample: ErrorSample) {
-        key.text = normalize_message(&key.text);
+        key.text = truncated_first_line(&key.text);
         if self.groups.len() >= MAX_ERROR_GROUPS && !self.groups.contains_key(&key) {
             key.text = OVERFLOW_GROUP_MESSAGE.into();
         }
@@ -90,7 +90,7 @@ impl ErrorAggregator {
 }
 
 /// The first line, without control characters, truncated to [`MAX_MESSAGE_CHARS`].
-fn normalize_message(text: &str) -> String {
+fn truncated_first_line(text: &str) -> String {
     let line = text.trim().lines().next().unwrap_or_default();
     let clean: String =
         line.chars().filter(|c| !c.is_control()).take(MAX_MESSAGE_CHARS + 1).collect();

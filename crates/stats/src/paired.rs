@@ -5,9 +5,9 @@
 //! `d = ln(B / A)` (no unit). So exp(d) is a ratio, and swapping the variants only changes the
 //! sign.
 
-use super::error::{StatsError, median_of_sorted, require_finite, require_in_range};
+use super::error::{StatsError, median_of_sorted, require_enough_finite_values, require_in_range};
 use super::random::RandomStream;
-use super::signed_rank::walsh_interval_rank;
+use super::signed_rank::walsh_rank_and_coverage;
 
 /// Largest number of pairs for which all sign flips are tried.
 pub const MAX_PAIRS_FOR_EXACT_FLIPS: usize = 12;
@@ -63,7 +63,7 @@ pub fn paired_log_ratios(a: &[f64], b: &[f64]) -> Result<Vec<f64>, StatsError> {
 ///
 /// Source: Hodges and Lehmann, Ann. Math. Statist. 34, 1963.
 pub fn hodges_lehmann_estimate(d: &[f64]) -> Result<f64, StatsError> {
-    require_finite("Hodges-Lehmann estimate", d, 1)?;
+    require_enough_finite_values("Hodges-Lehmann estimate", d, 1)?;
     Ok(median_of_sorted(&walsh_averages(d)))
 }
 
@@ -76,7 +76,7 @@ pub fn hodges_lehmann_interval(
     d: &[f64],
     level: f64,
 ) -> Result<Option<LogRatioInterval>, StatsError> {
-    require_finite("Hodges-Lehmann interval", d, 1)?;
+    require_enough_finite_values("Hodges-Lehmann interval", d, 1)?;
     require_in_range("a confidence level", level, 1e-9, 1.0 - 1e-9)?;
     Ok(walsh_interval(&walsh_averages(d), d.len(), level))
 }
@@ -92,7 +92,7 @@ fn walsh_averages(d: &[f64]) -> Vec<f64> {
 }
 
 fn walsh_interval(walsh: &[f64], n: usize, level: f64) -> Option<LogRatioInterval> {
-    let (k, coverage) = walsh_interval_rank(n, level)?;
+    let (k, coverage) = walsh_rank_and_coverage(n, level)?;
     Some(LogRatioInterval {
         low: *walsh.get(k - 1)?,
         high: *walsh.get(walsh.len().checked_sub(k)?)?,
@@ -106,7 +106,7 @@ fn walsh_interval(walsh: &[f64], n: usize, level: f64) -> Option<LogRatioInterva
 /// Source: Fisher, *The Design of Experiments*, 1935, 21; Phipson and Smyth, SAGMB 9, 2010 for the
 /// count.
 pub fn sign_flip_p_value(d: &[f64], seed: u64) -> Result<f64, StatsError> {
-    require_finite("sign-flip test", d, 1)?;
+    require_enough_finite_values("sign-flip test", d, 1)?;
     let scale: f64 = d.iter().map(|v| v.abs()).sum();
     // Sums of the same numbers in another order can differ by rounding errors, so this has a
     // tolerance.

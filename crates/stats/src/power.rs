@@ -24,30 +24,30 @@ pub struct RequiredPairs {
 }
 
 /// The total number of pairs needed to report a true log ratio of `effect` with probability 0.8 at
-/// the two-sided `level`. `sd` is the standard deviation of the log ratios, estimated with `df`
+/// the two-sided `alpha`. `sd` is the standard deviation of the log ratios, estimated with `df`
 /// degrees of freedom. `min_pairs` is the minimum number of pairs for reporting any difference.
 ///
 /// The formula is the normal approximation with Guenther's correction for the t-distribution,
-/// `((z(1 - level / 2) + z(0.8)) sd / effect)^2 + z(1 - level / 2)^2 / 2`. Using an upper limit of
+/// `((z(1 - alpha / 2) + z(0.8)) sd / effect)^2 + z(1 - alpha / 2)^2 / 2`. Using an upper limit of
 /// `sd` instead of its estimate is Browne's method.
 ///
 /// Sources: Guenther, Amer. Statist. 35, 1981; Browne, Statist. Med. 14, 1995.
 ///
 /// # Errors
-/// If `sd` is negative or not finite, `effect` is not positive, `level` is outside (0, 1), or `df`
+/// If `sd` is negative or not finite, `effect` is not positive, `alpha` is outside (0, 1), or `df`
 /// is 0.
 pub fn pairs_needed(
     sd: f64,
     df: usize,
     effect: f64,
-    level: f64,
+    alpha: f64,
     min_pairs: u64,
 ) -> Result<RequiredPairs, StatsError> {
     require_in_range("the standard deviation of the pairs", sd, 0.0, f64::MAX)?;
     require_in_range("the difference to be seen", effect, f64::MIN_POSITIVE, f64::MAX)?;
-    require_in_range("the level", level, 1e-12, 1.0 - 1e-12)?;
+    require_in_range("the level", alpha, 1e-12, 1.0 - 1e-12)?;
     require_in_range("the degrees of freedom", df as f64, 1.0, f64::MAX)?;
-    let z = normal_quantile(1.0 - level / 2.0);
+    let z = normal_quantile(1.0 - alpha / 2.0);
     let pairs_for = |sd: f64| {
         let root = (z + normal_quantile(TARGET_POWER)) * sd / effect;
         ((root * root + z * z / 2.0 - 1e-9).ceil() as u64).max(min_pairs)

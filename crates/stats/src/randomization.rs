@@ -27,7 +27,9 @@
 //! Testing*, 1993, algorithm 2.8, for several metrics.
 
 use super::design::PairOrder;
-use super::error::{StatsError, mean_and_variance, median_of_sorted, require_finite, sorted_copy};
+use super::error::{
+    StatsError, mean_and_variance, median_of_sorted, require_enough_finite_values, sorted_copy,
+};
 use super::paired::LogRatioInterval;
 use super::random::RandomStream;
 
@@ -192,7 +194,7 @@ impl RandomizationTest {
 
     fn validate_log_ratios(&self, log_ratios: &[f64]) -> Result<(), StatsError> {
         let subject = "randomization test";
-        require_finite(subject, log_ratios, 1)?;
+        require_enough_finite_values(subject, log_ratios, 1)?;
         let (left, right) = (log_ratios.len(), self.orders.len());
         if left == right {
             Ok(())
@@ -311,11 +313,11 @@ impl RandomizationTest {
     /// nearer margin has the larger p of the two.
     pub fn adjusted_equivalence_p_values(
         &self,
-        family: &[(&[f64], f64)],
+        log_ratios_and_margins: &[(&[f64], f64)],
     ) -> Result<Vec<f64>, StatsError> {
-        let mut prepared = Vec::with_capacity(family.len());
-        let mut signs = Vec::with_capacity(family.len());
-        for (log_ratios, margin) in family {
+        let mut prepared = Vec::with_capacity(log_ratios_and_margins.len());
+        let mut signs = Vec::with_capacity(log_ratios_and_margins.len());
+        for (log_ratios, margin) in log_ratios_and_margins {
             self.validate_log_ratios(log_ratios)?;
             let estimate = weighted_sum(
                 self.weight_rows.first().map_or(&[], Vec::as_slice),

@@ -195,7 +195,10 @@ fn section_rate((seconds, cells): &(usize, SparseHistogram)) -> f64 {
 
 /// The value of each section of a run: a percentile or, without one, successful requests per
 /// second. `None` if the run is too short, or a section has too few samples.
-pub fn section_values(seconds: &[SparseHistogram], percentile: Option<f64>) -> Option<Vec<f64>> {
+pub fn section_percentiles_or_rates(
+    seconds: &[SparseHistogram],
+    percentile: Option<f64>,
+) -> Option<Vec<f64>> {
     if seconds.len() + 1 < MIN_SECONDS_FOR_INTERVAL {
         return None;
     }

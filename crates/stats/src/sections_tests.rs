@@ -38,13 +38,13 @@ fn sections_have_a_value_each() {
         second
     };
     let seconds: Vec<SparseHistogram> = (0..60).map(second).collect();
-    let rates = section_values(&seconds, None).unwrap();
+    let rates = section_percentiles_or_rates(&seconds, None).unwrap();
     assert_close(&rates, &[10.0, 11.0, 12.0, 13.0, 14.0, 15.0], 1e-12);
-    let medians = section_values(&seconds, Some(0.5)).unwrap();
+    let medians = section_percentiles_or_rates(&seconds, Some(0.5)).unwrap();
     // Buckets of the seconds are up to 0.8 % wide.
     assert!(medians.iter().zip(1..).all(|(v, i)| (v / 100.0 / f64::from(i) - 1.0).abs() < 0.01));
-    assert_eq!(section_values(&seconds[..58], None), None);
-    assert_eq!(section_values(&seconds, Some(0.999)), None);
+    assert_eq!(section_percentiles_or_rates(&seconds[..58], None), None);
+    assert_eq!(section_percentiles_or_rates(&seconds, Some(0.999)), None);
 }
 
 /// Compares with the definition: the sum over all pairs of seconds, `phi ** abs(i - j)`.

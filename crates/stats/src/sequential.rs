@@ -95,7 +95,7 @@ impl BatchedRatioEstimator {
 
     /// The ratio, the variance of its estimate, and the degrees of freedom of that variance; `None`
     /// if there are fewer than two batches.
-    fn ratio_estimate(&self) -> Option<(f64, f64, f64)> {
+    fn ratio_variance_and_df(&self) -> Option<(f64, f64, f64)> {
         let (k, [numerator, denominator]) = (self.list.len() as f64, self.sums());
         if self.list.len() < 2 {
             return None;
@@ -115,7 +115,7 @@ fn proportion_and_effective_size(
     batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<(f64, f64)> {
-    let (share, variance, df) = batches.ratio_estimate()?;
+    let (share, variance, df) = batches.ratio_variance_and_df()?;
     let [_, n] = batches.sums();
     let independent = share * (1.0 - share) / n;
     let design_effect = if independent > 0.0 { (variance / independent).max(1.0) } else { 1.0 };
@@ -171,7 +171,7 @@ pub fn mean_bounds(
     batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<ConfidenceBounds> {
-    let (mean, variance, df) = batches.ratio_estimate()?;
+    let (mean, variance, df) = batches.ratio_variance_and_df()?;
     let sd = histogram.stdev();
     let independent = sd * sd / batches.sums()[1];
     Some(t_bounds(mean, variance.max(independent), alpha, df))
@@ -180,7 +180,7 @@ pub fn mean_bounds(
 /// Bounds of a rate, 1/s. The batches count successful requests and seconds. The variance is at
 /// least that of Poisson arrivals. `None` if there are fewer than two batches.
 pub fn rate_bounds(batches: &BatchedRatioEstimator, alpha: f64) -> Option<ConfidenceBounds> {
-    let (rate, variance, df) = batches.ratio_estimate()?;
+    let (rate, variance, df) = batches.ratio_variance_and_df()?;
     let [successes, seconds] = batches.sums();
     let poisson_variance = (successes + 1.0) / (seconds * seconds);
     Some(t_bounds(rate, variance.max(poisson_variance), alpha, df))

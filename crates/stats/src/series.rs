@@ -2,7 +2,7 @@
 //!
 //! A series has one value per second, in time order, in any unit.
 
-use super::error::{StatsError, mean_and_variance, require_finite};
+use super::error::{StatsError, mean_and_variance, require_enough_finite_values};
 
 /// Autocovariances at lags 0..=`max_lag`, each divided by n. This form is biased, but consistent.
 fn autocovariance(x: &[f64], max_lag: usize) -> Vec<f64> {
@@ -20,7 +20,7 @@ fn autocovariance(x: &[f64], max_lag: usize) -> Vec<f64> {
 /// If there are fewer than 2 values, one is not finite, or all are equal.
 pub fn autocorrelation(x: &[f64], max_lag: usize) -> Result<Vec<f64>, StatsError> {
     let subject = "autocorrelation";
-    require_finite(subject, x, 2)?;
+    require_enough_finite_values(subject, x, 2)?;
     let acv = autocovariance(x, max_lag);
     if acv[0] <= 0.0 {
         return Err(StatsError::NoVariance { subject });

@@ -39,7 +39,7 @@ pub struct PercentileLogRatio {
 ///
 /// # Errors
 /// If a quantile is 0 or negative, because it has no log ratio.
-pub fn shift_function(
+pub fn log_ratios_by_percentile(
     pairs: &[(BucketedSample, BucketedSample)],
     seed: u64,
 ) -> Result<Vec<PercentileLogRatio>, StatsError> {
@@ -114,7 +114,7 @@ mod tests {
                 (lognormal_period(&mut s, 2000, 1.0, 1.0), lognormal_period(&mut s, 2000, 1.0, 1.5))
             })
             .collect();
-        let points = shift_function(&pairs, 1).unwrap();
+        let points = log_ratios_by_percentile(&pairs, 1).unwrap();
         for point in &points {
             let (estimate, ci) = (point.estimate.unwrap(), point.ci95.unwrap());
             assert_eq!(point.pairs, 10);
@@ -137,7 +137,7 @@ mod tests {
                 (lognormal_period(&mut s, 100, 1.0, 1.0), lognormal_period(&mut s, 100, 2.0, 1.0))
             })
             .collect();
-        let points = shift_function(&pairs, 1).unwrap();
+        let points = log_ratios_by_percentile(&pairs, 1).unwrap();
         let last = points.last().unwrap();
         assert!(
             last.p == 0.99
@@ -147,8 +147,8 @@ mod tests {
         );
         assert!((points[4].estimate.unwrap() - libm::log(2.0)).abs() < 0.15);
         assert!(points[4].simultaneous.is_none()); // 6 pairs cannot cover 99.5 %
-        assert_eq!(shift_function(&[], 1).unwrap().len(), SHIFT_PERCENTILES.len());
+        assert_eq!(log_ratios_by_percentile(&[], 1).unwrap().len(), SHIFT_PERCENTILES.len());
         let zero = BucketedSample::from_values(&[0.0; 100], 0.0).unwrap();
-        assert!(shift_function(&[(zero.clone(), zero)], 1).is_err());
+        assert!(log_ratios_by_percentile(&[(zero.clone(), zero)], 1).is_err());
     }
 }

@@ -79,7 +79,7 @@ fn rank_sum_counts(ranks: &[usize]) -> Vec<f64> {
 /// The Walsh averages that bound the interval of this level are the `k`-th smallest and the `k`-th
 /// largest, counted from 1. Returns `k` and the exact coverage. `None` if there are too few pairs
 /// for the level (fewer than 6 at 95 %, or than 5 at 90 %).
-pub fn walsh_interval_rank(n: usize, level: f64) -> Option<(usize, f64)> {
+pub fn walsh_rank_and_coverage(n: usize, level: f64) -> Option<(usize, f64)> {
     let half = (1.0 - level) / 2.0;
     if n == 0 || !(half > 0.0 && half < 0.5) {
         return None;
@@ -116,19 +116,23 @@ mod tests {
         let v = &load_reference_values()["paired calc"];
         let t = signed_rank_test(&as_f64_list(&v["log_ratios"]));
         assert_eq!((t.w, t.p, t.pairs), (17.0, as_f64(&v["wilcoxon_exact"]["p"]), 10));
-        let (k, coverage) = walsh_interval_rank(10, 0.95).unwrap();
+        let (k, coverage) = walsh_rank_and_coverage(10, 0.95).unwrap();
         assert_eq!((k, coverage), (9, 1.0 - 50.0 / 1024.0)); // the 9th and 47th of 55, 95.1 %
     }
 
     #[test]
     fn handles_smallest_sample_sizes() {
         assert!(
-            walsh_interval_rank(5, 0.95).is_none()
-                && walsh_interval_rank(6, 0.95) == Some((1, 1.0 - 2.0 / 64.0))
+            walsh_rank_and_coverage(5, 0.95).is_none()
+                && walsh_rank_and_coverage(6, 0.95) == Some((1, 1.0 - 2.0 / 64.0))
         );
-        assert!(walsh_interval_rank(4, 0.90).is_none() && walsh_interval_rank(5, 0.90).is_some());
         assert!(
-            walsh_interval_rank(0, 0.95).is_none() && walsh_interval_rank(9, f64::NAN).is_none()
+            walsh_rank_and_coverage(4, 0.90).is_none()
+                && walsh_rank_and_coverage(5, 0.90).is_some()
+        );
+        assert!(
+            walsh_rank_and_coverage(0, 0.95).is_none()
+                && walsh_rank_and_coverage(9, f64::NAN).is_none()
         );
         assert_eq!(signed_rank_test(&[1.0, 2.0, 3.0, 4.0, 5.0, 6.0]).p, 2.0 / 64.0);
         assert_eq!(signed_rank_test(&[]).p, 1.0);
@@ -150,8 +154,10 @@ mod tests {
         let (beyond, exact) = (signed_rank_test(&d).p, signed_rank_test(&d[..50]).p);
         let near = signed_rank_test(&[&d[..50], &[0.0]].concat()).p;
         assert!(near == exact && (beyond - exact).abs() < 0.05, "{beyond} {exact}");
-        let (k50, k51) =
-            (walsh_interval_rank(50, 0.95).unwrap(), walsh_interval_rank(51, 0.95).unwrap());
+        let (k50, k51) = (
+            walsh_rank_and_coverage(50, 0.95).unwrap(),
+            walsh_rank_and_coverage(51, 0.95).unwrap(),
+        );
         assert_eq!(k50.0, 435); // tables: T(0.025, 50) = 434
         assert!(k51.0 > k50.0 && k51.0 < k50.0 + 30 && (k51.1 - 0.95).abs() < 0.003, "{k51:?}");
     }

@@ -23,7 +23,10 @@ pub struct SlowRequestRecord {
 impl SlowRequestRecord {
     /// The latency at the cluster. For a failed request, the time until it was given up.
     pub fn latency(&self) -> Micros {
-        self.parts.map_or_else(|| sample_latency(&self.sample), |parts| parts.cluster_latency())
+        self.parts.map_or_else(
+            || sample_latency(&self.sample),
+            |parts| parts.redirect_plus_service_time(),
+        )
     }
 }
 
@@ -39,14 +42,14 @@ fn sample_latency(sample: &RequestSample) -> Micros {
 
 /// The slowest requests so far.
 #[derive(Clone, Debug, Default)]
-pub struct SlowestRequestTracker {
+pub struct SlowestPerOperationTracker {
     /// For each operation, the shortest latency in the list once the list is full, and the list.
     ops: Vec<(Micros, Vec<SlowRequestRecord>)>,
     /// The last request with known parts: its client, its time of issue, and the parts.
     last_timed: Option<(u32, Micros, LatencyBreakdown)>,
 }
 
-impl SlowestRequestTracker {
+impl SlowestPerOperationTracker {
     /// Whether a request is slow enough to be retained. This runs for every request, and most are
     /// not.
     pub fn should_retain(&self, sample: &RequestSample) -> bool {
@@ -81,7 +84,7 @@ impl SlowestRequestTracker {
     }
 
     /// Records the latency parts of a request. They can arrive before or after
-    /// [`SlowestRequestTracker::add`].
+    /// [`SlowestPerOperationTracker::add`].
     pub fn record_latency_breakdown(&mut self, sample: &RequestSample, parts: LatencyBreakdown) {
         self.last_timed = Some((sample.client, sample.issued, parts));
         let Some((cutoff, list)) = self.ops.get_mut(usize::from(sample.op)) else { return };
@@ -97,7 +100,7 @@ impl SlowestRequestTracker {
     }
 
     /// All retained requests by operation, the slowest first.
-    pub fn slowest_first(&self) -> Vec<&SlowRequestRecord> {
+    pub fn sorted_by_operation_slowest_first(&self) -> Vec<&SlowRequestRecord> {
         let mut all: Vec<&SlowRequestRecord> = self.ops.iter().flat_map(|(_, list)| list).collect();
         all.sort_by_key(|slow| {
             (slow.sample.op, std::cmp::Reverse(slow.latency()), slow.sample.issued)
@@ -130,7 +133,7 @@ mod tests {
 
     #[test]
     fn retains_only_the_slowest_requests() {
-        let mut slowest = SlowestRequestTracker::default();
+        let mut slowest = SlowestPerOperationTracker::default();
         // The times are neither ascending nor descending.
         for n in 0..500 {
             let sample = successful_sample(1_000 * n, n * 7 % 500);
@@ -138,7 +141,7 @@ mod tests {
                 slowest.add(sample, "ключ".repeat(30).as_str(), None);
             }
         }
-        let all = slowest.slowest_first();
+        let all = slowest.sorted_by_operation_slowest_first();
         let latency_us: Vec<u64> = all.iter().map(|slow| slow.latency().0).collect();
         assert_eq!(latency_us, (480..500).rev().collect::<Vec<_>>());
         assert!(all[0].key.len() <= MAX_TEXT_BYTES);
@@ -146,7 +149,7 @@ mod tests {
 
     #[test]
     fn a_request_that_searched_for_the_leader_is_slow() {
-        let mut slowest = SlowestRequestTracker::default();
+        let mut slowest = SlowestPerOperationTracker::default();
         (0..SLOWEST_PER_OPERATION as u64)
             .for_each(|n| slowest.add(successful_sample(n, 100), "", None));
         let searched = RequestSample {
@@ -157,20 +160,22 @@ mod tests {
         assert!(slowest.should_retain(&searched));
         slowest.add(searched, "", None);
         assert_eq!(
-            slowest.slowest_first()[0].latency(),
-            searched.latency_breakdown(None).cluster_latency()
+            slowest.sorted_by_operation_slowest_first()[0].latency(),
+            searched.latency_breakdown(None).redirect_plus_service_time()
         );
     }
 
     #[test]
     fn parts_may_arrive_before_or_after_the_request() {
-        let mut slowest = SlowestRequestTracker::default();
+        let mut slowest = SlowestPerOperationTracker::default();
         let [first, later] = [successful_sample(0, 90), successful_sample(500, 80)];
         slowest.record_latency_breakdown(&first, first.latency_breakdown(None));
         slowest.add(first, "a", Some("id"));
         slowest.add(later, "b", None);
-        assert_eq!(slowest.slowest_first()[1].parts, None);
+        assert_eq!(slowest.sorted_by_operation_slowest_first()[1].parts, None);
         slowest.record_latency_breakdown(&later, later.latency_breakdown(None));
-        assert!(slowest.slowest_first().iter().all(|slow| slow.parts.is_some()));
+        assert!(
+            slowest.sorted_by_operation_slowest_first().iter().all(|slow| slow.parts.is_some())
+        );
     }
 }

@@ -83,7 +83,7 @@ pub struct VariantNames<'a> {
 
 /// One of the five verdicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ComparisonVerdict {
+pub enum MarginVerdict {
     /// B differs from A by more than the margin.
     LargerThanMargin,
     /// B differs from A, but it is undecided whether by more than the margin.
@@ -96,14 +96,14 @@ pub enum ComparisonVerdict {
     Inconclusive,
 }
 
-impl ComparisonVerdict {
+impl MarginVerdict {
     /// Whether the verdict is a difference of any size.
     pub fn is_difference(self) -> bool {
         matches!(
             self,
-            ComparisonVerdict::LargerThanMargin
-                | ComparisonVerdict::MarginUndecided
-                | ComparisonVerdict::SmallerThanMargin
+            MarginVerdict::LargerThanMargin
+                | MarginVerdict::MarginUndecided
+                | MarginVerdict::SmallerThanMargin
         )
     }
 }
@@ -120,7 +120,7 @@ pub struct SampleSizeAdvice {
 /// A verdict with its statistics and text.
 #[derive(Debug, Clone, PartialEq)]
 pub struct MetricVerdict {
-    pub verdict: ComparisonVerdict,
+    pub verdict: MarginVerdict,
     /// p of the difference, corrected for the other metrics and comparisons.
     pub p: f64,
     /// p of equivalence, with the same correction.
@@ -242,14 +242,14 @@ fn select_verdict(
     is_equivalent: bool,
     interval: Option<LogRatioInterval>,
     margin: f64,
-) -> ComparisonVerdict {
+) -> MarginVerdict {
     let beyond = interval.is_some_and(|i| i.low > margin || i.high < -margin);
     match (is_different, is_equivalent) {
-        (true, true) => ComparisonVerdict::SmallerThanMargin,
-        (true, false) if beyond => ComparisonVerdict::LargerThanMargin,
-        (true, false) => ComparisonVerdict::MarginUndecided,
-        (false, true) => ComparisonVerdict::Equivalent,
-        (false, false) => ComparisonVerdict::Inconclusive,
+        (true, true) => MarginVerdict::SmallerThanMargin,
+        (true, false) if beyond => MarginVerdict::LargerThanMargin,
+        (true, false) => MarginVerdict::MarginUndecided,
+        (false, true) => MarginVerdict::Equivalent,
+        (false, false) => MarginVerdict::Inconclusive,
     }
 }
 
@@ -289,7 +289,7 @@ fn describe_verdict(
     comparison: &PairedComparison,
     interval: Option<LogRatioInterval>,
     variants: VariantNames<'_>,
-    verdict: ComparisonVerdict,
+    verdict: MarginVerdict,
     advice: Option<SampleSizeAdvice>,
 ) -> String {
     let (name, margin) = (&metric.name, format_percent(metric.margin));
@@ -299,19 +299,19 @@ fn describe_verdict(
     );
     let change = describe_change(metric.better, comparison.estimate, variants);
     match verdict {
-        ComparisonVerdict::LargerThanMargin => format!("{name}: {change} ({range})"),
-        ComparisonVerdict::MarginUndecided => {
+        MarginVerdict::LargerThanMargin => format!("{name}: {change} ({range})"),
+        MarginVerdict::MarginUndecided => {
             format!(
                 "{name}: {change} ({range}); whether by more than your margin of {margin} is open"
             )
         }
-        ComparisonVerdict::SmallerThanMargin => {
+        MarginVerdict::SmallerThanMargin => {
             format!("{name}: {change} ({range}); that is less than your margin of {margin}")
         }
-        ComparisonVerdict::Equivalent => {
+        MarginVerdict::Equivalent => {
             format!("{name}: no relevant difference (within \u{b1}{margin}; {range})")
         }
-        ComparisonVerdict::Inconclusive => {
+        MarginVerdict::Inconclusive => {
             let so_far = format_ratio_short(comparison.ratio());
             let largest = interval.map(|i| libm::expm1(i.low.abs().max(i.high.abs())));
             let needed = match (advice, largest) {

@@ -43,7 +43,7 @@ fn produces_each_verdict_and_its_text() {
         )
     };
     let j = evaluate(0.10, 0.02);
-    assert_eq!(j.verdict, ComparisonVerdict::LargerThanMargin);
+    assert_eq!(j.verdict, MarginVerdict::LargerThanMargin);
     assert!(
         j.text.starts_with("read p50: sticky is 10.5 % slower than random (95 % interval +"),
         "{}",
@@ -53,20 +53,20 @@ fn produces_each_verdict_and_its_text() {
     assert!(j.text.starts_with("read p50: sticky is 9.5"), "{}", j.text);
     assert!(j.text.contains("faster than random (95 % interval −"), "{}", j.text);
     let j = evaluate(0.05, 0.03);
-    assert_eq!(j.verdict, ComparisonVerdict::MarginUndecided);
+    assert_eq!(j.verdict, MarginVerdict::MarginUndecided);
     assert!(j.text.ends_with("; whether by more than your margin of 5 % is open"), "{}", j.text);
     let j = evaluate(0.02, 0.01);
-    assert_eq!(j.verdict, ComparisonVerdict::SmallerThanMargin);
+    assert_eq!(j.verdict, MarginVerdict::SmallerThanMargin);
     assert!(j.text.ends_with("; that is less than your margin of 5 %"), "{}", j.text);
     let j = evaluate(0.0, 0.02);
-    assert_eq!(j.verdict, ComparisonVerdict::Equivalent);
+    assert_eq!(j.verdict, MarginVerdict::Equivalent);
     assert!(
         j.text.starts_with("read p50: no relevant difference (within \u{b1}5 %; 95 % interval"),
         "{}",
         j.text
     );
     let j = evaluate(0.02, 0.40);
-    assert_eq!(j.verdict, ComparisonVerdict::Inconclusive);
+    assert_eq!(j.verdict, MarginVerdict::Inconclusive);
     assert!(j.text.contains("; about ") && j.text.contains("would show a difference of 7.6 %"));
     // Differences of more than 50 % are described as factors, in both directions.
     let twice = evaluate(std::f64::consts::LN_2, 0.02);
@@ -105,14 +105,12 @@ fn multiple_comparisons_need_more_pairs() {
             .unwrap()
     };
     for j in clear(6, 1) {
-        assert_eq!((j.verdict, j.p), (ComparisonVerdict::LargerThanMargin, 2.0 / 64.0));
+        assert_eq!((j.verdict, j.p), (MarginVerdict::LargerThanMargin, 2.0 / 64.0));
     }
     assert!(
-        clear(8, 2)
-            .iter()
-            .all(|j| j.p == 4.0 / 70.0 && j.verdict == ComparisonVerdict::Inconclusive)
+        clear(8, 2).iter().all(|j| j.p == 4.0 / 70.0 && j.verdict == MarginVerdict::Inconclusive)
     );
-    assert!(clear(9, 2).iter().all(|j| j.verdict == ComparisonVerdict::LargerThanMargin));
+    assert!(clear(9, 2).iter().all(|j| j.verdict == MarginVerdict::LargerThanMargin));
     assert!(
         evaluate_metric_family(
             &alternating_randomization_test(6),
@@ -135,7 +133,7 @@ fn too_few_pairs_are_inconclusive() {
     );
     assert_eq!(
         (one_pair.verdict, one_pair.sample_size_advice),
-        (ComparisonVerdict::Inconclusive, None)
+        (MarginVerdict::Inconclusive, None)
     );
     assert!(
         one_pair.text.contains("no 95 % interval yet")
@@ -146,7 +144,7 @@ fn too_few_pairs_are_inconclusive() {
         &evenly_spread_comparison(0.3, 0.01, 5),
         InferenceDesign::FIXED_SAMPLE,
     );
-    assert_eq!(five_pairs.verdict, ComparisonVerdict::Inconclusive);
+    assert_eq!(five_pairs.verdict, MarginVerdict::Inconclusive);
     assert!(five_pairs.text.contains("about 1 more pair would show"), "{}", five_pairs.text);
 }
 
@@ -162,21 +160,21 @@ fn sequential_design_uses_only_e_values() {
     };
     let far = evenly_spread_comparison(0.3, 0.02, 12);
     let j = evaluate_single_metric(&m, &far, sequential);
-    assert_eq!(j.verdict, ComparisonVerdict::LargerThanMargin);
+    assert_eq!(j.verdict, MarginVerdict::LargerThanMargin);
     assert!(j.log_e.unwrap() > log_e_threshold(1, 1));
     let without =
         evaluate_single_metric(&m, &far, InferenceDesign { random_order: false, ..sequential });
-    assert_eq!((without.verdict, without.log_e), (ComparisonVerdict::Inconclusive, None));
+    assert_eq!((without.verdict, without.log_e), (MarginVerdict::Inconclusive, None));
     assert!(without.text.contains("no 95 % interval yet"));
     let few = evaluate_single_metric(&m, &evenly_spread_comparison(0.3, 0.02, 6), sequential);
-    assert_eq!(few.verdict, ComparisonVerdict::Inconclusive);
+    assert_eq!(few.verdict, MarginVerdict::Inconclusive);
     let same: Vec<f64> = (0..20).map(|i| 0.002 * f64::from(i * 7 % 5 - 2)).collect();
     let same = evaluate_single_metric(
         &m,
         &alternating_randomization_test(20).compare_variants(same).unwrap(),
         sequential,
     );
-    assert_eq!(same.verdict, ComparisonVerdict::Equivalent);
+    assert_eq!(same.verdict, MarginVerdict::Equivalent);
     // With five metrics and two variants, e-values have to be at least 100.
     assert!((libm::exp(log_e_threshold(5, 1)) - 100.0).abs() < 1e-9);
 }
@@ -219,9 +217,9 @@ proptest! {
             prop_assert!(i.excludes_zero() && j.p <= SIGNIFICANCE_LEVEL);
         }
         match j.verdict {
-            ComparisonVerdict::LargerThanMargin => prop_assert!(i.low > margin || i.high < -margin),
-            ComparisonVerdict::SmallerThanMargin | ComparisonVerdict::Equivalent => prop_assert!(j.p_equivalence <= SIGNIFICANCE_LEVEL),
-            ComparisonVerdict::MarginUndecided | ComparisonVerdict::Inconclusive => prop_assert!(j.p_equivalence > SIGNIFICANCE_LEVEL),
+            MarginVerdict::LargerThanMargin => prop_assert!(i.low > margin || i.high < -margin),
+            MarginVerdict::SmallerThanMargin | MarginVerdict::Equivalent => prop_assert!(j.p_equivalence <= SIGNIFICANCE_LEVEL),
+            MarginVerdict::MarginUndecided | MarginVerdict::Inconclusive => prop_assert!(j.p_equivalence > SIGNIFICANCE_LEVEL),
         }
         prop_assert!(!j.text.contains("no difference"));
     }

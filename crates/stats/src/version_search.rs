@@ -75,7 +75,7 @@ pub struct VersionEffectEstimate {
 
 /// Tests whether a version has any change in the direction of `expected_log_ratio`; `None` if more
 /// pairs are needed.
-pub fn confirm_change(
+pub fn estimate_and_test_change(
     summary: LogRatioSummary,
     expected_log_ratio: f64,
     is_final_analysis: bool,
@@ -231,7 +231,7 @@ mod tests {
                 summary
             };
             // As in `fwit bisect`, the size of the change is estimated, and only if it is proven.
-            let is_proven = |summary, _| confirm_change(summary, change, false).is_some();
+            let is_proven = |summary, _| estimate_and_test_change(summary, change, false).is_some();
             let Some(LogRatioSummary { mean: total, .. }) = measure(change, &is_proven) else {
                 continue;
             };

@@ -4,7 +4,7 @@
 //! Robinson and Davies, J. Operational Research Society 61, 2010, found it to be the best automatic
 //! rule.
 
-use super::error::{StatsError, require_finite};
+use super::error::{StatsError, require_enough_finite_values};
 
 /// Values per batch.
 pub const MSER_BATCH_SIZE: usize = 5;
@@ -35,7 +35,7 @@ pub struct WarmupTruncation {
 /// # Errors
 /// If there are fewer than 20 values (4 batches), or one is not finite.
 pub fn mser5_truncation(x: &[f64]) -> Result<WarmupTruncation, StatsError> {
-    require_finite("MSER-5 warm-up check", x, 4 * MSER_BATCH_SIZE)?;
+    require_enough_finite_values("MSER-5 warm-up check", x, 4 * MSER_BATCH_SIZE)?;
     let b: Vec<f64> = x
         .chunks_exact(MSER_BATCH_SIZE)
         .map(|c| c.iter().sum::<f64>() / MSER_BATCH_SIZE as f64)

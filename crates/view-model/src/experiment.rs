@@ -12,7 +12,7 @@ use fwit_analysis::experiment::{Experiment, RequiredPairs, STICKINESS_PATHS};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::interval::{EstimateRow, IntervalChart};
+use fwit_chart::interval::{ConfidenceIntervalChart, EstimateRow};
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::paired::{PairedPeriodsChart, PeriodPoint};
@@ -146,7 +146,7 @@ pub fn confidence_interval_chart(c: &VariantComparison) -> Result<OptionalChart,
         return Ok(None);
     }
     let title = format!("{} against {}, with 95 % intervals", c.b, c.a);
-    let chart = IntervalChart::new(
+    let chart = ConfidenceIntervalChart::new(
         &title,
         ChartAxis::linear("change", AxisQuantity::Change),
         rows,
@@ -366,7 +366,7 @@ pub fn stickiness_recommendation(
 /// valid pairs or no latency differs. The flag says whether the text names a faster variant. Means
 /// have no confidence interval, so that claim relies on the verdicts: either throughput differs, or
 /// all differing latencies favour that variant.
-pub fn describe_mean_latency_for_mix(
+pub fn describe_variant_mean_latencies(
     view: &ExperimentView,
     c: &VariantComparison,
 ) -> Option<(bool, String)> {
@@ -533,7 +533,7 @@ mod tests {
                 sample_latency_metric("write p50", 0.8, ReportedVerdict::Different),
             ];
             let c = VariantComparison { primaries, ..view.comparisons[0].clone() };
-            describe_mean_latency_for_mix(&view, &c).unwrap()
+            describe_variant_mean_latencies(&view, &c).unwrap()
         };
         let (named, text) = describe(474_000.0, ReportedVerdict::Inconclusive, 6.0);
         assert!(!named && text.contains("about as long with both: 474 ms with “sticky”"), "{text}");

@@ -1,8 +1,8 @@
 //! The view model: turns analyzed runs and experiments into text, tables and charts.
 //!
 //! This crate is responsible for the messages, tables and labels of every view, the draft state
-//! behind the views' forms, and the page's URLs ([`page::route`]). Browser APIs, Leptos, rendering and
-//! statistics are out of its scope.
+//! behind the views' forms, and the page's URLs ([`page::route`]). Browser APIs, Leptos, rendering
+//! and statistics are out of its scope.
 //!
 //! All functions are pure, so everything the page shows can be tested natively with `cargo test -p
 //! fwit-view-model`.

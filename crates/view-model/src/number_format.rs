@@ -3,7 +3,7 @@
 use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LatencySummary, PercentileVisibility, percentile_visibility};
-use fwit_quantities::units::{format_thousands, format_three_significant_digits};
+use fwit_quantities::units::{format_three_significant_digits, format_with_digit_groups};
 
 /// A latency in milliseconds, with three significant digits. The unit is not included, because
 /// headings have it.
@@ -13,7 +13,7 @@ pub fn format_ms(us: f64) -> String {
 }
 
 pub fn format_integer(n: u64) -> String {
-    format_thousands(i64::try_from(n).unwrap_or(i64::MAX))
+    format_with_digit_groups(i64::try_from(n).unwrap_or(i64::MAX))
 }
 
 pub use fwit_run_file::count_format::format_count_with_noun;

@@ -58,13 +58,13 @@ pub(crate) struct BrowserRunRequest {
 /// The result: a file's text, complete or as far as it was saved, and why it is incomplete.
 #[derive(Debug)]
 pub(crate) struct BrowserRunResponse {
-    pub(crate) saved: FetchedRunCheckpoint,
+    pub(crate) saved: FetchedRunData,
     pub(crate) error: Option<String>,
 }
 
 /// The saved data of one browser's part.
 #[derive(Debug, Default)]
-pub(crate) struct FetchedRunCheckpoint {
+pub(crate) struct FetchedRunData {
     /// The complete file; for an interrupted experiment, with the pairs until then.
     pub(crate) file: Option<String>,
     /// Whether it ran to its end.
@@ -76,14 +76,14 @@ pub(crate) struct FetchedRunCheckpoint {
     periods: u64,
 }
 
-impl FetchedRunCheckpoint {
+impl FetchedRunData {
     /// The interrupted run, recovered from its saved parts; `None` if nothing was saved.
     pub(crate) fn recover_run(&self) -> Option<Result<RunFile, String>> {
         let head = self.head.as_ref()?;
         Some(recovery::recover_run(head, &self.parts).map_err(|error| error.to_string()))
     }
 
-    fn fetched_count_json(&self) -> Value {
+    fn period_or_part_count_json(&self) -> Value {
         json!(if self.periods > 0 { self.periods } else { self.parts.len() as u64 })
     }
 }
@@ -98,7 +98,7 @@ pub(crate) async fn execute_run_request(
     stop: &BrowserStopHandle,
     states: &BrowserProgressTracker,
 ) -> Result<BrowserRunResponse, BrowserRunError> {
-    let mut saved = FetchedRunCheckpoint::default();
+    let mut saved = FetchedRunData::default();
     let error =
         match start_and_poll_run(browser_index, browser, request, stop, states, &mut saved).await {
             Ok(()) => None,
@@ -120,7 +120,7 @@ async fn start_and_poll_run(
     request: &BrowserRunRequest,
     stop: &BrowserStopHandle,
     states: &BrowserProgressTracker,
-    saved: &mut FetchedRunCheckpoint,
+    saved: &mut FetchedRunData,
 ) -> Result<(), BrowserCommandError> {
     let session = &browser.session;
     let begin = json!({ "what": request.api_function, "text": request.file_json, "options": request.options });
@@ -140,7 +140,7 @@ async fn start_and_poll_run(
         let response = session
             .execute_script(
                 POLL_SCRIPT,
-                json!({ "known": saved.fetched_count_json() }),
+                json!({ "known": saved.period_or_part_count_json() }),
                 POLL_TIMEOUT,
             )
             .await;
@@ -186,7 +186,7 @@ fn apply_poll_response(
     browser_index: usize,
     mut update: Value,
     states: &BrowserProgressTracker,
-    saved: &mut FetchedRunCheckpoint,
+    saved: &mut FetchedRunData,
 ) {
     if let Some(whole) = update["whole"].as_str() {
         saved.file = Some(whole.to_string());

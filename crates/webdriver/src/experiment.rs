@@ -25,7 +25,7 @@ use crate::plan::{self, await_with_progress, browser_session_result, page_option
 use crate::settings::BrowserSettings;
 use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
-use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgress};
+use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgressSnapshot};
 
 /// Time that an experiment may take in addition to its periods: for calibration at the start, and
 /// analysis at the end.
@@ -61,7 +61,7 @@ pub(crate) async fn run_experiment_in_one_browser(
     browser: &ReadyBrowser,
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> Result<BrowserExperimentOutcome, BrowserRunError> {
     let variants = experiment.variants.iter().map(|variant| variant.name.clone()).collect();
     let states = BrowserProgressTracker::new(std::iter::once(browser.name.clone()), variants);
@@ -104,7 +104,7 @@ pub(crate) async fn run_experiment_in_several_browsers(
     fleet: &BrowserFleet,
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> Result<BrowserExperimentOutcome, BrowserRunError> {
     let start = Instant::now();
     let (on_progress, current_period) = (RefCell::new(on_progress), RefCell::new(None));
@@ -119,8 +119,8 @@ pub(crate) async fn run_experiment_in_several_browsers(
     let period = async |which: PeriodId, since_start: Micros| {
         let Some(plan) = experiment.period_plan(which.variant, which.pair) else { return Ok(None) };
         let parts = split_plan(&plan, settings.browsers)?;
-        let mut on_progress = |progress: &RemoteProgress| {
-            (on_progress.borrow_mut())(&RemoteProgress {
+        let mut on_progress = |progress: &RemoteProgressSnapshot| {
+            (on_progress.borrow_mut())(&RemoteProgressSnapshot {
                 period: current_period.borrow().clone(),
                 ..progress.clone()
             });

@@ -41,7 +41,7 @@ impl BrowserFleet {
         settings: &BrowserSettings,
     ) -> Result<BrowserFleet, BrowserRunError> {
         let WebDriverServers { drivers, urls, requested } =
-            WebDriverServers::from_settings(settings)?;
+            WebDriverServers::start_or_locate(settings)?;
         let each = urls.iter().cycle().take(settings.browsers as usize);
         let opened = join_all(each.map(|url| BrowserSession::start_browser(url, &requested))).await;
         let count = opened.len();
@@ -115,7 +115,7 @@ struct WebDriverServers {
 }
 
 impl WebDriverServers {
-    fn from_settings(settings: &BrowserSettings) -> Result<WebDriverServers, BrowserRunError> {
+    fn start_or_locate(settings: &BrowserSettings) -> Result<WebDriverServers, BrowserRunError> {
         match &settings.source {
             BrowserSource::Local { driver, browser } => {
                 let names: &'static [&'static str] = if settings.firefox {
@@ -178,7 +178,7 @@ mod tests {
             source: BrowserSource::Server("https://me:secret@grid".into()),
             ..BrowserSettings::from_page_url("http://127.0.0.1:1/")
         };
-        let message = WebDriverServers::from_settings(&settings).unwrap_err().to_string();
+        let message = WebDriverServers::start_or_locate(&settings).unwrap_err().to_string();
         assert!(message.starts_with("https://grid is no address"), "{message}");
     }
 }

@@ -54,7 +54,7 @@ use crate::fleet::BrowserFleet;
 pub use driver::WebDriverProcess;
 pub use error::BrowserRunError;
 pub use fwit_analysis::run::remote_progress::{
-    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
+    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
 };
 pub use outcome::{
     BrowserCompletion, BrowserExperimentOutcome, BrowserRunOutcome, BrowserSessionResult,
@@ -75,9 +75,9 @@ pub async fn run_plan_in_browsers(
     plan: &Plan,
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
-    let plan = plan.clone().with_generated_name();
+    let plan = plan.clone().with_generated_name_if_unnamed();
     // A plan that can't be split is an error before any browser starts.
     split_plan(&plan, settings.browsers)?;
     let fleet = start_browsers(settings, stop).await?;
@@ -97,7 +97,7 @@ pub async fn run_experiment_in_browsers(
     file: &ExperimentFile,
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> Result<BrowserExperimentOutcome, BrowserRunError> {
     let experiment = experiment::validate_experiment(file)?;
     for variant in &experiment.variants {

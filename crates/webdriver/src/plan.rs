@@ -20,7 +20,7 @@ use crate::session::unix_time_ms;
 use crate::settings::BrowserSettings;
 use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
-use fwit_analysis::run::remote_progress::RemoteProgress;
+use fwit_analysis::run::remote_progress::RemoteProgressSnapshot;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Time before the common start of several browsers, s, in which they look for the leader.
@@ -43,7 +43,7 @@ pub(crate) async fn run_split_plan(
     fleet: &BrowserFleet,
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
     let states =
         BrowserProgressTracker::new(fleet.browsers.iter().map(|b| b.name.clone()), Vec::new());
@@ -90,7 +90,7 @@ pub(crate) fn page_options(settings: &BrowserSettings, begin_ms: Option<f64>) ->
 pub(crate) async fn await_with_progress<T>(
     work: impl Future<Output = T>,
     states: &BrowserProgressTracker,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> T {
     let mut work = pin!(work);
     loop {

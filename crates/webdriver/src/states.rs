@@ -12,7 +12,7 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::latencies::EncodedHistogram;
 
 use fwit_analysis::run::remote_progress::{
-    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
+    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
 };
 
 /// One browser's state.
@@ -82,7 +82,7 @@ impl BrowserProgressTracker {
     }
 
     /// The progress to report.
-    pub(crate) fn combined_progress(&self) -> RemoteProgress {
+    pub(crate) fn combined_progress(&self) -> RemoteProgressSnapshot {
         let entries = self.browsers.borrow();
         let statuses: Vec<BrowserProgress> =
             entries.iter().map(TrackedBrowser::to_browser_progress).collect();
@@ -103,8 +103,8 @@ impl BrowserProgressTracker {
         };
         let first = entries.iter().find(is_active).or(entries.first()).map(|entry| &entry.live);
         let micros = |s: f64| Micros((s * 1e6) as u64);
-        let Some(first) = first else { return RemoteProgress::default() };
-        RemoteProgress {
+        let Some(first) = first else { return RemoteProgressSnapshot::default() };
+        RemoteProgressSnapshot {
             runs: entries.iter().filter_map(|entry| entry.head.clone()).collect(),
             phase: first.phase,
             elapsed: micros(first.elapsed_s),

@@ -19,8 +19,8 @@ impl<T> Default for RunCache<T> {
 }
 
 impl<T> RunCache<T> {
-    /// Caches the value of a run whose file has `size` bytes. Evicts the least recently used runs
-    /// if the cache is full.
+    /// Caches the value of a run whose file has `file_bytes` bytes. Evicts the least recently used
+    /// runs if the cache is full.
     pub fn insert(&mut self, key: RunKey, file_bytes: usize, value: T) {
         self.remove(&key);
         self.entries.push((key, file_bytes, value));

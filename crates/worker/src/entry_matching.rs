@@ -65,11 +65,11 @@ pub struct EntryMatch {
 }
 
 impl TimingEntryMatcher {
-    /// Returns the name for a request to `url` that is sent at `now` (ms). Pass it to
+    /// Returns the name for a request to `url` that is sent at `now_ms`. Pass it to
     /// [`end_request`](Self::end_request) when the request has ended. Also returns the ticket of an
     /// earlier request that no longer needs to wait for its entry. If a request to the URL is in
-    /// flight, the name has a fragment, or the query parameter `parameter`.
-    pub fn register_request(
+    /// flight, the name has a fragment, or the query parameter `query_parameter`.
+    pub fn register_request_under_unique_url(
         &mut self,
         url: String,
         query_parameter: Option<&str>,
@@ -165,12 +165,12 @@ mod tests {
 
     const URL: &str = "http://n1/set";
 
-    fn register_test_request(matcher: &mut TimingEntryMatcher, ticket: u64, now: f64) -> String {
-        matcher.register_request(URL.into(), None, ticket, now).0
+    fn register_test_request(matcher: &mut TimingEntryMatcher, ticket: u64, now_ms: f64) -> String {
+        matcher.register_request_under_unique_url(URL.into(), None, ticket, now_ms).0
     }
 
-    fn matched_ticket(matcher: &mut TimingEntryMatcher, name: &str, start: f64) -> Option<u64> {
-        matcher.match_entry(name, start).ticket
+    fn matched_ticket(matcher: &mut TimingEntryMatcher, name: &str, start_ms: f64) -> Option<u64> {
+        matcher.match_entry(name, start_ms).ticket
     }
 
     #[test]
@@ -195,8 +195,9 @@ mod tests {
     fn query_parameter_also_distinguishes_requests() {
         let mut matcher = TimingEntryMatcher::default();
         for url in ["http://n1/get?key=a%26fwit=7", "http://n1/ping"] {
-            let names =
-                [1, 2].map(|t| matcher.register_request(url.into(), Some("fwit"), t, t as f64).0);
+            let names = [1, 2].map(|t| {
+                matcher.register_request_under_unique_url(url.into(), Some("fwit"), t, t as f64).0
+            });
             let mark = if url.contains('?') { '&' } else { '?' };
             assert_eq!(names, [url.to_string(), format!("{url}{mark}fwit=1")]);
             assert_eq!(matched_ticket(&mut matcher, &names[1], 2.1), Some(2));
@@ -213,7 +214,8 @@ mod tests {
             let name = register_test_request(&mut matcher, ticket, ticket as f64);
             matcher.end_request(&name);
         }
-        let other = matcher.register_request("http://n1/get".into(), None, 3, 1.0).0;
+        let other =
+            matcher.register_request_under_unique_url("http://n1/get".into(), None, 3, 1.0).0;
         assert_eq!(matcher.match_entry(URL, 2.0), EntryMatch { ticket: Some(2), lost: vec![1] });
         assert_eq!(matched_ticket(&mut matcher, &other, 1.0), Some(3));
         assert_eq!(matcher.match_entry("http://elsewhere/", 9.0), EntryMatch::default());
@@ -278,7 +280,14 @@ mod tests {
         for round in 0..2_u64 {
             let now = (1_000 * round) as f64;
             let names: Vec<_> = (0..100)
-                .map(|i| matcher.register_request(URL.into(), None, 100 * round + i, now))
+                .map(|i| {
+                    matcher.register_request_under_unique_url(
+                        URL.into(),
+                        None,
+                        100 * round + i,
+                        now,
+                    )
+                })
                 .collect();
             assert!(names.iter().all(|(_, lost)| lost.is_none()));
             names.iter().for_each(|(name, _)| matcher.end_request(name));
@@ -294,7 +303,8 @@ mod tests {
     fn oldest_requests_are_dropped_when_entries_never_arrive() {
         let mut matcher = TimingEntryMatcher::default();
         for ticket in 0..1_000 {
-            let (name, lost) = matcher.register_request(URL.into(), None, ticket, ticket as f64);
+            let (name, lost) =
+                matcher.register_request_under_unique_url(URL.into(), None, ticket, ticket as f64);
             matcher.end_request(&name);
             let limit = MAX_PENDING_PER_URL as u64 + 1;
             assert_eq!(lost, ticket.checked_sub(limit), "{ticket}");

@@ -67,7 +67,7 @@ impl GatewayProcess {
         Self { child, stdin, stdout, lines, client }
     }
 
-    /// The rest of the printed line that begins with `start`.
+    /// The rest of the printed line that begins with `prefix`.
     pub fn printed_text_after(&self, prefix: &str) -> &str {
         let found = self.lines.iter().find_map(|line| line.strip_prefix(prefix));
         found.unwrap_or_else(|| panic!("no {prefix:?} in {:?}", self.lines))

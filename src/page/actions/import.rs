@@ -116,7 +116,7 @@ impl PageActions {
         let mut titles = titles.to_vec();
         let cancelled = self
             .imports
-            .read_files(files, import_options, async |ImportItemResult { file_index, name, item }| {
+            .read_files_and_report_cancellation(files, import_options, async |ImportItemResult { file_index, name, item }| {
                 let item = match item {
                     Ok(OpenedItem::Run(run)) => {
                         let mut run = *run;

@@ -121,10 +121,12 @@ impl PageActions {
             if !should_continue() {
                 break;
             }
-            match self.library.latest_file_text(&card.id).await {
+            match self.library.load_json_preferring_store(&card.id).await {
                 Ok(json) => {
-                    let packed =
-                        packer.add_file(&run_file_name(&card.name, &card.id), json.as_bytes());
+                    let packed = packer.add_file_and_take_output(
+                        &run_file_name(&card.name, &card.id),
+                        json.as_bytes(),
+                    );
                     archive.push(&packed.map_err(|error| error.to_string())?);
                 }
                 Err(error) => missing.push(format!("“{}”: {error}", card.name)),

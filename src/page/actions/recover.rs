@@ -16,7 +16,7 @@ const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;
 impl PageActions {
     /// Adds this browser's interrupted runs to the library, and shows a notice. If another tab has
     /// a run in progress, waits for that run to end, because the tab may be closed first.
-    pub fn recover_interrupted_runs(self) {
+    pub fn start_interrupted_run_recovery(self) {
         leptos::task::spawn_local(async move {
             self.recover_checkpointed_runs().await;
             // Without Web Locks, a run that was just interrupted looks like one in another tab.

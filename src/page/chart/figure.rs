@@ -11,12 +11,12 @@ use web_sys::{Element, KeyboardEvent, PointerEvent};
 
 use super::hidden_series::HiddenSeries;
 use super::legend::ChartLegend;
-use super::plot::{CanvasPlot, FigureSignals, PlotCell};
+use super::plot::{CanvasPlot, FigureSignals, MountedPlotHolder};
 use super::table::ChartDataTable;
 use crate::browser::describe_js_error;
 use fwit_chart::figure::{Chart, CursorReadout};
 use fwit_chart::scene::PixelPoint;
-use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKey, Viewport, apply_input};
+use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
 use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// How long the cursor must rest before its values are announced to screen readers.
@@ -82,7 +82,7 @@ pub fn ChartFigure(
     let failure = RwSignal::new(None::<String>);
     let announcement = RwSignal::new(String::new());
     let timer = StoredValue::new_local(None::<Timeout>);
-    let cell: PlotCell = StoredValue::new_local(None);
+    let cell: MountedPlotHolder = StoredValue::new_local(None);
     let (host, data, overlay) = (
         NodeRef::<html::Div>::new(),
         NodeRef::<html::Canvas>::new(),
@@ -136,8 +136,10 @@ pub fn ChartFigure(
                 && shared.get_untracked() != next.x_range
             {
                 // Round a selection to whole seconds, because its metrics are computed per second.
-                let is_selected =
-                    matches!(input, ChartInput::PointerUp(_) | ChartInput::Key(ChartKey::Enter, _));
+                let is_selected = matches!(
+                    input,
+                    ChartInput::PointerUp(_) | ChartInput::Key(ChartKeyboardKey::Enter, _)
+                );
                 let to_whole_seconds = |x| {
                     let (from, to) = round_out_to_seconds(x);
                     [f64::from(from), f64::from(to)]
@@ -188,9 +190,9 @@ pub fn ChartFigure(
         if ev.ctrl_key() || ev.meta_key() || ev.alt_key() {
             return;
         }
-        if let Some(key) = ChartKey::parse(&ev.key()) {
+        if let Some(key) = ChartKeyboardKey::parse(&ev.key()) {
             ev.prevent_default();
-            if key == ChartKey::Enter && view.with_untracked(|v| v.selection.is_none()) {
+            if key == ChartKeyboardKey::Enter && view.with_untracked(|v| v.selection.is_none()) {
                 pick();
             }
             apply(ChartInput::Key(key, ev.shift_key()));

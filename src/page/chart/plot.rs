@@ -55,7 +55,7 @@ struct CachedDrawing {
 }
 
 /// Holds the plot of a figure once it is mounted.
-pub type PlotCell = StoredValue<Option<CanvasPlot>, LocalStorage>;
+pub type MountedPlotHolder = StoredValue<Option<CanvasPlot>, LocalStorage>;
 
 impl CanvasPlot {
     /// Sets up the canvases in `host` and draws them. [`CanvasPlot::request_redraw`] draws them
@@ -68,7 +68,7 @@ impl CanvasPlot {
         data: &HtmlCanvasElement,
         overlay: &HtmlCanvasElement,
         signals: FigureSignals,
-        cell: PlotCell,
+        cell: MountedPlotHolder,
     ) -> Result<Self, JsValue> {
         let scheduler = FrameScheduler::new(move || {
             cell.try_with_value(|plot| plot.iter().for_each(|plot| plot.draw(signals)));

@@ -2,11 +2,11 @@
 
 use leptos::prelude::*;
 
-use super::time_range::ComparedTimeRange;
+use super::time_range::RunsInTimeRange;
 use crate::page::blocks::{DocumentInteraction, memo_without_eq};
 use crate::page::components::LatencyMeasureSwitch;
 use crate::page::intervals::IntervalComputationStatus;
-use crate::page::intervals::{ConfidenceIntervalComputation, OpenedRuns};
+use crate::page::intervals::{ConfidenceIntervalComputation, OpenedComparisonRuns};
 use crate::page::sections::{DocumentView, SaveDocumentButtons};
 use crate::page::state::CurrentRoute;
 use fwit_analysis::run::compare::build_run_comparison;
@@ -23,7 +23,7 @@ use fwit_view_model::run::table_cells::StatColumn;
 /// The comparison of these runs. The first one is the baseline.
 #[component]
 pub(super) fn ComparisonBody(
-    runs: OpenedRuns,
+    runs: OpenedComparisonRuns,
     styles: Memo<Vec<RunStyle>>,
     measure: RwSignal<Measure>,
 ) -> impl IntoView {
@@ -37,7 +37,7 @@ pub(super) fn ComparisonBody(
     let labels = Memo::new(move |_| {
         styles.with(|styles| styles.iter().map(|style| style.name.clone()).collect::<Vec<_>>())
     });
-    let compared = ComparedTimeRange::new(runs.clone());
+    let compared = RunsInTimeRange::new(runs.clone());
     let base_comparison = Memo::new(move |_| {
         let (runs, seconds) = (compared.runs.get(), compared.seconds.get_untracked());
         let mut comparison =
@@ -109,7 +109,7 @@ pub(super) fn ComparisonBody(
 /// Shows the selected time range and the progress of the confidence intervals.
 #[component]
 fn TimeRangeAndIntervalStatus(
-    compared: ComparedTimeRange,
+    compared: RunsInTimeRange,
     intervals: ConfidenceIntervalComputation,
 ) -> impl IntoView {
     let error_view = |text: String| view! { <p class="wrong" role="alert">{text}</p> }.into_any();
@@ -136,6 +136,6 @@ fn TimeRangeAndIntervalStatus(
     }
 }
 
-fn run_views(runs: &OpenedRuns) -> Vec<&RunView> {
+fn run_views(runs: &OpenedComparisonRuns) -> Vec<&RunView> {
     runs.iter().map(|run| &run.view).collect()
 }

@@ -13,8 +13,8 @@ use leptos::prelude::*;
 
 use self::body::ComparisonBody;
 use self::run_list::ComparedRunList;
-use super::intervals::OpenedRuns;
-use super::resource::detached_resource;
+use super::intervals::OpenedComparisonRuns;
+use super::resource::run_to_completion_resource;
 use super::state::{CurrentRoute, RunLibrary};
 use fwit_analysis::run::view::Measure;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
@@ -28,11 +28,11 @@ pub fn CompareView() -> impl IntoView {
     let ids = Memo::new(move |_| compared_runs.with(ComparedRuns::ids));
     let measure = RwSignal::new(Measure::Cluster);
     let opened_count = RwSignal::new(0);
-    let loaded = detached_resource(move || {
+    let loaded = run_to_completion_resource(move || {
         let requested_ids = ids.get();
         async move {
             if requested_ids.len() > MAX_COMPARED_RUNS {
-                return Ok(OpenedRuns::default());
+                return Ok(OpenedComparisonRuns::default());
             }
             opened_count.try_set(0);
             // Open them concurrently, so that the store reads the next run while the worker
@@ -112,7 +112,7 @@ fn TooManyRunsMessage(ids: Vec<String>) -> impl IntoView {
 }
 
 /// Returns the name, colour and line style of each run.
-fn run_styles(compared_runs: &ComparedRuns, runs: &OpenedRuns) -> Vec<RunStyle> {
+fn run_styles(compared_runs: &ComparedRuns, runs: &OpenedComparisonRuns) -> Vec<RunStyle> {
     let name =
         |id: &String| runs.iter().find(|run| run.view.file.id == *id).map(|r| &*r.view.file.name);
     let ids = compared_runs.ids();
@@ -123,7 +123,7 @@ fn run_styles(compared_runs: &ComparedRuns, runs: &OpenedRuns) -> Vec<RunStyle> 
 #[component]
 fn ComparisonLayout(
     compared_runs: Memo<ComparedRuns>,
-    #[prop(into)] runs: Signal<OpenedRuns>,
+    #[prop(into)] runs: Signal<OpenedComparisonRuns>,
     measure: RwSignal<Measure>,
 ) -> impl IntoView {
     // The runs' names, colours and line styles. Their order changes only once all runs are open.

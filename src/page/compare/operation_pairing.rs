@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 
-use crate::page::intervals::OpenedRuns;
+use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::CurrentRoute;
 use fwit_analysis::run::operation_aliases::{
     OperationAliases, suggest_aliases, unmatched_operations,
@@ -12,7 +12,7 @@ use fwit_view_model::page::route::Route;
 
 /// Renders one menu per operation that the baseline lacks. `runs` must have their original
 /// operation names.
-pub(super) fn operation_pairing_menus(runs: &OpenedRuns) -> AnyView {
+pub(super) fn operation_pairing_menus(runs: &OpenedComparisonRuns) -> AnyView {
     let route = expect_context::<CurrentRoute>();
     let ops: Vec<_> = runs.iter().map(|run| run.view.op_names()).collect();
     let unpaired = unmatched_operations(&ops);

@@ -5,9 +5,9 @@ use leptos::prelude::*;
 
 use super::run_styles;
 use crate::browser::document;
-use crate::browser::environment::format_local_time;
+use crate::browser::environment::format_local_date_time;
 use crate::page::components::{Icon, SimulatedBadge};
-use crate::page::intervals::OpenedRuns;
+use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::{CurrentRoute, navigate_to};
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::LegendSymbol;
@@ -29,7 +29,7 @@ pub(super) fn run_legend_symbol(run_style: &RunStyle) -> impl IntoView + use<> {
 #[component]
 pub(super) fn ComparedRunList(
     compared_runs: Memo<ComparedRuns>,
-    #[prop(into)] runs: Signal<OpenedRuns>,
+    #[prop(into)] runs: Signal<OpenedComparisonRuns>,
 ) -> impl IntoView {
     let count = Memo::new(move |_| compared_runs.with(|compared_runs| compared_runs.runs().len()));
     let editing = RwSignal::new(None::<usize>);
@@ -46,7 +46,7 @@ pub(super) fn ComparedRunList(
 fn ComparedRunRow(
     position: usize,
     compared_runs: Memo<ComparedRuns>,
-    runs: Signal<OpenedRuns>,
+    runs: Signal<OpenedComparisonRuns>,
     count: Memo<usize>,
     editing: RwSignal<Option<usize>>,
 ) -> impl IntoView {
@@ -93,7 +93,7 @@ fn ComparedRunRow(
             </a>
             <span class="row hint">
                 {view.is_simulated().then(|| view! { <SimulatedBadge /> })}
-                {has_start_time(&view.file.started_at).then(|| format_local_time(&view.file.started_at))}
+                {has_start_time(&view.file.started_at).then(|| format_local_date_time(&view.file.started_at))}
             </span>
         })
     };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use crate::page::intervals::OpenedRuns;
+use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::{CurrentRoute, RunLibrary};
 use fwit_analysis::run::operation_aliases::{OperationAliases, applicable_aliases};
 use fwit_analysis::run::select::RunSelection;
@@ -13,22 +13,22 @@ use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// The runs of a comparison, restricted to a common time range.
 #[derive(Clone, Copy)]
-pub(super) struct ComparedTimeRange {
+pub(super) struct RunsInTimeRange {
     /// The charts' time range in seconds since the end of each run's warm-up. `None` for the whole
     /// runs.
     pub time_range: RwSignal<Option<[f64; 2]>>,
     /// The whole runs, or this time range of each.
-    pub runs: RwSignal<OpenedRuns>,
+    pub runs: RwSignal<OpenedComparisonRuns>,
     /// The range of seconds that `runs` covers, if they are not the whole runs.
     pub seconds: RwSignal<Option<(u32, u32)>>,
     /// Why the time range can't be compared.
     pub error: RwSignal<Option<String>>,
 }
 
-impl ComparedTimeRange {
+impl RunsInTimeRange {
     /// Compares the whole runs until the user selects a time range.
-    pub fn new(whole: OpenedRuns) -> ComparedTimeRange {
-        let compared = ComparedTimeRange {
+    pub fn new(whole: OpenedComparisonRuns) -> RunsInTimeRange {
+        let compared = RunsInTimeRange {
             time_range: RwSignal::new(None),
             runs: RwSignal::new(whole.clone()),
             seconds: RwSignal::new(None),
@@ -80,10 +80,10 @@ impl ComparedTimeRange {
 /// operations.
 async fn slice_runs_and_rename_operations(
     library: RunLibrary,
-    whole_runs: &OpenedRuns,
+    whole_runs: &OpenedComparisonRuns,
     seconds: Option<(u32, u32)>,
     aliases: &OperationAliases,
-) -> Result<OpenedRuns, String> {
+) -> Result<OpenedComparisonRuns, String> {
     let (analysis, mut parts) = (library.analysis_client(), whole_runs.to_vec());
     for (index, run) in parts.iter_mut().enumerate() {
         if let Some((from, to)) = seconds {

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use crate::page::components::StatisticalMethodLink;
 use crate::page::plan_form::ToggleField;
-use crate::page::resource::detached_resource;
+use crate::page::resource::run_to_completion_resource;
 use crate::page::state::{ExperimentFormState, RunLibrary};
 use fwit_analysis::experiment::{Experiment, PRIMARY_METRIC_NAMES, PriorExperiment};
 use fwit_view_model::experiment as experiment_text;
@@ -70,7 +70,7 @@ pub fn ExtendAndEarlyStopSettings(form: ExperimentFormState) -> impl IntoView {
 #[component]
 pub fn RequiredPairsHint(form: ExperimentFormState) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
-    let earlier = detached_resource(move || async move {
+    let earlier = run_to_completion_resource(move || async move {
         library.ensure_cards_loaded().await;
         let cards = library.cards.get_untracked().unwrap_or_default();
         let mut ids: Vec<_> = cards

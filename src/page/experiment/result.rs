@@ -10,8 +10,8 @@ use crate::page::actions::PageActions;
 use crate::page::blocks::{DocumentInteraction, memo_without_eq};
 use crate::page::components::Icon;
 use crate::page::labels::TagsAndNoteLine;
-use crate::page::resource::detached_resource;
-use crate::page::sections::{DocumentView, SaveDocumentButtons, render_byline};
+use crate::page::resource::run_to_completion_resource;
+use crate::page::sections::{DocumentView, SaveDocumentButtons, render_document_metadata_line};
 use crate::page::state::{NoticeQueue, RunLibrary, navigate_to};
 use fwit_view_model::document::Document;
 use fwit_view_model::document::experiment::experiment_document;
@@ -24,7 +24,7 @@ use fwit_worker_protocol::OpenedExperiment;
 #[component]
 pub fn ExperimentResultView(id: String) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
-    let opened = detached_resource(move || {
+    let opened = run_to_completion_resource(move || {
         let id = id.clone();
         async move { library.open_experiment(&id).await }
     });
@@ -59,7 +59,7 @@ fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
                     <h1>{move || document.read().title.clone()}</h1>
                     <ExperimentActions opened document />
                 </div>
-                <div class="row byline">{render_byline(document)} <TagsAndNoteLine id /></div>
+                <div class="row byline">{render_document_metadata_line(document)} <TagsAndNoteLine id /></div>
             </header>
             <DocumentView document tab=RwSignal::new(ResultTab::Charts) interaction />
         </article>
@@ -84,7 +84,7 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) ->
                     let name = run_file_name(&for_download.view.name, &for_download.view.id);
                     let for_download = for_download.clone();
                     leptos::task::spawn_local(async move {
-                        let stored = library.latest_file_text(&for_download.view.id).await;
+                        let stored = library.load_json_preferring_store(&for_download.view.id).await;
                         let json = stored.unwrap_or_else(|_| for_download.json.clone());
                         notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
                     });

@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 
 use crate::browser::document;
-use crate::browser::environment::{format_local_date, format_local_time};
+use crate::browser::environment::{format_local_date, format_local_date_time};
 use crate::page::actions::PageActions;
 use crate::page::components::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge};
 use crate::page::labels::TagButtons;
@@ -24,7 +24,7 @@ fn row_element_id(prefix: &str, id: &str) -> String {
 
 /// Formats a run's start time, or a dash if its file has none.
 fn format_start_time(started_at: &str) -> String {
-    if has_start_time(started_at) { format_local_time(started_at) } else { "–".into() }
+    if has_start_time(started_at) { format_local_date_time(started_at) } else { "–".into() }
 }
 
 #[component]

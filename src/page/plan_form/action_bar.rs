@@ -97,7 +97,7 @@ pub fn PlanActionBar(
     });
     // The host of a page never changes.
     let calibration_error =
-        browser_overhead::check_calibration_allowed(&document::page_host()).err();
+        browser_overhead::check_calibration_allowed(&document::page_host_and_port()).err();
     let may_measure = calibration_error.is_none();
     let calibrate = move |_| {
         if let Some(plan) = plan_or_show_problems(form) {

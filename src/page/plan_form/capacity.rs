@@ -12,7 +12,7 @@ use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
 use fwit_plan::plan::{Plan, PlanDraft};
-use fwit_view_model::run::capacity::search_load_warning;
+use fwit_view_model::run::capacity::capacity_search_load_warning;
 
 /// Returns the search settings, and the plan whose load the search varies. If the user enters no
 /// maximum rate, it is derived from the plan.
@@ -49,7 +49,11 @@ pub fn CapacitySearchPanel(open: RwSignal<bool>) -> impl IntoView {
         };
         let names: Vec<&str> = plan.cluster.nodes.iter().map(|node| node.name.as_str()).collect();
         Some((
-            search_load_warning(settings.at_most.unwrap_or_default(), &names, settings.length),
+            capacity_search_load_warning(
+                settings.at_most.unwrap_or_default(),
+                &names,
+                settings.length,
+            ),
             false,
         ))
     });

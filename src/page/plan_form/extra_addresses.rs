@@ -24,7 +24,7 @@ fn find_extra_addresses(
     engine: EngineClient,
     trigger: AddressSearchTrigger,
 ) -> impl Future {
-    form.adjust_extra_address_count();
+    form.fit_extra_addresses_to_plan();
     let (done, is_done) = oneshot::channel();
     // Without a search, `done` is dropped, which also completes the future.
     if let Some(probe_plan) = untrack(|| form.plan_for_address_search(trigger)) {
@@ -39,7 +39,7 @@ fn find_extra_addresses(
 }
 
 /// Searches for extra addresses at the user's request, even if the future is dropped.
-pub fn find_addresses_on_request(form: PlanFormState, engine: EngineClient) -> impl Future {
+pub fn find_addresses_on_user_request(form: PlanFormState, engine: EngineClient) -> impl Future {
     find_extra_addresses(form, engine, AddressSearchTrigger::UserRequest)
 }
 
@@ -83,7 +83,7 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
         let needed = form
             .draft
             .with(|d| d.to_plan().ok())
-            .map(|p| fwit_engine::cluster::addresses::extra_addresses_per_node(&p));
+            .map(|p| fwit_engine::cluster::addresses::addresses_needed_per_node(&p));
         (probe_plan, needed, form.may_probe.get(), engine.status.with(EngineStatus::is_busy))
     });
     Effect::new(move |_| {
@@ -93,10 +93,10 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
             return;
         }
         let on_debounced = move || {
-            if may_probe && is_loopback_host(&document::page_host()) {
+            if may_probe && is_loopback_host(&document::page_host_and_port()) {
                 drop(find_extra_addresses(form, engine, AddressSearchTrigger::AddressEntered));
             } else {
-                form.adjust_extra_address_count();
+                form.fit_extra_addresses_to_plan();
             }
         };
         timer.set_value(set_timeout_with_handle(on_debounced, PROBE_DEBOUNCE).ok());
@@ -124,7 +124,7 @@ pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
             title="Asks the nodes of this machine under names such as l1.localhost, and writes as \
                    many addresses as the clients need"
             disabled=move || busy() || !can_add.get()
-            on:click=move |_| drop(find_addresses_on_request(form, engine))
+            on:click=move |_| drop(find_addresses_on_user_request(form, engine))
         >
             <Icon name="add" />
             "Find extra addresses"

@@ -22,7 +22,8 @@ mod trial;
 
 pub use error_summary::FormErrorSummary;
 pub use extra_addresses::{
-    ExtraAddressButtons, ExtraAddressNotes, find_addresses_before_start, find_addresses_on_request,
+    ExtraAddressButtons, ExtraAddressNotes, find_addresses_before_start,
+    find_addresses_on_user_request,
 };
 pub use field::{SelectField, TextAreaField, TextField, ToggleField};
 

@@ -10,7 +10,7 @@ use leptos::prelude::*;
 use crate::browser::{document, fetch, permissions};
 use crate::page::state::{NoticeQueue, PlanFormState};
 use fwit_page_forms::reachability::{
-    BrowserPermissionState, IpAddressSpace, ReachabilityReport, check_reachability,
+    BrowserPermissionState, IpAddressSpace, ReachabilityReport, predict_browser_reachability,
 };
 use fwit_plan::plan::{BaseUrl, PlanDraft};
 
@@ -47,10 +47,12 @@ fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> 
         std::iter::once(node.url.as_str()).chain(node.extra_addresses.split_whitespace())
     });
     let addresses: Vec<BaseUrl> = addresses.filter_map(|a| BaseUrl::parse(a).ok()).collect();
-    check_reachability(&page, document::is_secure_context(), &addresses, |space| match space {
-        IpAddressSpace::Loopback => permissions.loopback,
-        IpAddressSpace::Local => permissions.local,
-        IpAddressSpace::Public => None,
+    predict_browser_reachability(&page, document::is_secure_context(), &addresses, |space| {
+        match space {
+            IpAddressSpace::Loopback => permissions.loopback,
+            IpAddressSpace::Local => permissions.local,
+            IpAddressSpace::Public => None,
+        }
     })
 }
 

@@ -95,7 +95,7 @@ pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
         // user dismissed.
         let should_probe = |state: Option<_>| {
             state.is_some_and(|state| {
-                state == NodeProbeState::Ready || is_loopback_host(&document::page_host())
+                state == NodeProbeState::Ready || is_loopback_host(&document::page_host_and_port())
             })
         };
         if form.entered_api_key().is_none() {

@@ -7,7 +7,7 @@ use super::extra_addresses::{ExtraAddressButtons, ExtraAddressNotes};
 use super::field::{TextAreaField, TextField};
 use super::network_access::NetworkAccessNotes;
 use super::protocol::ProtocolPicker;
-use super::{find_addresses_on_request, node_status};
+use super::{find_addresses_on_user_request, node_status};
 use crate::page::blocks::render_plain_blocks;
 use crate::page::components::{Icon, ManualLink};
 use crate::page::state::NoticeQueue;
@@ -215,7 +215,7 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let try_key = move |_| {
         drop(node_status::probe_nodes(form, engine, form.entered_api_key(), |_| true));
-        drop(find_addresses_on_request(form, engine));
+        drop(find_addresses_on_user_request(form, engine));
     };
     let key_error =
         Memo::new(move |_| form.api_key.with(|key| invalid_api_key_message(key.trim())));

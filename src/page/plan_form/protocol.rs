@@ -61,7 +61,7 @@ fn CustomProtocolEditor(form: PlanFormState) -> impl IntoView {
                         if let Some(text) = custom_protocol_json_from_built_in(&event.target().value()) {
                             form.edit_draft(|d| {
                                 d.custom = text;
-                                d.apply_protocol_change();
+                                d.adapt_to_new_protocol();
                             });
                         }
                         event.target().set_value("");
@@ -115,7 +115,7 @@ fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
         };
         engine.send_request(request, move |reply| {
             import_result.try_set(Some(reply.and_then(|(draft, message)| {
-                form.set_draft(
+                form.apply_edited_draft(
                     json::parse_json(draft.as_bytes()).map_err(|error| error.to_string())?,
                 );
                 text.try_set(String::new());

@@ -61,7 +61,7 @@ impl RunStarter {
             // The value can't be set if the user has left the form in the meantime.
             let is_form_shown = self.is_preparing.try_set_value(false).is_none();
             if may_start && is_form_shown {
-                self.confirm_and_start();
+                self.start_or_ask_confirmation();
             }
         });
     }
@@ -81,7 +81,7 @@ impl RunStarter {
     }
 
     /// Asks for confirmation if a node is unavailable, because its errors would affect all metrics.
-    fn confirm_and_start(self) {
+    fn start_or_ask_confirmation(self) {
         let draft = self.form.draft.get_untracked();
         let names =
             |state| self.form.node_statuses.read_untracked().node_names_in_state(&draft, state);

@@ -10,7 +10,7 @@ use super::small_multiples::SmallMultiplesPanel;
 use crate::browser::{files, prefs};
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, LatencyMeasureSwitch, ManualLink};
-use crate::page::plan_form::find_addresses_on_request;
+use crate::page::plan_form::find_addresses_on_user_request;
 use crate::page::selection::SelectionPanel;
 use crate::page::state::{
     EngineClient, EngineStatus, NoticeQueue, PlanFormState, ResultFilters, navigate_to,
@@ -65,7 +65,7 @@ pub fn render_control(
         PageControl::TraceViewer => {
             view! { <TraceViewerField viewer=trace_viewer_url /> }.into_any()
         }
-        PageControl::Contradiction(i) => save_contradiction_button(view, i).into_any(),
+        PageControl::Contradiction(i) => render_save_contradiction_button(view, i).into_any(),
         PageControl::MorePairs | PageControl::PairOperations | PageControl::Load => ().into_any(),
     }
 }
@@ -84,7 +84,7 @@ fn render_warning_remedies(run: &RunView) -> AnyView {
     .into_any()
 }
 
-fn save_contradiction_button(run: &RunView, contradiction_index: usize) -> Option<AnyView> {
+fn render_save_contradiction_button(run: &RunView, contradiction_index: usize) -> Option<AnyView> {
     let notices = expect_context::<NoticeQueue>();
     let found = run
         .file
@@ -141,7 +141,7 @@ fn AdjustAndRerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
     };
     let with_addresses = move |_| {
         plan.with_value(|plan| form.fill_from_plan(plan));
-        let search = find_addresses_on_request(form, engine);
+        let search = find_addresses_on_user_request(form, engine);
         leptos::task::spawn_local(async move {
             search.await;
             start();

@@ -6,12 +6,12 @@ use leptos::prelude::*;
 
 use super::export::ExportMenu;
 use super::linked::{ShareLinkButton, UnsavedRunMarker};
-use crate::browser::environment::{format_local_date, format_local_time};
+use crate::browser::environment::{format_local_date, format_local_date_time};
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::components::{DropdownMenu, Icon, MenuItem, RenameForm};
 use crate::page::labels::TagsAndNoteLine;
-use crate::page::sections::render_byline;
+use crate::page::sections::render_document_metadata_line;
 use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
     RunStartOptions, navigate_to,
@@ -40,11 +40,11 @@ pub fn ResultHeader(
                 <RunActionButtons run=run.clone() plan />
             </div>
             <div class="row byline">
-                {render_byline(document)}
+                {render_document_metadata_line(document)}
                 <CompareWithPreviousLink run=run.clone() />
                 {id.map(|id| view! { <TagsAndNoteLine id /> })}
             </div>
-            <RecoveredRunNotice run />
+            <RecoveredRunExpiryNotice run />
         </header>
     }
 }
@@ -63,7 +63,7 @@ pub(super) fn sticky_experiment_click_handler(
 
 /// Shows when a recovered run will be deleted, and a button to keep it.
 #[component]
-fn RecoveredRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
+fn RecoveredRunExpiryNotice(run: Arc<OpenedRun>) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let id = run.view.file.id.clone();
     let stored_id = StoredValue::new(id.clone());
@@ -71,7 +71,7 @@ fn RecoveredRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
     let keep = move |_| {
         let id = stored_id.get_value();
         leptos::task::spawn_local(async move {
-            notices.ok_or_show_error(library.keep_permanently(&id).await);
+            notices.ok_or_show_error(library.keep_recovered_item_permanently(&id).await);
         });
     };
     move || {
@@ -166,7 +166,7 @@ fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
         });
         let last = last.filter(|card| has_start_time(&card.started_at))?;
         let route = Route::Compare(vec![last.id.clone(), view.file.id.clone()].into());
-        Some((route.to_string(), format_local_time(&last.started_at)))
+        Some((route.to_string(), format_local_date_time(&last.started_at)))
     });
     move || {
         previous.get().map(|(route, started_at)| {
@@ -196,7 +196,7 @@ pub(super) fn RunActionButtons(
             // The saved file has the current tags and note. If the run was deleted, the opened file
             // is saved instead.
             let json = library
-                .latest_file_text(&run.view.file.id)
+                .load_json_preferring_store(&run.view.file.id)
                 .await
                 .unwrap_or_else(|_| run.json.clone());
             notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
@@ -235,7 +235,7 @@ pub(super) fn RunActionButtons(
     let capacity_result = run.view.file.capacity.clone();
     let run_again = plan.clone().map(|plan| {
         let capacity =
-            capacity_result.map(|found| CapacityOptions::from_previous_search(&found, &plan));
+            capacity_result.map(|found| CapacityOptions::for_repeating_search(&found, &plan));
         // A run from a file or a link may name nodes that this user does not want to send load to.
         let busy = move || engine.status.with(EngineStatus::is_busy);
         let run_again = move |_| {
@@ -285,7 +285,7 @@ pub(super) fn RunActionButtons(
                             .get()
                             .into_iter()
                             .map(|(id, name, other_start)| {
-                                let other_start = has_start_time(&other_start).then(|| format!(" ({})", format_local_time(&other_start)));
+                                let other_start = has_start_time(&other_start).then(|| format!(" ({})", format_local_date_time(&other_start)));
                                 let label = name + &other_start.unwrap_or_default();
                                 view! { <option value=id>{label}</option> }
                             })

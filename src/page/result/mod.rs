@@ -19,7 +19,7 @@ use self::header::ResultHeader;
 use self::linked::{LinkedRunNotice, UnsavedRunMarker};
 use super::blocks::{DocumentInteraction, memo_without_eq};
 use super::chart::HiddenSeries;
-use super::resource::detached_resource;
+use super::resource::run_to_completion_resource;
 use super::sections::DocumentView;
 use super::state::{ResultFilters, RunLibrary};
 use fwit_analysis::run::link::decode_run_link;
@@ -33,7 +33,7 @@ use fwit_worker_protocol::OpenedRun;
 #[component]
 pub fn RunResultView(id: String) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
-    let opened = detached_resource(move || {
+    let opened = run_to_completion_resource(move || {
         let id = id.clone();
         async move { library.open_run(&id).await }
     });
@@ -50,7 +50,7 @@ pub fn RunResultView(id: String) -> impl IntoView {
 
 /// Shows a run that is encoded in a link and is not in the library.
 #[component]
-pub fn LinkedRunView(run: String) -> impl IntoView {
+pub fn LinkEncodedRunView(run: String) -> impl IntoView {
     match decode_run_link(&run) {
         Err(error) => view! { <RunUnavailableMessage message=error.to_string() /> }.into_any(),
         Ok(file) => {

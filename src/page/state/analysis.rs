@@ -72,7 +72,7 @@ struct AnalysisWorkerClientInner {
 impl AnalysisWorkerClient {
     /// Reads a run's or an experiment's file.
     pub async fn open_file(&self, bytes: Vec<u8>) -> Result<LibraryItem, String> {
-        match try_open_on_main_thread(&bytes) {
+        match open_first_run_without_worker(&bytes) {
             Some(run) => run,
             None => self.send_request(OpenFile { bytes }).await?,
         }
@@ -286,7 +286,7 @@ pub const MAX_MAIN_THREAD_FILE_BYTES: usize = 3_000_000;
 
 /// Opens the first run on the main thread if the workers' module has not loaded yet. Returns `None`
 /// for later files and on errors, which are left to a worker.
-pub fn try_open_on_main_thread(bytes: &[u8]) -> Option<OpenedItem> {
+pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
     static WAS_USED: AtomicBool = AtomicBool::new(false);
     // Gzip makes a run up to five times smaller.
     let size = bytes.len() * if bytes.starts_with(b"{") { 1 } else { 5 };

@@ -230,11 +230,11 @@ impl EngineClient {
         self,
         plan: Plan,
         api_key: Option<String>,
-        mode: RunStartOptions,
+        options: RunStartOptions,
         on_checkpoint: CheckpointCallback,
         on_end: RunFinishedCallback,
     ) -> Result<(), String> {
-        let RunStartOptions { begin_at_ms, capacity } = mode;
+        let RunStartOptions { begin_at_ms, capacity } = options;
         let message = |start: Box<StartRequest>| {
             ToWorker::Start(Box::new(StartRequest { begin_at_ms, capacity, ..*start }))
         };
@@ -355,7 +355,7 @@ impl EngineClient {
 
     /// Shows the status `Starting` before the check for loads of other tabs has ended, so that
     /// scripts see the run at once.
-    pub fn begin_pending_start(self) {
+    pub fn show_pending_start(self) {
         let before = self.status.get_untracked();
         self.inner.update_value(|inner| inner.pending_start = Some((before, false)));
         self.status.set(EngineStatus::Starting);
@@ -367,7 +367,7 @@ impl EngineClient {
 
     /// Ends the pending start after the check of other tabs, and restores the previous status.
     /// Returns whether the user has pressed Stop in the meantime.
-    pub fn finish_pending_start(self) -> bool {
+    pub fn take_pending_start_cancelled(self) -> bool {
         let pending = self.inner.try_update_value(|inner| inner.pending_start.take()).flatten();
         let Some((before, stopped)) = pending else { return false };
         self.status.set(before);
@@ -412,7 +412,7 @@ impl EngineClient {
         }
         self.inner.update_value(|inner| inner.finished_runs.push(id.to_string()));
         self.status.set(EngineStatus::Done(id.to_string()));
-        self.release_locks_and_idle_worker();
+        self.unlock_and_terminate_idle_worker();
     }
 
     /// Returns whether this page has executed this run since it was loaded.
@@ -424,7 +424,7 @@ impl EngineClient {
     pub fn mark_run_failed(self, messages: Vec<String>) {
         self.inner.update_value(|inner| inner.unload_guard = None);
         self.status.set(EngineStatus::Failed(messages));
-        self.release_locks_and_idle_worker();
+        self.unlock_and_terminate_idle_worker();
     }
 
     fn ensure_worker_started(self) -> Result<(), WorkerLinkError> {
@@ -541,7 +541,7 @@ impl EngineClient {
 
     /// Releases the run's locks, and terminates the worker if it has no pending requests, because
     /// only that frees its memory. A new worker is started when needed.
-    fn release_locks_and_idle_worker(self) {
+    fn unlock_and_terminate_idle_worker(self) {
         self.inner.update_value(|inner| inner.locks.clear());
         let has_pending_requests = self
             .inner

@@ -10,7 +10,7 @@ use futures_util::StreamExt;
 use futures_util::lock::Mutex;
 use leptos::prelude::*;
 
-use super::analysis::{MAX_MAIN_THREAD_FILE_BYTES, try_open_on_main_thread};
+use super::analysis::{MAX_MAIN_THREAD_FILE_BYTES, open_first_run_without_worker};
 use crate::browser::files::InputFile;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::worker_module;
@@ -117,7 +117,7 @@ impl ImportQueue {
     /// Reads files and calls `on_item` with each item, after earlier imports have finished.
     /// `import_options` resolve what is ambiguous in a file. Returns whether the import was
     /// cancelled.
-    pub async fn read_files(
+    pub async fn read_files_and_report_cancellation(
         self,
         files: Vec<InputFile>,
         import_options: &[String],
@@ -167,7 +167,7 @@ impl ImportQueue {
         if !worker_module::is_loaded()
             && file.size <= MAX_MAIN_THREAD_FILE_BYTES as u64
             && let Ok(bytes) = file.read_bytes().await
-            && let Some(run) = try_open_on_main_thread(&bytes)
+            && let Some(run) = open_first_run_without_worker(&bytes)
         {
             on_item(ImportItemResult { file_index, name: file.name.clone(), item: Ok(run) }).await;
             return Ok(());

@@ -368,14 +368,14 @@ impl RunLibrary {
     }
 
     /// Returns the text of an item's file, with the latest changes of other tabs.
-    pub async fn latest_file_text(self, id: &str) -> Result<String, String> {
+    pub async fn load_json_preferring_store(self, id: &str) -> Result<String, String> {
         let stored = match self.get_or_open_store().await {
             Ok(store) => store.load_run_text(id).await.map_err(|error| error.to_string())?,
             Err(_) => None,
         };
         match stored {
             Some(json) => Ok(json),
-            None => self.load_json(id).await,
+            None => self.load_json_preferring_memory(id).await,
         }
     }
 
@@ -403,7 +403,7 @@ impl RunLibrary {
         let item = match self.find_in_memory(id) {
             Some(item) => item,
             None => {
-                let json = self.load_json(id).await?;
+                let json = self.load_json_preferring_memory(id).await?;
                 self.parse_file_in_worker(json.into_bytes()).await?
             }
         };
@@ -411,7 +411,7 @@ impl RunLibrary {
         Ok(item)
     }
 
-    async fn load_json(self, id: &str) -> Result<String, String> {
+    async fn load_json_preferring_memory(self, id: &str) -> Result<String, String> {
         if let Some(item) = self.find_in_memory(id) {
             return Ok(item.file_json().to_string());
         }

@@ -21,7 +21,7 @@ use fwit_plan::plan::{
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_view_model::page::plan_form::{
     apply_preset, draft_with_nodes, edit_draft_updating_name, is_loopback_host,
-    next_unused_node_name, sort_problems_by_field, use_own_cluster, use_simulated_cluster,
+    next_unused_node_name, sort_problems_in_form_order, use_own_cluster, use_simulated_cluster,
 };
 use fwit_view_model::page::route::{PlanPrefill, Route};
 
@@ -63,7 +63,7 @@ impl PlanFormState {
         let last =
             prefs::get_preference("plan").and_then(|json| serialization::parse_plan(&json).ok());
         // Visitors of a hosted page have no cluster yet.
-        let simulates = last.is_none() && !is_loopback_host(&document::page_host());
+        let simulates = last.is_none() && !is_loopback_host(&document::page_host_and_port());
         let plan = last.or_else(|| preset_plan("quick"));
         let first = before.unwrap_or_else(|| {
             let mut first = plan.as_ref().map(PlanDraft::from_plan).unwrap_or_default();
@@ -81,7 +81,7 @@ impl PlanFormState {
         let rows = draft.with_untracked(|d| d.nodes.iter().map(|_| next_row_key()).collect());
         let problems = Memo::new(move |_| {
             let mut problems = draft.with(|d| d.to_plan().err().unwrap_or_default());
-            sort_problems_by_field(&mut problems);
+            sort_problems_in_form_order(&mut problems);
             problems
         });
         PlanFormState {
@@ -103,18 +103,18 @@ impl PlanFormState {
             self.own_cluster.set_value(Some(before.clone()));
         }
         self.apply_preset(preset_name);
-        let undo = Callback::new(move |()| self.replace_draft(before.clone()));
+        let undo = Callback::new(move |()| self.replace_draft_and_reset_rows(before.clone()));
         notices.show_success_with_undo(format!("The form has the plan “{preset_name}” now."), undo);
     }
 
     /// Returns to the user's own cluster.
     pub fn restore_own_cluster(self) {
         if let Some(Some(draft)) = self.own_cluster.try_update_value(Option::take) {
-            return self.replace_draft(draft);
+            return self.replace_draft_and_reset_rows(draft);
         }
         let mut draft = self.draft.get_untracked();
         use_own_cluster(&mut draft);
-        self.replace_draft(draft);
+        self.replace_draft_and_reset_rows(draft);
     }
 
     /// Selects the protocol, and adapts the mix to it.
@@ -126,7 +126,7 @@ impl PlanFormState {
             if protocol == CUSTOM_PROTOCOL && d.custom.trim().is_empty() {
                 d.custom = default_custom_protocol_json();
             }
-            d.apply_protocol_change();
+            d.adapt_to_new_protocol();
         });
     }
 
@@ -140,7 +140,7 @@ impl PlanFormState {
         self.may_probe.set(false);
         self.address_cache
             .update(|cache| extra_addresses::mark_chosen_by_user(cache, &plan.cluster.nodes));
-        self.replace_draft(PlanDraft::from_plan(plan));
+        self.replace_draft_and_reset_rows(PlanDraft::from_plan(plan));
     }
 
     /// Fills the form with a plan, and navigates to the form.
@@ -150,14 +150,14 @@ impl PlanFormState {
     }
 
     /// Fills the form with a changed copy of its own draft.
-    pub fn set_draft(self, draft: PlanDraft) {
-        self.replace_draft(draft);
+    pub fn apply_edited_draft(self, draft: PlanDraft) {
+        self.replace_draft_and_reset_rows(draft);
     }
 
     /// Fills the form with a preset, and keeps the nodes.
     pub fn apply_preset(self, preset_name: &str) {
         if let Some(draft) = self.draft.with_untracked(|d| apply_preset(d, preset_name)) {
-            self.replace_draft(draft);
+            self.replace_draft_and_reset_rows(draft);
         }
     }
 
@@ -190,7 +190,10 @@ impl PlanFormState {
                 self.restore_own_cluster();
             }
             self.address_cache.update(ExtraAddressStates::clear);
-            self.replace_draft(draft_with_nodes(self.draft.get_untracked(), &prefill.nodes));
+            self.replace_draft_and_reset_rows(draft_with_nodes(
+                self.draft.get_untracked(),
+                &prefill.nodes,
+            ));
         }
         if let Some(name) = &prefill.protocol {
             if built_in_protocol(name).is_some_and(|d| d.name() != SIMULATED_PROTOCOL) {
@@ -225,7 +228,8 @@ impl PlanFormState {
     /// is necessary.
     pub fn plan_for_address_search(self, trigger: AddressSearchTrigger) -> Option<Plan> {
         let plan = self.draft.with(PlanDraft::to_plan).ok()?;
-        self.address_cache.with(|cache| extra_addresses::plan_address_probes(&plan, cache, trigger))
+        self.address_cache
+            .with(|cache| extra_addresses::probe_plan_for_eligible_nodes(&plan, cache, trigger))
     }
 
     /// Adds the results of a search for extra addresses.
@@ -240,7 +244,7 @@ impl PlanFormState {
     }
 
     /// Adapts the number of extra addresses that the page found to what the plan needs now.
-    pub fn adjust_extra_address_count(self) {
+    pub fn fit_extra_addresses_to_plan(self) {
         self.update_extra_addresses(|draft, cache| {
             extra_addresses::adjust_found_address_count(draft, cache);
         });
@@ -283,7 +287,7 @@ impl PlanFormState {
         prefs::set_preference("plan", Some(&serialization::plan_to_json(plan)));
     }
 
-    fn replace_draft(self, draft: PlanDraft) {
+    fn replace_draft_and_reset_rows(self, draft: PlanDraft) {
         let rows = draft.nodes.iter().map(|_| next_row_key()).collect();
         self.validation.reset();
         self.draft.set(draft);
@@ -308,7 +312,7 @@ impl PlanFormState {
         });
         if draft.nodes != before.nodes {
             let count = draft.nodes.len();
-            self.replace_draft(draft);
+            self.replace_draft_and_reset_rows(draft);
             (0..count)
                 .for_each(|i| self.validation.mark_touched(&format!("cluster.nodes.{i}.url")));
         }
@@ -318,7 +322,7 @@ impl PlanFormState {
     pub fn remove_nodes_by_name(self, names: &[String]) {
         let mut draft = self.draft.get_untracked();
         draft.nodes.retain(|node| !names.contains(&node.name));
-        self.replace_draft(draft);
+        self.replace_draft_and_reset_rows(draft);
     }
 
     /// Removes the node of a row.

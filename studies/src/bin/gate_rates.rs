@@ -22,7 +22,7 @@ use fwit_test_support::simulated;
 const RULES: [&str; 4] =
     ["get.cluster.p95 +5 %", "get.cluster.p95 +10 %", "get.cluster.p95 +20 %", "rate -5 %"];
 
-/// Runs twelve clients for a minute; all times at the cluster are multiplied by `factor`.
+/// Runs twelve clients for a minute; all times at the cluster are multiplied by `latency_factor`.
 fn simulate_run(seed: u64, latency_factor: f64) -> (RunFile, RunView) {
     let mut plan = serialization::parse_plan(
         r#"{"cluster":{"dialect":"sim","sim":{"preset":"no difference"}},"mix":{"get":2,"set":1},"subscribers":0,

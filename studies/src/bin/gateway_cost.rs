@@ -44,7 +44,7 @@ async fn measure_max_rate(client: &reqwest::Client, url: &str) -> f64 {
 }
 
 /// Latencies, µs, at a fixed rate.
-async fn measure_latencies_at_rate(client: &reqwest::Client, url: &str, rate: f64) -> Vec<u64> {
+async fn measure_latencies_us_at_rate(client: &reqwest::Client, url: &str, rate: f64) -> Vec<u64> {
     let begin = Instant::now() + Duration::from_millis(20);
     let count = (rate * BLOCK_DURATION.as_secs_f64()) as u32;
     let mut requests = Vec::new();
@@ -64,8 +64,8 @@ async fn measure_latencies_at_rate(client: &reqwest::Client, url: &str, rate: f6
     latencies
 }
 
-fn percentile(sorted: &[u64], p: f64) -> u64 {
-    sorted[((sorted.len() - 1) as f64 * p) as usize]
+fn percentile(sorted: &[u64], fraction: f64) -> u64 {
+    sorted[((sorted.len() - 1) as f64 * fraction) as usize]
 }
 
 #[tokio::main]
@@ -104,7 +104,7 @@ async fn main() {
         for turn in 0..2 {
             let which = (block + turn) % 2;
             let url = [&direct, &through][which];
-            let mut latencies = measure_latencies_at_rate(&client, url, rate).await;
+            let mut latencies = measure_latencies_us_at_rate(&client, url, rate).await;
             latencies.sort_unstable();
             p50[which] = percentile(&latencies, 0.5);
             all[which].extend(latencies);

@@ -24,7 +24,7 @@ fn main() -> std::io::Result<()> {
                 .iter()
                 .map(|h| format_proportion_with_interval(h.covered, h.with_interval))
                 .collect();
-            let none: Vec<String> = hits.iter().map(format_percent_without_interval).collect();
+            let none: Vec<String> = hits.iter().map(format_missing_interval_rate).collect();
             writeln!(out, "| {seconds} | {phi} | {} | {} |", cells.join(" | "), none.join(", "))?;
             out.flush()?;
         }
@@ -32,6 +32,6 @@ fn main() -> std::io::Result<()> {
     Ok(())
 }
 
-fn format_percent_without_interval(hits: &CoverageCounts) -> String {
+fn format_missing_interval_rate(hits: &CoverageCounts) -> String {
     format!("{:.1} %", (hits.runs - hits.with_interval) as f64 / hits.runs as f64 * 100.0)
 }

@@ -6,12 +6,12 @@
 //! periods (AR(1), 0.5), a drift of 0, 1 or 2 % per period, and balanced or random orders.
 #![allow(clippy::unwrap_used, reason = "a measurement that fails may panic")]
 
-use fwit_stats::design::{PairOrder, balanced_pair_orders, draw_random_order};
+use fwit_stats::design::{PairOrder, balanced_pair_orders, draw_variant_order_for_pair};
 use fwit_stats::power::pairs_needed;
 use fwit_stats::random::RandomStream;
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::verdict::{
-    ComparedMetric, ComparisonVerdict, InferenceDesign, MetricVerdict, SIGNIFICANCE_LEVEL,
+    ComparedMetric, InferenceDesign, MarginVerdict, MetricVerdict, SIGNIFICANCE_LEVEL,
     VariantNames, evaluate_metric_family, log_e_threshold,
 };
 use fwit_studies::format_proportion_with_interval;
@@ -47,7 +47,7 @@ fn primary_metrics() -> [ComparedMetric; 5] {
 fn simulate_experiment(scenario: SimulationScenario, seed: u64) -> (Vec<PairOrder>, Vec<Vec<f64>>) {
     let mut s = RandomStream::new(seed, "verdicts", 0);
     let orders: Vec<PairOrder> = if scenario.random_order {
-        let ab = |pair| draw_random_order(2, pair, 1, seed) == [0, 1];
+        let ab = |pair| draw_variant_order_for_pair(2, pair, 1, seed) == [0, 1];
         (0..scenario.pairs).map(|i| if ab(i) { PairOrder::Ab } else { PairOrder::Ba }).collect()
     } else {
         balanced_pair_orders(scenario.pairs, seed)
@@ -138,11 +138,11 @@ fn count_scenario_outcomes(scenario: SimulationScenario, experiment_count: u64) 
         let verdict = all[0].0.verdict;
         out[1] = u64::from(verdict.is_difference());
         let place = [
-            ComparisonVerdict::LargerThanMargin,
-            ComparisonVerdict::MarginUndecided,
-            ComparisonVerdict::SmallerThanMargin,
-            ComparisonVerdict::Equivalent,
-            ComparisonVerdict::Inconclusive,
+            MarginVerdict::LargerThanMargin,
+            MarginVerdict::MarginUndecided,
+            MarginVerdict::SmallerThanMargin,
+            MarginVerdict::Equivalent,
+            MarginVerdict::Inconclusive,
         ];
         out[2 + place.iter().position(|v| *v == verdict).unwrap()] = 1;
         for ((_, c), metric) in all.iter().zip(primary_metrics()) {
@@ -260,7 +260,7 @@ fn main() {
                 ratios[0][*place] += 0.8_f64.ln();
             }
             let all = evaluate_experiment(scenario, &orders, &ratios, seed);
-            [u64::from(all[0].0.verdict == ComparisonVerdict::Equivalent)]
+            [u64::from(all[0].0.verdict == MarginVerdict::Equivalent)]
         });
         println!(
             "| {} | {} |",

@@ -21,7 +21,7 @@ fn main() -> Result<()> {
     let mut errors = Vec::new();
     for route in args {
         if route == "manual" {
-            save_manual_screenshots(&browser, &page, &folder)?;
+            save_user_manual_screenshots(&browser, &page, &folder)?;
             continue;
         }
         for scheme in [ColourScheme::Light, ColourScheme::Dark] {
@@ -52,7 +52,10 @@ fn main() -> Result<()> {
                 browser.save_screenshot(&path)?;
                 println!("{}", path.display());
                 errors.extend(
-                    browser.console_errors()?.into_iter().map(|error| format!("{route}: {error}")),
+                    browser
+                        .take_console_errors()?
+                        .into_iter()
+                        .map(|error| format!("{route}: {error}")),
                 );
             }
         }
@@ -65,7 +68,7 @@ fn main() -> Result<()> {
 }
 
 /// Saves the screenshots for the manual: results of simulated clusters.
-fn save_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) -> Result<()> {
+fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) -> Result<()> {
     let compare = "const ids = [];
         for (const sticky of [false, true]) {
             const plan = { ...fwit.preset('three regions'), name: sticky ? 'sticky' : 'not sticky' };

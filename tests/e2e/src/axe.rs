@@ -60,7 +60,7 @@ impl AxeAuditor {
 
     /// Audits the page in its current state. Returns violations with the impact "serious" or
     /// "critical", and prints the others.
-    pub fn audit(&self, browser: &Browser) -> Result<Vec<String>> {
+    pub fn find_serious_violations(&self, browser: &Browser) -> Result<Vec<String>> {
         if browser.eval("return !window.axe;", &[])? == json!(true) {
             browser.eval(&self.script, &[])?;
         }
@@ -77,17 +77,22 @@ impl AxeAuditor {
         Ok(violations)
     }
 
-    /// Runs [`AxeAuditor::audit`] with a wide light and a narrow dark page, and with `all_layouts`
-    /// also with the other two combinations. Afterwards the page is wide and light.
+    /// Runs [`AxeAuditor::find_serious_violations`] with a wide light and a narrow dark page, and
+    /// with `all_layouts` also with the other two combinations. Afterwards the page is wide and
+    /// light.
     ///
     /// # Errors
-    /// As [`AxeAuditor::audit`], or when the browser can't be resized.
-    pub fn audit_layouts(&self, browser: &Browser, all_layouts: bool) -> Result<Vec<String>> {
+    /// As [`AxeAuditor::find_serious_violations`], or when the browser can't be resized.
+    pub fn find_serious_violations_across_layouts(
+        &self,
+        browser: &Browser,
+        all_layouts: bool,
+    ) -> Result<Vec<String>> {
         let mut violations = Vec::new();
         for (scheme, width) in AUDITED_LAYOUTS.into_iter().take(if all_layouts { 4 } else { 2 }) {
             browser.set_colour_scheme(scheme)?;
             browser.resize_viewport(width, 800)?;
-            let found = self.audit(browser)?;
+            let found = self.find_serious_violations(browser)?;
             let layout = format!("{}, {width} px", scheme.name());
             violations.extend(found.into_iter().map(|text| format!("{layout}: {text}")));
             let overflow = "return document.documentElement.scrollWidth - innerWidth;";

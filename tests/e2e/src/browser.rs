@@ -108,7 +108,7 @@ impl Browser {
             None => Self::start()?,
         };
         browser.open("about:blank")?;
-        browser.console_errors()?;
+        browser.take_console_errors()?;
         Ok(PooledBrowser(Some(browser)))
     }
 
@@ -250,22 +250,22 @@ impl Browser {
                     "`{expression}` was {} after {} s; errors of the console: {:#?}",
                     last[1],
                     timeout.as_secs(),
-                    self.console_errors().unwrap_or_default()
+                    self.take_console_errors().unwrap_or_default()
                 );
             }
             self.runtime.block_on(async { tokio::time::sleep(POLL_INTERVAL).await });
         }
     }
 
-    /// Whether [`Browser::console_errors`] is available. It is not with geckodriver, which has no
-    /// log.
-    pub fn has_console(&self) -> bool {
+    /// Whether [`Browser::take_console_errors`] is available. It is not with geckodriver, which has
+    /// no log.
+    pub fn can_read_console(&self) -> bool {
         self.has_console
     }
 
     /// Returns the console's errors since the last call: exceptions, `console.error` and failed
     /// loads.
-    pub fn console_errors(&self) -> Result<Vec<String>> {
+    pub fn take_console_errors(&self) -> Result<Vec<String>> {
         let log = self.run_webdriver_command("read the console", async |client| {
             client.issue_cmd(ChromedriverCommand::read_console_log()).await
         })?;
@@ -293,7 +293,7 @@ impl Browser {
 
     /// Opens a new tab in front and sends further commands to it. Returns the handle of the
     /// previous tab, for [`Browser::switch_to_tab`].
-    pub fn new_tab(&self) -> Result<WindowHandle> {
+    pub fn open_tab_returning_previous(&self) -> Result<WindowHandle> {
         let before =
             self.run_webdriver_command("ask for the tab", async |client| client.window().await)?;
         let opened =

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use xtask::cluster::{ClusterNode, ClusterProcess};
+use xtask::cluster::{AnnouncedNode, ClusterProcess};
 use xtask::ports::ensure_port_free;
 
 use crate::test_env;
@@ -41,12 +41,12 @@ impl TestCluster {
     }
 
     /// The nodes, with their roles at the start.
-    pub fn nodes(&self) -> &[ClusterNode] {
+    pub fn nodes(&self) -> &[AnnouncedNode] {
         self.running.nodes()
     }
 
     /// The node that was the leader at the start.
-    pub fn initial_leader(&self) -> Result<&ClusterNode> {
+    pub fn initial_leader(&self) -> Result<&AnnouncedNode> {
         self.nodes()
             .iter()
             .find(|node| node.role == "leader")
@@ -62,7 +62,7 @@ impl TestCluster {
 
     /// The nodes in the format of a plan's JSON.
     pub fn plan_nodes_json(&self) -> serde_json::Value {
-        let node = |node: &ClusterNode| serde_json::json!({ "name": node.name, "url": node.url });
+        let node = |node: &AnnouncedNode| serde_json::json!({ "name": node.name, "url": node.url });
         self.nodes().iter().map(node).collect()
     }
 
@@ -70,7 +70,7 @@ impl TestCluster {
     ///
     /// # Errors
     /// When the node does not respond, or its response can't be parsed.
-    pub fn fetch_metrics(&self, node: &ClusterNode) -> Result<BTreeMap<String, f64>> {
+    pub fn fetch_metrics(&self, node: &AnnouncedNode) -> Result<BTreeMap<String, f64>> {
         let url = format!("{}/metrics", node.url);
         let response =
             self.client.get(&url).send().and_then(|response| response.error_for_status()?.text());
@@ -136,7 +136,7 @@ impl TestCluster {
     }
 
     /// Sends a fault (`pause`, `resume`, `step-down`) to a node. The cluster needs `--faults`.
-    pub fn inject_fault(&self, node: &ClusterNode, fault: &str) -> Result<()> {
+    pub fn inject_fault(&self, node: &AnnouncedNode, fault: &str) -> Result<()> {
         let url = format!("{}/fault/{fault}", node.url);
         self.client.post(&url).send().and_then(reqwest::blocking::Response::error_for_status)?;
         Ok(())

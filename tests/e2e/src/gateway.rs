@@ -41,13 +41,17 @@ impl TestGateway {
             command.args(["--key-prefix", prefix]);
         }
         let mut page_url = None;
-        let service =
-            BackgroundProcess::start("the gateway", &mut command, START_TIMEOUT, |line| {
+        let service = BackgroundProcess::start_and_wait_until_ready(
+            "the gateway",
+            &mut command,
+            START_TIMEOUT,
+            |line| {
                 page_url = page_url
                     .take()
                     .or_else(|| line.strip_prefix("open: ").map(ToString::to_string));
                 Ok(line == "ready")
-            })?;
+            },
+        )?;
         let page_url = page_url.context("the gateway said no address to open")?;
         Ok(Self { _service: service, page_url })
     }

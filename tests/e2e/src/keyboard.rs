@@ -44,22 +44,24 @@ pub struct Keyboard<'a>(pub &'a Browser);
 impl Keyboard<'_> {
     /// Presses keys one after another, holding down all but the last: `[Shift, Tab]`.
     pub fn press_combination(self, keys: &[Key]) -> Result<()> {
-        self.press_chord(&keys.iter().map(|key| char::from(*key)).collect::<Vec<_>>())
+        self.press_character_combination(
+            &keys.iter().map(|key| char::from(*key)).collect::<Vec<_>>(),
+        )
     }
 
     /// Types a text into the focused element. A single character may be a keyboard shortcut of the
     /// page.
     pub fn type_text(self, text: &str) -> Result<()> {
-        text.chars().try_for_each(|character| self.press_chord(&[character]))
+        text.chars().try_for_each(|character| self.press_character_combination(&[character]))
     }
 
     /// Replaces a field's text.
     pub fn replace_text(self, text: &str) -> Result<()> {
-        self.press_chord(&[char::from(Key::Control), 'a'])?;
+        self.press_character_combination(&[char::from(Key::Control), 'a'])?;
         self.type_text(text)
     }
 
-    fn press_chord(self, keys: &[char]) -> Result<()> {
+    fn press_character_combination(self, keys: &[char]) -> Result<()> {
         let down = keys.iter().map(|value| KeyAction::Down { value: *value });
         let up = keys.iter().rev().map(|value| KeyAction::Up { value: *value });
         let actions = down.chain(up).fold(KeyActions::new("keys".into()), KeyActions::then);

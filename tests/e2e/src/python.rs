@@ -25,7 +25,7 @@ impl PythonEnv {
     ///
     /// # Errors
     /// When there is no Python 3 with `venv`, or PyPI cannot be reached.
-    pub fn install() -> Result<Self> {
+    pub fn find_or_install() -> Result<Self> {
         let is_usable = |program: &Path| Self { program: program.into() }.has_hdrhistogram();
         Ok(Self { program: pypi::install_program(PACKAGE, "python", is_usable)? })
     }

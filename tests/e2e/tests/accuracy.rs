@@ -112,7 +112,7 @@ fn run_against_mock_server(
         &read_only_plan(&server, &extra_addresses(&server, address_count), changes),
     );
     recorded.print_summary();
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     (recorded, server)
 }
 
@@ -136,13 +136,13 @@ impl ServiceTimeSamples {
     }
 
     /// The client's percentile divided by the server's own.
-    fn client_to_server_ratio(&self, p: f64) -> f64 {
+    fn client_to_server_percentile_ratio(&self, p: f64) -> f64 {
         percentile(&self.client_ms, p) / percentile(&self.server_ms, p)
     }
 }
 
 /// Results of the engine and the loop on the same server.
-struct EngineLoopComparison {
+struct ReferenceLoopComparison {
     /// The engine and the loop, for each round.
     rounds: Vec<[ServiceTimeSamples; 2]>,
     engine: ServiceTimeSamples,
@@ -152,11 +152,12 @@ struct EngineLoopComparison {
     server: MockServer,
 }
 
-impl EngineLoopComparison {
+impl ReferenceLoopComparison {
     /// The engine's percentile divided by the loop's, each relative to the server's own, because
     /// random response times differ between the two.
     fn engine_to_loop_ratio(&self, p: f64) -> f64 {
-        self.engine.client_to_server_ratio(p) / self.reference.client_to_server_ratio(p)
+        self.engine.client_to_server_percentile_ratio(p)
+            / self.reference.client_to_server_percentile_ratio(p)
     }
 
     /// Allowed difference from the loop at this percentile: 5 %, plus twice the standard error
@@ -198,7 +199,7 @@ fn compare_with_reference_loop(
     address_count: usize,
     concurrency: usize,
     changes: Value,
-) -> EngineLoopComparison {
+) -> ReferenceLoopComparison {
     let page = PageServer::serve().unwrap();
     let server = MockServer::start(options).unwrap();
     open_page(browser, &page);
@@ -262,11 +263,16 @@ fn compare_with_reference_loop(
     if options.timing_headers {
         assert_client_overhead_comparable(&parts);
     }
-    if browser.has_console() {
-        assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    if browser.can_read_console() {
+        assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     }
-    let comparison =
-        EngineLoopComparison { rounds, engine, reference: bare, last_run: last.unwrap(), server };
+    let comparison = ReferenceLoopComparison {
+        rounds,
+        engine,
+        reference: bare,
+        last_run: last.unwrap(),
+        server,
+    };
     comparison.assert_percentile_agrees(0.5);
     comparison
 }
@@ -277,7 +283,9 @@ fn engine_to_loop_log_ratios(rounds: &[[ServiceTimeSamples; 2]], p: f64) -> Vec<
     rounds
         .iter()
         .map(|[engine, bare]| {
-            (engine.client_to_server_ratio(p) / bare.client_to_server_ratio(p)).ln()
+            (engine.client_to_server_percentile_ratio(p)
+                / bare.client_to_server_percentile_ratio(p))
+            .ln()
         })
         .collect()
 }

@@ -128,7 +128,7 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     assert_eq!(wait_for_addresses(&browser, 0, 1), one);
     click_button(&browser, "Find extra addresses");
     assert_eq!(wait_for_addresses(&browser, 0, 9), expected);
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]

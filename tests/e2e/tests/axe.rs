@@ -88,7 +88,7 @@ fn assert_state_groups_accessible(groups: &[&str]) {
     let mut visitor = |browser: &Browser, state: &VisitedPageState<'_>| {
         let name = format!("{}/{}", state.group, state.name);
         if missing.remove(name.as_str()) || all {
-            let found = axe.audit_layouts(browser, all)?;
+            let found = axe.find_serious_violations_across_layouts(browser, all)?;
             violations.extend(found.into_iter().map(|text| format!("{name}: {text}")));
         }
         Ok(())

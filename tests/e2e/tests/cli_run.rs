@@ -161,7 +161,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     })()";
     browser.wait_for(both, RUN_TIMEOUT).unwrap();
     browser.wait_for("document.querySelector('canvas, .plot')", RUN_TIMEOUT).unwrap();
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 
     kill(Pid::from_raw(i32::try_from(child.id()).unwrap()), Signal::SIGINT).unwrap();
     // Drain stderr, so that further output does not block the process.

@@ -45,7 +45,7 @@ fn the_page_reaches_every_node_and_the_nodes_count_its_requests() {
     // All three requests reached the leader, two of them through a redirect.
     let after = count_set_requests(&cluster.fetch_metrics(leader).unwrap());
     assert!((after - before - 3.0).abs() < f64::EPSILON, "{before} sets before, {after} after");
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     cluster.stop().unwrap();
 }
 

@@ -76,7 +76,7 @@ fn rename_build(page: &Path, name: &str) {
     fs::write(&index, fs::read_to_string(&index).unwrap().replace(&build, name)).unwrap();
 }
 
-fn simulate_run(browser: &Browser) -> (String, String) {
+fn simulated_run_id_and_json(browser: &Browser) -> (String, String) {
     let result = browser.eval(SIMULATE_RUN_SCRIPT, &[]).unwrap();
     assert!(result[0].as_u64().unwrap() > 1_000, "{}", result[0]);
     let text = |value: &Value| value.as_str().unwrap().to_owned();
@@ -91,7 +91,7 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     let (port, url) = (host.port(), host.url("/tools/fwit/#/?preset=quick"));
     let browser = Browser::start().unwrap();
     let assert_no_console_errors =
-        || assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+        || assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     let ready = || {
         browser.wait_for("window.fwit && !document.getElementById('start')", RUN_TIMEOUT).unwrap();
     };
@@ -103,7 +103,7 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     // The page starts, its workers run, and every view works under the policies.
     browser.open(&url).unwrap();
     ready();
-    let (id, run) = simulate_run(&browser);
+    let (id, run) = simulated_run_id_and_json(&browser);
     browser
         .wait_for("document.querySelector('.parts-bar rect')?.getBBox().width", RUN_TIMEOUT)
         .unwrap();
@@ -155,10 +155,10 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     // The host is down.
     drop(host);
     browser.open("about:blank").unwrap();
-    browser.console_errors().unwrap();
+    browser.take_console_errors().unwrap();
     browser.open(&url).unwrap();
     ready();
-    simulate_run(&browser);
+    simulated_run_id_and_json(&browser);
     assert_no_console_errors();
 
     // The host is back with a new build, which replaces the old one completely.
@@ -230,12 +230,12 @@ fn visitor_without_a_cluster_can_open_sample_runs() {
         browser.eval(&format!("({experiment}).click();"), &[]).unwrap();
         browser.wait_for("location.hash.startsWith('#/experiment/')", RUN_TIMEOUT).unwrap();
         // The run's environment includes the resolution of the clock.
-        let (_, run) = simulate_run(&browser);
+        let (_, run) = simulated_run_id_and_json(&browser);
         browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
         let run: Value = serde_json::from_str(&run).unwrap();
         println!("isolated {isolated}: clock step {}", run["environment"]["clock step"]);
-        if browser.has_console() {
-            let errors = browser.console_errors().unwrap();
+        if browser.can_read_console() {
+            let errors = browser.take_console_errors().unwrap();
             assert_eq!(errors, Vec::<String>::new());
         }
     }

@@ -16,7 +16,7 @@ use fwit_plan::plan::{Plan, serialization};
 use fwit_run_file::format::{LatencyRecord, RunFile};
 use fwit_webdriver::{
     BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
-    BrowserSettings, BrowserSource, BrowserStopHandle, RemoteBrowserState, RemoteProgress,
+    BrowserSettings, BrowserSource, BrowserStopHandle, RemoteBrowserState, RemoteProgressSnapshot,
     run_plan_in_browsers,
 };
 use serde_json::json;
@@ -54,7 +54,7 @@ fn run_in_browsers(
     plan: &Plan,
     settings: &BrowserSettings,
     stop: &BrowserStopHandle,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
     current_thread_runtime().block_on(run_plan_in_browsers(plan, settings, stop, on_progress))
 }
@@ -68,7 +68,7 @@ fn run_stickiness_experiment(
     cluster: &TestCluster,
     settings: &BrowserSettings,
     pairs: u32,
-    on_progress: &mut dyn FnMut(&RemoteProgress),
+    on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> BrowserExperimentOutcome {
     let mut file = stickiness_experiment(&cluster_plan(cluster, 6, 5));
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (pairs, 3.0, 1.0);
@@ -154,7 +154,7 @@ fn two_browsers_produce_one_merged_run() {
     let mut updates = Vec::new();
     let plan = cluster_plan(&cluster, 13, 6);
     let stop = BrowserStopHandle::default();
-    let mut on_progress = |progress: &RemoteProgress| updates.push(progress.clone());
+    let mut on_progress = |progress: &RemoteProgressSnapshot| updates.push(progress.clone());
     let outcome =
         run_in_browsers(&plan, &local_browser_settings(&page, 2), &stop, &mut on_progress).unwrap();
     let view = assert_merged_run_consistent(&outcome, &before, &cluster);
@@ -172,7 +172,7 @@ fn two_browsers_produce_one_merged_run() {
         .collect();
     assert!(addresses.iter().all(|addresses| addresses.len() > 1), "{addresses:?}");
     assert_eq!(executed_plan, serialization::to_plan_file(&plan));
-    let summed = |p: &RemoteProgress| {
+    let summed = |p: &RemoteProgressSnapshot| {
         p.sum.successes > 0
             && p.sum.successes == p.browsers.iter().map(|b| b.numbers.successes).sum::<u64>()
     };
@@ -200,7 +200,7 @@ fn two_browsers_share_every_period_of_an_experiment() {
     let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
     let before = cluster.request_counts_by_op();
     let mut variants = BTreeSet::new();
-    let mut on_progress = |progress: &RemoteProgress| {
+    let mut on_progress = |progress: &RemoteProgressSnapshot| {
         variants.extend(progress.period.iter().map(|period| (period.pair, period.variant.clone())));
     };
     let outcome =
@@ -245,7 +245,7 @@ fn experiment_keeps_completed_pairs_after_losing_a_browser() {
     let folder = TempDir::new().unwrap();
     let driver = symlink_chromedriver(folder.path());
     let mut is_killed = false;
-    let mut on_progress = |progress: &RemoteProgress| {
+    let mut on_progress = |progress: &RemoteProgressSnapshot| {
         let is_second = progress.period.as_ref().is_some_and(|period| period.pair == 2);
         if is_second && !is_killed {
             kill_one_browser(&driver);
@@ -293,7 +293,7 @@ fn assert_run_survives_killed_browser(
     let before = cluster.request_counts_by_op();
     let stop = BrowserStopHandle::default();
     let (mut killed_at, mut gone_at) = (None, None);
-    let mut on_progress = |progress: &RemoteProgress| {
+    let mut on_progress = |progress: &RemoteProgressSnapshot| {
         let gone = progress.browsers.iter().any(|b| matches!(b.state, RemoteBrowserState::Gone(_)));
         match killed_at {
             None if progress.browsers.iter().all(|browser| browser.has_checkpoint) => {

@@ -22,7 +22,7 @@ fn click_button(browser: &Browser, label: &str) {
 }
 
 /// The field's label, value, placeholder, and error message.
-fn read_field_texts(browser: &Browser, id: &str) -> [String; 4] {
+fn read_label_value_placeholder_error(browser: &Browser, id: &str) -> [String; 4] {
     let script = "const field = document.getElementById(args[0]);
         const told = (field.getAttribute('aria-describedby') ?? '').split(' ')
             .filter((id) => id.endsWith('-problem'))
@@ -42,11 +42,11 @@ fn variants_can_be_edited_as_table_or_text_without_loss() {
     click_button(&browser, "Twice the clients?");
     browser.wait_for("document.getElementById('x-arms-1-load-entities')", RUN_TIMEOUT).unwrap();
     assert_eq!(
-        read_field_texts(&browser, "x-arms-1-load-entities"),
+        read_label_value_placeholder_error(&browser, "x-arms-1-load-entities"),
         ["Clients, Variant 2", "100", "plan: 50", ""]
     );
     assert_eq!(
-        read_field_texts(&browser, "x-arms-1-name"),
+        read_label_value_placeholder_error(&browser, "x-arms-1-name"),
         ["Name, Variant 2", "", "100 clients", ""]
     );
 
@@ -58,7 +58,7 @@ fn variants_can_be_edited_as_table_or_text_without_loss() {
     fill_field(&browser, "x-arms-1-mix-get", "-1");
     let wrong = "document.querySelector('#x-arms-1-mix-get[aria-invalid=true]')";
     browser.wait_for(wrong, RUN_TIMEOUT).unwrap();
-    let [.., problem] = read_field_texts(&browser, "x-arms-1-mix-get");
+    let [.., problem] = read_label_value_placeholder_error(&browser, "x-arms-1-mix-get");
     assert_eq!(problem, "“-1” is not a whole number from 0 up");
     click_button(&browser, "Start");
     browser.wait_for("document.activeElement.id === 'x'", RUN_TIMEOUT).unwrap();
@@ -78,7 +78,7 @@ fn variants_can_be_edited_as_table_or_text_without_loss() {
     fill_field(&browser, "x-arms-1-load-entities", "60");
     click_button(&browser, "As text");
     browser.wait_for("document.getElementById('x-arms-1-changes')?.value", RUN_TIMEOUT).unwrap();
-    let [_, changes_text, ..] = read_field_texts(&browser, "x-arms-1-changes");
+    let [_, changes_text, ..] = read_label_value_placeholder_error(&browser, "x-arms-1-changes");
     assert_eq!(changes_text, text.replace("100", "60"));
 
     // Variants without a name are named after their differences.
@@ -92,5 +92,5 @@ fn variants_can_be_edited_as_table_or_text_without_loss() {
     for name in ["50 clients, get 1", "60 clients, get 3"] {
         assert!(page_text.contains(name), "{name} in {page_text}");
     }
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }

@@ -70,5 +70,5 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
     println!("{} periods, {pairs:?} count: {}", periods.len(), done["comparisons"][0]["headline"]);
     assert!(periods.len() >= 12 && pairs.contains(&4) && pairs.contains(&5), "{pairs:?}");
     assert!(done["comparisons"][0]["primaries"][0]["p_valid"] == json!(false));
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }

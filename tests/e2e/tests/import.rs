@@ -99,7 +99,7 @@ fn dropped_files_and_folders_import_with_correct_totals() {
     }
     // Importing the same files again does not add runs.
     wait_for_run_names(&browser, 5);
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn imports_zip_archive_pasted_text_and_links() {
 
 /// Console errors, except for the one about the missing address.
 fn unexpected_console_errors(browser: &Browser) -> Vec<String> {
-    let mut errors = browser.console_errors().unwrap();
+    let mut errors = browser.take_console_errors().unwrap();
     errors.retain(|error| !error.contains("none.json"));
     errors
 }
@@ -235,5 +235,5 @@ fn large_import_keeps_page_responsive_and_can_be_cancelled() {
     assert!(message.as_str().unwrap().contains("cancelled"), "{message}");
     browser.wait_for("!document.querySelector('.importing')", WAIT_TIMEOUT).unwrap();
     wait_for_run_names(&browser, 3);
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }

@@ -91,6 +91,6 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.press_combination(&[Key::Enter]).unwrap();
     wait_for_focused_view(&browser, "Comparison");
     browser.wait_for("document.querySelector('main table tbody tr')", RUN_TIMEOUT).unwrap();
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     cluster.stop().unwrap();
 }

@@ -182,7 +182,7 @@ fn runs_are_found_labelled_sorted_and_renamed() {
     let head = "document.querySelector('h1')?.innerText === 'Of the night'
         && document.querySelector('.labels')?.innerText.includes('After the update')";
     browser.wait_for(head, WAIT_TIMEOUT).unwrap();
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
@@ -256,7 +256,7 @@ fn runs_can_be_deleted_restored_exported_and_reimported() {
     assert_eq!(wait_for_run_names(&browser, 3), names);
     let file = browser.eval("return fwit.run(args[0]);", &[json!(ids[2])]).unwrap();
     assert_eq!(file["labels"], json!({ "tags": ["kept"], "note": "of hey" }));
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn edits_in_two_tabs_do_not_overwrite_each_other() {
     browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     fill_field(&browser, "labels-tags", "first");
 
-    let first = browser.new_tab().unwrap();
+    let first = browser.open_tab_returning_previous().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     wait_for_run_names(&browser, 3);
     rename_run(&browser, &ids[0], "renamed there");
@@ -305,7 +305,7 @@ fn edits_in_two_tabs_do_not_overwrite_each_other() {
     browser.wait_for("!document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     let file = browser.eval("return fwit.run(args[0]);", &[json!(ids[1])]).unwrap();
     assert_eq!(file["labels"]["tags"], json!(["mine"]));
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
@@ -321,8 +321,8 @@ fn database_upgrade_blocked_by_another_tab_is_reported_and_retried() {
         });";
     browser.eval(hold, &[]).unwrap();
     // Ignore the console error about the missing icon of the text page.
-    browser.console_errors().unwrap();
-    let old = browser.new_tab().unwrap();
+    browser.take_console_errors().unwrap();
+    let old = browser.open_tab_returning_previous().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     let shows_message =
         "document.querySelector('.note-warn')?.innerText.includes('close that tab')";
@@ -353,5 +353,5 @@ fn database_upgrade_blocked_by_another_tab_is_reported_and_retried() {
     let error = "return fwit.run('none').then(() => '', String);";
     let error = browser.eval(error, &[]).unwrap();
     assert!(error.as_str().unwrap().contains("newer fwit"), "{error}");
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }

@@ -103,6 +103,6 @@ fn shared_link_reproduces_result_and_selection() {
         other.wait_for(&shows_error, RUN_TIMEOUT).unwrap();
     }
     for browser in [&*browser, &other] {
-        assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+        assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     }
 }

@@ -155,13 +155,13 @@ fn counts_match_the_cluster_with_and_without_stickiness() {
         assert!(error.unwrap().as_str().is_some_and(|e| e.contains("This ")), "{broken:.40}");
     }
     assert_python_decodes_same_histograms(text);
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     cluster.stop().unwrap();
 }
 
 /// Checks that Python's `hdrhistogram` decodes the same counts and percentiles.
 fn assert_python_decodes_same_histograms(run: &str) {
-    let python = PythonEnv::install().unwrap();
+    let python = PythonEnv::find_or_install().unwrap();
     let script = "
 import json, sys
 from hdrh.histogram import HdrHistogram

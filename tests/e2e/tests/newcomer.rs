@@ -68,7 +68,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     let reads = metrics.iter().find(|metric| metric["name"] == "read p50").unwrap();
     assert_eq!(reads["verdict"], "different", "{reads}");
     assert!(element_text(&browser, "article.experiment").contains("6 of 6 pairs count"));
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]

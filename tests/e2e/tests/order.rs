@@ -43,7 +43,7 @@ fn plan_with_verification(protocol: &str, nodes: &Value, seconds: u64, mix: &Val
 }
 
 /// The finished run's linearizability result, and its number of failed requests.
-fn await_linearizability_result(browser: &Browser) -> (LinearizabilityResult, u64) {
+fn await_linearizability_and_error_count(browser: &Browser) -> (LinearizabilityResult, u64) {
     let (_, file, view) = wait_for_run(browser);
     let verification = file.verification.unwrap();
     println!("{} errors; {:?}", view.total.errors(), verification.linearizable);
@@ -64,7 +64,7 @@ fn local_cluster_is_linearizable_under_repeated_leader_kills() {
             plan_with_verification("insi", &cluster.plan_nodes_json(), RUN_DURATION_S, &mix);
         plan["chaos"] = json!(["every 20s: crash leader"]);
         start_run(&browser, &plan);
-        let (order, errors) = await_linearizability_result(&browser);
+        let (order, errors) = await_linearizability_and_error_count(&browser);
         assert!(errors > 0, "no kill was felt");
         assert!(order.operations > 1_000 && order.not_checked.is_none(), "{order:?}");
         assert_eq!(order.broken, 0, "{order:?}");
@@ -97,7 +97,7 @@ fn etcd_is_linearizable_under_repeated_leader_kills() {
             thread::sleep(Duration::from_secs(5));
             etcd.restart_member(leader).unwrap();
         }
-        let (order, errors) = await_linearizability_result(&browser);
+        let (order, errors) = await_linearizability_and_error_count(&browser);
         assert!(errors > 0, "no kill was felt");
         assert!(order.operations > 1_000 && order.not_checked.is_none(), "{order:?}");
         assert_eq!(order.broken, 0, "{order:?}");
@@ -105,9 +105,14 @@ fn etcd_is_linearizable_under_repeated_leader_kills() {
 }
 
 /// Sends a write or a read to a node, and returns the value.
-fn send_read_or_write(client: &Client, node: &str, key: &str, write: Option<u64>) -> Option<u64> {
+fn send_read_or_write(
+    client: &Client,
+    node: &str,
+    key: &str,
+    value_to_write: Option<u64>,
+) -> Option<u64> {
     let api = format!("{node}/db/api/v1");
-    let Some(value) = write else {
+    let Some(value) = value_to_write else {
         let response = client.get(format!("{api}/get?key={key}")).send().unwrap().text().unwrap();
         let response: Value = serde_json::from_str(&response).unwrap_or_default();
         return response["data"].as_str()?.parse().ok();
@@ -236,7 +241,7 @@ fn lossy_redis_failover_is_always_detected() {
         thread::sleep(Duration::from_secs(1));
         redis.kill_redis(0);
         proxy.switch_to_port(redis.webdis_port(1));
-        broken.push(await_linearizability_result(&browser).0.broken);
+        broken.push(await_linearizability_and_error_count(&browser).0.broken);
     }
     assert!(broken.iter().all(|keys| *keys > 0), "{broken:?}");
 }

@@ -4,7 +4,7 @@ use fwit_e2e::PythonEnv;
 
 #[test]
 fn python_reads_a_histogram_that_it_wrote() {
-    let python = PythonEnv::install().unwrap();
+    let python = PythonEnv::find_or_install().unwrap();
     let script = "
 import sys
 from hdrh.histogram import HdrHistogram

@@ -94,7 +94,7 @@ fn wait_until_checkpoint_saved(browser: &Browser, extra_wait_ms: f64) {
 }
 
 /// Interrupts the run. Returns the time, in ms since 1970.
-fn interrupt_run(browser: &Browser, interruption: Interruption) -> f64 {
+fn interrupt_and_get_epoch_ms(browser: &Browser, interruption: Interruption) -> f64 {
     let now = || browser.eval("return Date.now();", &[]).unwrap().as_f64().unwrap();
     let at = now();
     match interruption {
@@ -144,12 +144,12 @@ fn interrupted_run_is_recovered_on_next_visit() {
     let mut max_lost = 0.0_f64;
     for i in 0..kills {
         let interruption = INTERRUPTIONS[i % INTERRUPTIONS.len()];
-        let before = browser.new_tab().unwrap();
+        let before = browser.open_tab_returning_previous().unwrap();
         open_page_tracking_workers(&browser, &page);
         let id = start_and_get_run_id(&browser, &long_plan(&cluster));
         // Spread the interruptions evenly between two writes to storage, using the golden ratio.
         wait_until_checkpoint_saved(&browser, 5_000.0 * (i as f64 * 0.618).fract());
-        let at = interrupt_run(&browser, interruption);
+        let at = interrupt_and_get_epoch_ms(&browser, interruption);
         if matches!(interruption, Interruption::KillWorker) {
             // The page reports the failure, and Stop ends the run.
             browser.wait_for("document.querySelector('[role=alert] button')", RUN_TIMEOUT).unwrap();
@@ -207,5 +207,5 @@ fn interrupted_run_is_recovered_on_next_visit() {
     browser.wait_for(keep, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{keep}.click();"), &[]).unwrap();
     browser.wait_for(&format!("!({keep})"), Duration::from_secs(20)).unwrap();
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }

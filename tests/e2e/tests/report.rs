@@ -63,9 +63,9 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
         assert_eq!((&seen["asked"], &seen["wide"]), (&json!([]), &json!(false)));
     };
     assert_report_matches(&browser);
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     if let Some(axe) = AxeAuditor::install().unwrap() {
-        let violations = axe.audit_layouts(&browser, false).unwrap();
+        let violations = axe.find_serious_violations_across_layouts(&browser, false).unwrap();
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     }
     if let Some(firefox) = Browser::start_firefox().unwrap() {

@@ -132,7 +132,7 @@ with tempfile.NamedTemporaryFile('w', suffix='.hlog') as file:
         count += histogram.get_total_count()
 print(count)
 ";
-    let python = PythonEnv::install().unwrap().run_script(script, &log).unwrap();
+    let python = PythonEnv::find_or_install().unwrap().run_script(script, &log).unwrap();
     assert_eq!(python.trim(), view.total.completed.to_string(), "PyPI's library");
 
     let Some(package) = npm::install_package("hdr-histogram-js@3.0.1").unwrap() else { return };

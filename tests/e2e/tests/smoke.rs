@@ -145,7 +145,7 @@ fn following_a_link_refills_the_open_form() {
         browser.eval("document.querySelectorAll('input[name=model]')[1].click();", &[]).unwrap();
         browser.eval("location.hash = args[0];", &[json!(link)]).unwrap();
         browser.wait_for(shown, WAIT_TIMEOUT).unwrap();
-        assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new(), "{link}");
+        assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new(), "{link}");
     }
 }
 
@@ -163,7 +163,7 @@ fn the_harness_sees_errors_and_sets_size_and_scheme() {
     let error = browser.eval("return Promise.reject(['rejected']);", &[]).unwrap_err();
     assert!(error.to_string().contains("[\"rejected\"]"), "{error}");
     browser.eval("console.error('logged'); await fetch('missing');", &[]).unwrap();
-    let errors = browser.console_errors().unwrap().join("\n");
+    let errors = browser.take_console_errors().unwrap().join("\n");
     assert!(errors.contains("logged") && errors.contains("404"), "{errors}");
     let error = browser.wait_for("document.title === 'other'", Duration::ZERO).unwrap_err();
     assert!(error.to_string().contains("was false"), "{error}");

@@ -48,7 +48,7 @@ fn persistent_storage_request_reports_denial_and_grant() {
     let gone = "![...document.querySelectorAll('button')]
         .some((b) => b.textContent.trim() === 'Keep this storage')";
     browser.wait_for(gone, RUN_TIMEOUT).unwrap();
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn page_works_without_indexeddb_and_warns_that_runs_are_not_saved() {
     let id = simulate_run(&browser, 5);
     wait_for_notice(&browser, "The run is not kept in this browser.");
     assert_run_in_library(&browser, &id);
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn second_tab_warns_about_active_run_and_lists_it_afterwards() {
     open_route(&browser, &page, "#/runs");
     start_run(&browser, &plan("the first", 60));
     browser.wait_for("document.documentElement.dataset.fwit === 'running'", RUN_TIMEOUT).unwrap();
-    let first = browser.new_tab().unwrap();
+    let first = browser.open_tab_returning_previous().unwrap();
     open_route(&browser, &page, "#/runs");
     browser.wait_for("document.querySelector('.empty')", RUN_TIMEOUT).unwrap();
 
@@ -69,6 +69,6 @@ fn second_tab_warns_about_active_run_and_lists_it_afterwards() {
     browser.wait_for(&format!("({rows}).includes('the first')"), RUN_TIMEOUT).unwrap();
     let rows = browser.eval(&format!("return {rows};"), &[]).unwrap();
     assert!(rows.as_str().unwrap().contains("the second"), "{rows}");
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     assert_ne!(Value::Null, rows);
 }

@@ -48,7 +48,7 @@ fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
     browser.send_devtools_command("Page.printToPDF", &json!({})).unwrap();
     let printed = browser.wait_for("window.printed", RUN_TIMEOUT).unwrap();
     assert!(printed[0].as_u64() > Some(3) && printed[0] == printed[1], "{printed}");
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
 #[test]

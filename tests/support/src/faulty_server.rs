@@ -169,7 +169,7 @@ async fn write_response(
     fault: &ServerFault,
     state: &FaultyServerState,
     request: &ParsedRequest,
-    (number, count): (u32, u32),
+    (number_on_connection, number_overall): (u32, u32),
 ) -> Option<bool> {
     let (path, query) = request.path.split_once('?').unwrap_or((&request.path, ""));
     let key = path.trim_end_matches('/').rsplit('/').next()?.to_owned();
@@ -195,12 +195,14 @@ async fn write_response(
             format_response(execute(), "Connection: close\r\n")
         }
         ServerFault::CloseAfterResponses(max_responses) => {
-            keep_alive = number < *max_responses;
+            keep_alive = number_on_connection < *max_responses;
             format_response(execute(), "")
         }
-        ServerFault::DropSecondRequest if number > 1 => return None,
-        ServerFault::RespondToOneIn(one_in) if !count.is_multiple_of(*one_in) => return None,
-        ServerFault::ShutDownAfter(after) if count >= *after => return None,
+        ServerFault::DropSecondRequest if number_on_connection > 1 => return None,
+        ServerFault::RespondToOneIn(one_in) if !number_overall.is_multiple_of(*one_in) => {
+            return None;
+        }
+        ServerFault::ShutDownAfter(after) if number_overall >= *after => return None,
         ServerFault::DropSecondRequest
         | ServerFault::RespondToOneIn(_)
         | ServerFault::ShutDownAfter(_) => format_response(execute(), ""),
@@ -275,7 +277,7 @@ async fn write_response(
             format_response((307, String::new()), &format!("Location: {to}{}\r\n", request.path))
         }
         ServerFault::Stall(from, time) => {
-            if count == *from {
+            if number_overall == *from {
                 *state.stalls_until.lock().unwrap() = Some(Instant::now() + *time);
             }
             let until = *state.stalls_until.lock().unwrap();

@@ -51,11 +51,17 @@ fn simulate_with_fixed_metadata(plan: Plan) -> RunFile {
 
 /// Runs a plan on its simulated cluster. Tests share this function because each test binary that
 /// calls the engine directly compiles it again, which takes ten seconds.
-pub fn simulate_plan(plan: Plan, id: &str, key: Option<&str>, about: &RunMetadata) -> RunFile {
+pub fn simulate_plan(
+    plan: Plan,
+    id: &str,
+    api_key: Option<&str>,
+    metadata: &RunMetadata,
+) -> RunFile {
     let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
-    let (clock, key) = (transport.clock().clone(), key.map(Into::into));
-    let run = LiveRun::new(plan, transport.clone(), clock, id.into(), key, StopHandle::default());
+    let (clock, api_key) = (transport.clock().clone(), api_key.map(Into::into));
+    let run =
+        LiveRun::new(plan, transport.clone(), clock, id.into(), api_key, StopHandle::default());
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    RunReporter::new(&run).to_run_file(ended, about)
+    RunReporter::new(&run).to_run_file(ended, metadata)
 }

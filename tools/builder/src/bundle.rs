@@ -12,21 +12,25 @@ const GLUE_IMPORT: &str = "const { default: start } = await import(glue);";
 const BUNDLED_GLUE_BINDING: &str = "const start = __wbg_init;";
 
 /// Bundles the worker's `loader`, wasm-bindgen's `glue` code and the modules that the glue code
-/// imports. `module` returns a module's text, given its import specifier.
+/// imports. `module_source_for` returns a module's text, given its import specifier.
 pub fn bundle_worker_script<'a>(
     loader: &str,
     glue: &str,
-    module: impl Fn(&str) -> Option<&'a str>,
+    module_source_for: impl Fn(&str) -> Option<&'a str>,
 ) -> Result<String> {
     ensure!(
         loader.matches(GLUE_IMPORT).count() == 1,
         "the worker's loader has not one `{GLUE_IMPORT}`"
     );
-    Ok(inline_imports(glue, module)? + &loader.replace(GLUE_IMPORT, BUNDLED_GLUE_BINDING))
+    Ok(inline_imports(glue, module_source_for)?
+        + &loader.replace(GLUE_IMPORT, BUNDLED_GLUE_BINDING))
 }
 
 /// Inlines the modules that the glue code imports, so that a browser needs only one request.
-pub fn inline_imports<'a>(glue: &str, module: impl Fn(&str) -> Option<&'a str>) -> Result<String> {
+pub fn inline_imports<'a>(
+    glue: &str,
+    module_source_for: impl Fn(&str) -> Option<&'a str>,
+) -> Result<String> {
     ensure!(glue.contains("__wbg_init as default"), "the glue code does not export its start");
     let (mut out, mut rest) = (String::new(), String::new());
     for line in glue.lines() {
@@ -37,7 +41,8 @@ pub fn inline_imports<'a>(glue: &str, module: impl Fn(&str) -> Option<&'a str>) 
         let (names, specifier) =
             import.trim_end_matches(';').split_once(" from ").context("an import of no form")?;
         let specifier = specifier.trim_matches(['\'', '"']);
-        let text = module(specifier).with_context(|| format!("there is no {specifier}"))?;
+        let text =
+            module_source_for(specifier).with_context(|| format!("there is no {specifier}"))?;
         let names = names.strip_prefix("* as ").unwrap_or(names);
         ensure!(!names.contains(" as "), "an import with another name: {line}");
         writeln!(

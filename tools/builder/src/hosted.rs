@@ -37,7 +37,7 @@ const SAMPLE_RUNS: [(&str, &[u8]); 4] = [
 /// The files and folders, besides builds, that a new page replaces.
 const REPLACED_ENTRIES: [&str; 4] = ["index.html", "sw.js", "slash.js", "docs"];
 
-/// Writes the hosted page to `out`, from the `page` that [`crate::write_page_bundle`] wrote.
+/// Writes the hosted page to `out`, from the `page` that [`crate::bundle_compiled_page`] wrote.
 /// `path_segment` is the last segment of the path at which it also works without a trailing slash.
 /// Published runs in `out` are preserved, and so is the previous build, because open pages still
 /// request its files. Returns the build's name.

@@ -71,7 +71,7 @@ const WORKER_LOADER_FILE: &str = "worker_loader.js";
 /// # Errors
 /// If the page was not compiled, `index.html` names a missing file, or `out` contains something
 /// other than a page.
-pub fn write_page_bundle(
+pub fn bundle_compiled_page(
     root: &Path,
     target: &Path,
     profile: PageBuildProfile,
@@ -193,7 +193,7 @@ fn is_build_name(name: &str) -> bool {
     digits.len() == 16 && digits.bytes().all(|b| b.is_ascii_hexdigit())
 }
 
-/// Reads the build's name from a page that [`write_page_bundle`] or [`write_hosted_page`] wrote.
+/// Reads the build's name from a page that [`bundle_compiled_page`] or [`write_hosted_page`] wrote.
 pub fn read_build_name(page: &Path) -> Result<String> {
     let index = page.join("index.html");
     let html =

@@ -9,8 +9,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_builder::{
-    DEFAULT_PATH_SEGMENT, PageBuildProfile, bindgen_build_command, page_cargo_command,
-    write_hosted_page, write_manual_files, write_page_bundle,
+    DEFAULT_PATH_SEGMENT, PageBuildProfile, bindgen_build_command, bundle_compiled_page,
+    page_cargo_command, write_hosted_page, write_manual_files,
 };
 
 fn main() -> Result<()> {
@@ -26,12 +26,12 @@ fn main() -> Result<()> {
     let mut page = page_cargo_command("build", &root, &target, PageBuildProfile::Page)?
         .spawn()
         .context("cannot run cargo")?;
-    // Build it concurrently, because linking the page uses only one core. `write_page_bundle`
+    // Build it concurrently, because linking the page uses only one core. `bundle_compiled_page`
     // reports a failure.
     let _ = bindgen_build_command(&root, &target, PageBuildProfile::Page).status();
     let status = page.wait()?;
     ensure!(status.success(), "the page does not build: {status}");
     let built = target.join("built");
-    write_page_bundle(&root, &target, PageBuildProfile::Page, &built)?;
+    bundle_compiled_page(&root, &target, PageBuildProfile::Page, &built)?;
     write_hosted_page(&built, &out, DEFAULT_PATH_SEGMENT).map(drop)
 }

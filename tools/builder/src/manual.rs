@@ -67,7 +67,7 @@ struct MarkdownPage<'a> {
 impl MarkdownPage<'_> {
     fn render_html(&mut self, text: &str) -> String {
         let mut events: Vec<Event<'_>> = Parser::new_ext(text, Options::ENABLE_TABLES).collect();
-        let title = assign_heading_ids(&mut events);
+        let title = assign_heading_ids_and_get_title(&mut events);
         let mut dropped_links = Vec::new();
         let events = events.into_iter().filter_map(|event| match event {
             Event::Html(text) if text.starts_with("<!--") => None,
@@ -141,7 +141,7 @@ impl MarkdownPage<'_> {
 }
 
 /// Gives each heading the same id as GitHub. Returns the text of the first heading.
-fn assign_heading_ids(events: &mut [Event<'_>]) -> String {
+fn assign_heading_ids_and_get_title(events: &mut [Event<'_>]) -> String {
     let mut first = String::new();
     let mut id_counts: BTreeMap<String, usize> = BTreeMap::new();
     let starts = |event: &Event<'_>| matches!(event, Event::Start(Tag::Heading { .. }));

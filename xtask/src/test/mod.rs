@@ -156,7 +156,7 @@ impl BackgroundPageBuild {
             let [mut page, bindgen] =
                 build::page_and_bindgen_build_commands(PageBuildProfile::Page)?;
             let ended = thread::scope(|scope| {
-                // `assemble_page` reports a failure of this build.
+                // `assemble_compiled_page` reports a failure of this build.
                 scope.spawn(|| process::run_command(&mut with_low_priority(bindgen), |_| ()));
                 process::run_command(&mut page, |_| ())
             })?;
@@ -164,7 +164,7 @@ impl BackgroundPageBuild {
                 let tail = Vec::from(ended.tail.clone()).join("\n");
                 bail!("the page does not build: {}\n{tail}", ended.failure_reason());
             }
-            build::assemble_page(PageBuildProfile::Page)?;
+            build::assemble_compiled_page(PageBuildProfile::Page)?;
             let took = step_started.elapsed();
             if also_run_clippy {
                 process::run_command(&mut build::page_lint_command()?, |_| ())?;

@@ -18,7 +18,7 @@ use fwit_plan::json;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_stats::version_search::{
     LogRatioSummary, PAIRS_AT_ANALYSES, VersionBisection, VersionTestResult, classify_version,
-    confirm_change,
+    estimate_and_test_change,
 };
 use serde::{Deserialize, Serialize};
 
@@ -188,7 +188,7 @@ impl Bisection<'_> {
                 short_hash(parent)
             ));
             state.step = self.compare_commits(parent, slow, |view, is_last| {
-                confirm_change(log_ratio_summary(view, &slowdown.id)?, change, is_last)
+                estimate_and_test_change(log_ratio_summary(view, &slowdown.id)?, change, is_last)
                     .map(CommitEffect::from)
             })?;
             self.save_state(&state)?;
@@ -323,7 +323,8 @@ impl Bisection<'_> {
                 }
                 bail!("{failure}");
             }
-            if let Some(fault) = view.checks.iter().find(|check| check.is_failed_fault()) {
+            if let Some(fault) = view.checks.iter().find(|check| check.is_failed_fault_injection())
+            {
                 bail!(FaultInjectionError(fault.clone()));
             }
             if let Some(verdict) = evaluate(&view, i + 1 == PAIRS_AT_ANALYSES.len()) {

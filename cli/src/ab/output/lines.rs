@@ -50,7 +50,7 @@ impl MetricLineParser {
     }
 
     /// Whether a name or a unit is about errors, failures or timeouts.
-    pub(super) fn mentions_failures(&self, text: &str) -> bool {
+    pub(super) fn is_failure_name_or_unit(&self, text: &str) -> bool {
         self.failure_pattern.is_match(text)
     }
 
@@ -91,7 +91,7 @@ impl MetricLineParser {
                 output.ignored_lines.push(line.into());
             }
         }
-        self.add_distinct_metrics(found, &mut output);
+        self.add_last_value_per_metric(found, &mut output);
         output
     }
 
@@ -110,7 +110,7 @@ impl MetricLineParser {
     }
 
     /// Adds each name once per section and unit, with its last value.
-    fn add_distinct_metrics(
+    fn add_last_value_per_metric(
         &self,
         found: Vec<(SectionHeadings<'_>, MetricValue)>,
         output: &mut ParsedBenchmarkOutput,
@@ -190,9 +190,10 @@ impl MetricLineParser {
             (None, None) => MetricValue::new(name, MetricUnit::Plain, scaled),
         };
         if time.is_none()
-            && (self.mentions_failures(name) || self.mentions_failures(split_first_word(unit).0))
+            && (self.is_failure_name_or_unit(name)
+                || self.is_failure_name_or_unit(split_first_word(unit).0))
         {
-            found = found.into_failures();
+            found = found.into_failure_metric();
         } else {
             ensure!(
                 found.number.unit != MetricUnit::Plain

@@ -70,14 +70,15 @@ impl MetricValue {
         value
     }
 
-    fn into_failures(mut self) -> MetricValue {
+    fn into_failure_metric(mut self) -> MetricValue {
         (self.number.kind, self.number.higher_is_better) = (BenchmarkMetricKind::Failures, false);
         self
     }
 
     /// Converts a fraction of failures (0 to 1) to a metric in percent.
     fn failure_percentage(name: &str, share: f64) -> MetricValue {
-        MetricValue::new(format!("{name} (%)"), MetricUnit::Plain, 100.0 * share).into_failures()
+        MetricValue::new(format!("{name} (%)"), MetricUnit::Plain, 100.0 * share)
+            .into_failure_metric()
     }
 }
 
@@ -117,7 +118,11 @@ impl ParsedBenchmarkOutput {
             }
         }
         lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
-        lines.iter().map(|line| terminal::strip_control_chars(line)).collect::<Vec<_>>().join("\n")
+        lines
+            .iter()
+            .map(|line| terminal::replace_control_chars_with_spaces(line))
+            .collect::<Vec<_>>()
+            .join("\n")
     }
 
     fn with_failure_metric(mut self, share: Option<f64>) -> ParsedBenchmarkOutput {
@@ -166,7 +171,7 @@ impl BenchmarkOutputParser {
 
     /// Parses the metrics of one period. `outputs` are the command's streams, the preferred one
     /// first.
-    pub fn parse_streams(&self, outputs: &[&[u8]]) -> Result<ParsedBenchmarkOutput> {
+    pub fn parse_command_output(&self, outputs: &[&[u8]]) -> Result<ParsedBenchmarkOutput> {
         let texts: Vec<String> =
             outputs.iter().map(|output| self.strip_terminal_codes(output)).collect();
         let mut known =
@@ -230,7 +235,7 @@ impl BenchmarkOutputParser {
         });
         let (value, rest) = match found {
             Some(found) => found,
-            None if self.line_parser.mentions_failures(name) => ("0", ""),
+            None if self.line_parser.is_failure_name_or_unit(name) => ("0", ""),
             None => bail!("its output has no match for --number {name}"),
         };
         self.line_parser.parse_metric_value(name, value, rest)
@@ -244,7 +249,7 @@ fn parse_known_format(bytes: &[u8], text: &str) -> Result<Option<ParsedBenchmark
     {
         return Ok(Some(metrics_from_run(&run.view)));
     }
-    tools::parse_tool_output(text)
+    tools::parse_known_tool_output(text)
 }
 
 /// Throughput, the median or else the mean, and the highest of p99 and p95 that a tool reports.

@@ -3,21 +3,22 @@
 use super::*;
 
 fn parse_output_with_flags(
-    number: &[&str],
-    better: &[&str],
+    number_flags: &[&str],
+    better_flags: &[&str],
     output: &str,
 ) -> Result<ParsedBenchmarkOutput> {
     let owned = |flags: &[&str]| flags.iter().map(ToString::to_string).collect::<Vec<_>>();
-    BenchmarkOutputParser::new(&owned(number), &owned(better))?.parse_streams(&[output.as_bytes()])
+    BenchmarkOutputParser::new(&owned(number_flags), &owned(better_flags))?
+        .parse_command_output(&[output.as_bytes()])
 }
 
 /// `name value` with `+` if higher is better, or the error. Values have six significant digits.
-fn parse_and_format_metrics(number: &[&str], better: &[&str], output: &str) -> String {
+fn parse_and_format_metrics(number: &[&str], better_flags: &[&str], output: &str) -> String {
     let format_metric = |MetricValue { number, value, .. }: &MetricValue| {
         let value: f64 = format!("{value:.5e}").parse().unwrap();
         format!("{} {value}{}", number.name, if number.higher_is_better { "+" } else { "" })
     };
-    parse_output_with_flags(number, better, output).map_or_else(
+    parse_output_with_flags(number, better_flags, output).map_or_else(
         |error| error.to_string(),
         |output| output.values.iter().map(format_metric).collect::<Vec<_>>().join(", "),
     )
@@ -196,7 +197,8 @@ fn arbitrary_output_gives_valid_metrics_or_an_error() {
         let at = random.uniform_below(base.len() as u32 + 1) as usize;
         base.splice(at..at, format!("n: 1{text}").chars());
         let text: String = base.into_iter().collect();
-        let output = readers[round % 3 % 2].parse_streams(&[text.as_bytes()]).unwrap_or_default();
+        let output =
+            readers[round % 3 % 2].parse_command_output(&[text.as_bytes()]).unwrap_or_default();
         assert!(output.values.iter().all(|found| (0.0..1e100).contains(&found.value)), "{text}");
     }
 }

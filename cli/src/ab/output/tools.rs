@@ -79,7 +79,7 @@ const TOOLS: [BenchmarkTool; 8] = [
 ///
 /// # Errors
 /// When the tool reports that it failed.
-pub(super) fn parse_tool_output(text: &str) -> Result<Option<ParsedBenchmarkOutput>> {
+pub(super) fn parse_known_tool_output(text: &str) -> Result<Option<ParsedBenchmarkOutput>> {
     let mut known = TOOLS.iter().map(|tool| (tool, capture_groups(text, tool.signature).len()));
     let Some((tool, count)) = known.find(|(_, count)| *count > 0) else { return Ok(None) };
     let mut output = (tool.parse)(text)?;
@@ -179,7 +179,7 @@ fn parse_sysbench(text: &str) -> Result<ParsedBenchmarkOutput> {
         last_matched_number(text, r"^ +avg: +([\d.]+)")
             .map(|ms| MetricValue::latency("avg", ms * US_PER_MS, MEDIAN_QUANTILE)),
         tail,
-        errors.map(MetricValue::into_failures),
+        errors.map(MetricValue::into_failure_metric),
     ];
     Ok(build_parsed_output(values, None))
 }
@@ -343,5 +343,5 @@ fn parse_go_metric(benchmark: &str, value: &str, unit: &str) -> Option<MetricVal
         _ => return None,
     };
     let is_failure = ["err", "fail", "timeout"].iter().any(|word| unit.starts_with(word));
-    Some(if is_failure { found.into_failures() } else { found })
+    Some(if is_failure { found.into_failure_metric() } else { found })
 }

@@ -41,7 +41,7 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     }
     let mut checks: Vec<Check> =
         checks.into_iter().map(|check| evaluate_check(check, file)).collect();
-    checks.sort_by_key(|check| !check.is_failed_fault());
+    checks.sort_by_key(|check| !check.is_failed_fault_injection());
     checks
 }
 
@@ -59,7 +59,7 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
             file.thresholds.iter().find(|t| t.text == check.name).map(evaluate_threshold)
         }
         CheckKind::CapacityLimit => {
-            file.capacity.as_ref().and_then(requests::evaluate_capacity_limit)
+            file.capacity.as_ref().and_then(requests::evaluate_any_rate_met_limit)
         }
         kind if kind.is_correctness() => correctness::evaluate_correctness_check(kind, file),
         _ => return check,

@@ -57,7 +57,7 @@ fn describe_failure_count(counts: &OutcomeCounts) -> String {
 pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     let total = sum_counts(file.totals.values());
     // Requests of the warm-up may have ended in the measured time.
-    if total.issued == 0 && file.counts.iter().all(|counts| counts.completed_count() == 0) {
+    if total.issued == 0 && file.counts.iter().all(|counts| counts.successes_for_rate() == 0) {
         return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
     }
     if total.successes() == 0 {
@@ -163,7 +163,7 @@ pub(super) fn evaluate_reads_return_values(file: &RunFile) -> StatusAndDetail {
     }
 }
 
-pub(super) fn evaluate_capacity_limit(capacity: &CapacityResult) -> Option<StatusAndDetail> {
+pub(super) fn evaluate_any_rate_met_limit(capacity: &CapacityResult) -> Option<StatusAndDetail> {
     let rate = format_three_significant_digits(capacity.per_s);
     match capacity.found {
         CapacityFinding::Between | CapacityFinding::AtLeast => {

@@ -91,7 +91,7 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
             .map(|w| (w.to_compared_metric(&file.margins).name, w.unit()))
             .collect(),
         periods: periods.collect(),
-        drift: detect_drift(file, &compared),
+        drift: detect_drift_in_first_variant(file, &compared),
         notes: build_experiment_notes(file, &compared),
         environment: text(&file.environment),
         calibration: text(&file.calibration),
@@ -127,7 +127,10 @@ fn exclusion_reason(
     }))
 }
 
-fn detect_drift(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<DriftView> {
+fn detect_drift_in_first_variant(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> Vec<DriftView> {
     let period_indexes: Vec<usize> =
         compared.pairs.iter().filter_map(|p| p.first().copied()).collect();
     let start_times_s: Vec<f64> =

@@ -11,7 +11,7 @@ pub(super) const FIXED_PLAN_PATHS: [&str; 6] =
     ["format", "version", "seed", "load.warmup_s", "load.duration_s", "verify"];
 
 /// Sets fields in a plan file's JSON. Returns a (path, message) for each path that cannot be set.
-pub(super) fn apply_plan_changes(
+pub(super) fn apply_changes_and_list_problems(
     plan: &mut Value,
     changes: &BTreeMap<String, Value>,
 ) -> Vec<(String, String)> {
@@ -69,7 +69,7 @@ mod tests {
             ("cluster.nodes.0.url".to_string(), json!("b")),
             ("disable_leader_stickiness".to_string(), json!(true)),
         ]);
-        assert!(apply_plan_changes(&mut plan, &changes).is_empty());
+        assert!(apply_changes_and_list_problems(&mut plan, &changes).is_empty());
         assert_eq!(plan["load"]["entities"], 9);
         assert_eq!(plan["cluster"]["nodes"][0]["url"], "b");
         assert_eq!(plan["disable_leader_stickiness"], true);
@@ -88,7 +88,7 @@ mod tests {
             "",
         ];
         let changes = wrong.iter().map(|p| ((*p).to_string(), json!(1))).collect();
-        let problems = apply_plan_changes(&mut plan, &changes);
+        let problems = apply_changes_and_list_problems(&mut plan, &changes);
         assert_eq!(problems.len(), wrong.len(), "{problems:?}");
     }
 }

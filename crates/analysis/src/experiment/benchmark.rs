@@ -1,7 +1,7 @@
 //! Experiments whose load comes from the user's own command (`fwit ab --load`). Each period has a
 //! few metrics instead of a run. They are evaluated with the same statistical tests.
 
-use super::checks::unevaluated_comparison_check;
+use super::checks::new_comparison_check;
 use super::compare::{build_metric_comparison, inference_design_for, stats_error_to_file_error};
 use super::format::ExperimentFile;
 use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
@@ -175,14 +175,14 @@ fn is_missing_only_in_b(metric: &BenchmarkMetric, [a, b]: &[Vec<Option<f64>>; 2]
 }
 
 /// The check that the command does not fail with B alone.
-fn failed_periods_check(names: [&str; 2], [[a, _], [b, all]]: [[u32; 2]; 2]) -> Check {
+fn only_b_fails_check(names: [&str; 2], [[a, _], [b, all]]: [[u32; 2]; 2]) -> Check {
     let status = match (a, b) {
         (0, MAX_FAILED_PERIODS..) => Failed,
         (_, 0) => Passed,
         _ => Inconclusive,
     };
     let detail = format!("{b} of {all} periods of {} failed, and {a} of {}", names[1], names[0]);
-    unevaluated_comparison_check("failed periods", names[0], names[1]).with_result(status, detail)
+    new_comparison_check("failed periods", names[0], names[1]).with_result(status, detail)
 }
 
 /// Checks that the metrics could have revealed a difference between the builds.
@@ -224,12 +224,12 @@ fn compare_benchmark_variants(
     let mut warnings: Vec<String> = failed
         .map(|([failed, all], name)| format!("The command failed in {failed} of {all} periods of {name}. Their pairs are excluded."))
         .collect();
-    let mut checks = vec![failed_periods_check(names, excluded)];
+    let mut checks = vec![only_b_fails_check(names, excluded)];
     let mut family = Vec::new();
     for (i, number) in benchmark.metrics.iter().enumerate().filter(|_| !pairs.is_empty()) {
         let values =
             [0, 1].map(|v| pairs.iter().map(|pair| pair[v].value_of_metric(i, number)).collect());
-        let check = unevaluated_comparison_check(&number.name, variants.a, variants.b);
+        let check = new_comparison_check(&number.name, variants.a, variants.b);
         if is_missing_only_in_b(number, &values) {
             let detail =
                 format!("“{}” is absent or zero in every period of {}", number.name, variants.b);

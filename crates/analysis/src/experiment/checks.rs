@@ -44,7 +44,7 @@ pub(super) fn evaluate_experiment_checks(
             Check::new(CheckKind::Comparison, "periods count").with_result(NotChecked, reason),
         );
     }
-    checks.sort_by_key(|check| !check.is_failed_fault());
+    checks.sort_by_key(|check| !check.is_failed_fault_injection());
     checks
 }
 
@@ -109,7 +109,7 @@ fn evaluate_variant_checks(
 }
 
 /// The check that B is not worse than A in a metric.
-pub(super) fn unevaluated_comparison_check(metric: &str, a: &str, b: &str) -> Check {
+pub(super) fn new_comparison_check(metric: &str, a: &str, b: &str) -> Check {
     Check::new(CheckKind::Comparison, format!("{metric} of {b} against {a}"))
 }
 
@@ -139,6 +139,5 @@ fn metric_regression_check(
         }
         _ => metric.text.clone(),
     };
-    unevaluated_comparison_check(&metric.name, &comparison.a, &comparison.b)
-        .with_result(status, detail)
+    new_comparison_check(&metric.name, &comparison.a, &comparison.b).with_result(status, detail)
 }

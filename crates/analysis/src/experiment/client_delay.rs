@@ -116,7 +116,7 @@ pub(super) fn generator_overload_warning(
 
 /// The median delay of each variant that a metric may include, µs, and the larger median of its
 /// share of the values.
-pub(super) fn median_client_delays(
+pub(super) fn median_client_delays_and_share(
     selector: &PeriodMetricSelector,
     periods: [&[&PeriodMetrics]; 2],
 ) -> ([f64; 2], f64) {

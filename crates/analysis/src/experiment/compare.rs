@@ -18,10 +18,10 @@ use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
 use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
-use fwit_stats::shift::shift_function;
+use fwit_stats::shift::log_ratios_by_percentile;
 use fwit_stats::verdict::{
-    BetterDirection, ComparedMetric, ComparisonVerdict, InferenceDesign, MetricVerdict,
-    VariantNames, evaluate_metric_family,
+    BetterDirection, ComparedMetric, InferenceDesign, MarginVerdict, MetricVerdict, VariantNames,
+    evaluate_metric_family,
 };
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
@@ -66,7 +66,7 @@ pub fn compare_variants_with_first(
 
 /// The primary metrics of each comparison for an experiment in progress. Verdicts are based only on
 /// e-values, which are valid at any time.
-pub fn compare_with_e_values(
+pub fn interim_primary_comparisons(
     file: &ExperimentFile,
 ) -> Result<Vec<VariantComparison>, RunFileError> {
     Ok(compare_with_inference_design(
@@ -102,7 +102,7 @@ fn compare_with_inference_design(
             VariantNames { a: &first.name, b: file.variants.get(variant).map_or("", |a| &a.name) };
         let permutations = RandomizationTest::new(&out.pair_orders(file, variant), file.seed);
         // The primary metrics of this comparison are one family for the correction.
-        let mut family: Vec<PairedRunMetric> = Vec::new();
+        let mut family: Vec<PairedPeriodMetric> = Vec::new();
         for selector in primary_metrics() {
             match out.paired_metric(file, &selector, variant, &permutations) {
                 Some(paired) => family.push(paired),
@@ -133,7 +133,7 @@ fn compare_with_inference_design(
             if primaries_only { Vec::new() } else { exploratory_metrics(&out.period_metrics) };
         for selector in further {
             // Exploratory metrics are evaluated one by one, without a correction.
-            let paired: Vec<PairedRunMetric> =
+            let paired: Vec<PairedPeriodMetric> =
                 out.paired_metric(file, &selector, variant, &permutations).into_iter().collect();
             more.extend(
                 compare_metric_family(&permutations, &paired, inference_design, variants)
@@ -145,8 +145,9 @@ fn compare_with_inference_design(
         if !primaries_only {
             control =
                 out.aa_control_metrics(file, variant).map_err(|e| stats_error_to_file_error(&e))?;
-            shift =
-                out.shift_functions(file, variant).map_err(|e| stats_error_to_file_error(&e))?;
+            shift = out
+                .percentile_ratios_by_group(file, variant)
+                .map_err(|e| stats_error_to_file_error(&e))?;
         }
         out.is_generator_overloaded |= busy.is_some();
         let warnings: Vec<String> = busy
@@ -176,7 +177,7 @@ fn compare_with_inference_design(
 /// withdraws the verdicts that the repeated test does not confirm.
 fn recheck_without_client_delay(
     primaries: &mut [MetricComparison],
-    family: &[PairedRunMetric],
+    family: &[PairedPeriodMetric],
     permutations: &RandomizationTest,
     (inference_design, variants, [a, b]): (
         InferenceDesign,
@@ -184,7 +185,7 @@ fn recheck_without_client_delay(
         [&[&PeriodMetrics]; 2],
     ),
 ) -> Result<(), StatsError> {
-    let undelayed = |p: &PairedRunMetric| {
+    let undelayed = |p: &PairedPeriodMetric| {
         [a, b]
             .into_iter()
             .all(|periods| p.selector.is_client_delay_negligible(p.metric.margin, periods))
@@ -203,14 +204,14 @@ fn recheck_without_client_delay(
         let (a, b) = (values(a), values(b));
         let comparison = permutations.compare_variants(paired_log_ratios(&a, &b)?)?;
         let (selector, metric) = (paired.selector.clone(), paired.metric.clone());
-        without.push(PairedRunMetric { selector, metric, a, b, comparison });
+        without.push(PairedPeriodMetric { selector, metric, a, b, comparison });
     }
     let without = compare_metric_family(permutations, &without, inference_design, variants)?;
     for ((metric, without), paired) in primaries.iter_mut().zip(&without).zip(family) {
         client_delay::withdraw_unconfirmed_verdict(
             metric,
             without,
-            client_delay::median_client_delays(&paired.selector, [a, b]),
+            client_delay::median_client_delays_and_share(&paired.selector, [a, b]),
         );
     }
     Ok(())
@@ -232,7 +233,7 @@ pub(super) fn inference_design_for(file: &ExperimentFile) -> InferenceDesign {
 /// Evaluates the metrics of one comparison together, as one family.
 fn compare_metric_family(
     permutations: &RandomizationTest,
-    family: &[PairedRunMetric],
+    family: &[PairedPeriodMetric],
     inference_design: InferenceDesign,
     variants: VariantNames<'_>,
 ) -> Result<Vec<MetricComparison>, StatsError> {
@@ -298,7 +299,7 @@ fn period_indexes_of_included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
 }
 
 /// One metric of two variants.
-struct PairedRunMetric {
+struct PairedPeriodMetric {
     selector: PeriodMetricSelector,
     metric: ComparedMetric,
     a: Vec<f64>,
@@ -306,18 +307,18 @@ struct PairedRunMetric {
     comparison: PairedComparison,
 }
 
-impl PairedRunMetric {
+impl PairedPeriodMetric {
     /// `None` if a pair lacks the metric.
     fn new(
         file: &ExperimentFile,
         selector: &PeriodMetricSelector,
         values: impl Iterator<Item = (Option<f64>, Option<f64>)>,
         permutations: &RandomizationTest,
-    ) -> Option<PairedRunMetric> {
+    ) -> Option<PairedPeriodMetric> {
         let (a, b): (Vec<f64>, Vec<f64>) =
             values.map(|(a, b)| Some((a?, b?))).collect::<Option<_>>()?;
         let comparison = permutations.compare_variants(paired_log_ratios(&a, &b).ok()?).ok()?;
-        Some(PairedRunMetric {
+        Some(PairedPeriodMetric {
             selector: selector.clone(),
             metric: selector.to_compared_metric(&file.margins),
             a,
@@ -353,11 +354,11 @@ pub(super) fn build_metric_comparison(
         e: evaluated.log_e.map(libm::exp),
         margin: metric.margin,
         verdict: match evaluated.verdict {
-            ComparisonVerdict::LargerThanMargin => ReportedVerdict::Different,
-            ComparisonVerdict::MarginUndecided => ReportedVerdict::DifferentMarginOpen,
-            ComparisonVerdict::SmallerThanMargin => ReportedVerdict::SmallerThanMargin,
-            ComparisonVerdict::Equivalent => ReportedVerdict::NoRelevantDifference,
-            ComparisonVerdict::Inconclusive => ReportedVerdict::Inconclusive,
+            MarginVerdict::LargerThanMargin => ReportedVerdict::Different,
+            MarginVerdict::MarginUndecided => ReportedVerdict::DifferentMarginOpen,
+            MarginVerdict::SmallerThanMargin => ReportedVerdict::SmallerThanMargin,
+            MarginVerdict::Equivalent => ReportedVerdict::NoRelevantDifference,
+            MarginVerdict::Inconclusive => ReportedVerdict::Inconclusive,
         },
         more_pairs: evaluated.sample_size_advice.map(|p| p.additional.pairs),
         more_pairs_at_most: evaluated.sample_size_advice.map(|p| p.additional.upper_bound),
@@ -413,14 +414,14 @@ impl VariantComparisons {
         selector: &PeriodMetricSelector,
         variant: usize,
         permutations: &RandomizationTest,
-    ) -> Option<PairedRunMetric> {
+    ) -> Option<PairedPeriodMetric> {
         let both = |pair: &Vec<usize>| {
             (
                 self.period_metric_value(selector, pair.first()),
                 self.period_metric_value(selector, pair.get(variant)),
             )
         };
-        PairedRunMetric::new(file, selector, self.pairs.iter().map(both), permutations)
+        PairedPeriodMetric::new(file, selector, self.pairs.iter().map(both), permutations)
     }
 
     /// The metrics of a variant's included periods.
@@ -454,7 +455,7 @@ impl VariantComparisons {
                     self.period_metric_value(&selector, Some(j)),
                 )
             };
-            list.extend(PairedRunMetric::new(
+            list.extend(PairedPeriodMetric::new(
                 file,
                 &selector,
                 index_pairs.iter().map(both),
@@ -469,7 +470,7 @@ impl VariantComparisons {
         )
     }
 
-    fn shift_functions(
+    fn percentile_ratios_by_group(
         &self,
         file: &ExperimentFile,
         variant: usize,
@@ -490,7 +491,7 @@ impl VariantComparisons {
                 .iter()
                 .filter_map(|p| Some((latencies_of(p.first())?, latencies_of(p.get(variant))?)))
                 .collect();
-            let points = shift_function(&pairs, file.seed)?;
+            let points = log_ratios_by_percentile(&pairs, file.seed)?;
             let views: Vec<VariantPercentileRatio> = points
                 .into_iter()
                 .map(|p| VariantPercentileRatio {

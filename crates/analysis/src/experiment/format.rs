@@ -108,7 +108,7 @@ impl ExperimentFile {
     /// The base plan with a variant's changes; `None` if the result is not a plan file.
     pub fn variant_plan(&self, variant: &VariantSpec) -> Option<PlanFile> {
         let mut plan = json::parse_json(json::to_compact_string(&self.base).as_bytes()).ok()?;
-        super::apply_changes::apply_plan_changes(&mut plan, &variant.changes);
+        super::apply_changes::apply_changes_and_list_problems(&mut plan, &variant.changes);
         json::from_value(&plan).ok()
     }
 }

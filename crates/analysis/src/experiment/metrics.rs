@@ -215,14 +215,14 @@ impl PeriodMetricSelector {
     pub(super) fn to_compared_metric(&self, margins: &MetricMargins) -> ComparedMetric {
         match self {
             PeriodMetricSelector::Throughput => {
-                margins.set_metric_margin(ComparedMetric::throughput(), None)
+                margins.metric_with_margin(ComparedMetric::throughput(), None)
             }
             PeriodMetricSelector::Group(group, p) => {
                 let name = group.metric_prefix();
-                margins.set_metric_margin(ComparedMetric::latency(name, *p), Some(*p))
+                margins.metric_with_margin(ComparedMetric::latency(name, *p), Some(*p))
             }
             PeriodMetricSelector::Op(op, p) => {
-                margins.set_metric_margin(ComparedMetric::latency(op, *p), Some(*p))
+                margins.metric_with_margin(ComparedMetric::latency(op, *p), Some(*p))
             }
         }
     }
@@ -290,7 +290,8 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         latencies.add_to(&mut by_op.entry(op.clone()).or_insert_with(empty)[side]);
     }
     let [successes, errors] = count_successes_and_errors(run);
-    let completed = run.counts.iter().fold(0_u64, |sum, c| sum.saturating_add(c.completed_count()));
+    let completed =
+        run.counts.iter().fold(0_u64, |sum, c| sum.saturating_add(c.successes_for_rate()));
     let seconds = run.window.measured_s;
     let ended = successes.saturating_add(errors);
     let failed = |kind: Option<OperationKind>| {

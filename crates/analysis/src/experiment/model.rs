@@ -8,7 +8,7 @@ use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
-use fwit_stats::design::draw_random_order;
+use fwit_stats::design::draw_variant_order_for_pair;
 use fwit_stats::random::RandomStream;
 use fwit_stats::randomization::smallest_attainable_p;
 use fwit_stats::verdict::{ComparedMetric, SIGNIFICANCE_LEVEL};
@@ -59,7 +59,7 @@ impl Experiment {
     /// repeated pair.
     pub fn variant_order(&self, pair: usize, attempt: u32) -> Vec<usize> {
         if self.file.design.extendable && attempt > 1 {
-            return draw_random_order(self.variants.len(), pair, attempt, self.file.seed);
+            return draw_variant_order_for_pair(self.variants.len(), pair, attempt, self.file.seed);
         }
         self.order.get(pair).cloned().unwrap_or_default()
     }
@@ -77,8 +77,8 @@ impl Experiment {
 }
 
 impl MetricMargins {
-    /// Sets the metric's margin to the one for percentile `p`, or for throughput if `p` is `None`.
-    pub fn set_metric_margin(
+    /// Returns the metric with the margin for `percentile`, or for throughput if that is `None`.
+    pub fn metric_with_margin(
         &self,
         mut metric: ComparedMetric,
         percentile: Option<f64>,

@@ -36,10 +36,10 @@ mod tests {
     use crate::experiment::{ExperimentDraft, stickiness_experiment};
     use fwit_plan::plan::preset_plan;
 
-    fn default_name_for(template: ExperimentTemplate, plan: &str) -> String {
-        let plan = preset_plan(plan).unwrap();
-        let draft = ExperimentDraft::from_template(template, &plan);
-        draft.to_experiment(&plan).unwrap().with_default_name().file.name
+    fn default_name_for(template: ExperimentTemplate, preset_name: &str) -> String {
+        let preset_name = preset_plan(preset_name).unwrap();
+        let draft = ExperimentDraft::from_template(template, &preset_name);
+        draft.to_experiment(&preset_name).unwrap().with_default_name().file.name
     }
 
     #[test]

@@ -38,8 +38,8 @@ pub struct ExperimentStartingPoint<'a> {
     pub is_stopped: &'a dyn Fn() -> bool,
 }
 
-/// Runs all remaining periods with `period`. Its arguments are the period and the time since the
-/// experiment's start; it returns `None` if it was stopped. The experiment ends early when the
+/// Runs all remaining periods with `run_period`. Its arguments are the period and the time since
+/// the experiment's start; it returns `None` if it was stopped. The experiment ends early when the
 /// metric in `stop_when_decided` is decided.
 ///
 /// # Errors
@@ -48,7 +48,7 @@ pub struct ExperimentStartingPoint<'a> {
 pub async fn run_periods_in_order<E: Display>(
     experiment: &Experiment,
     start: ExperimentStartingPoint<'_>,
-    period: impl AsyncFn(PeriodId, Micros) -> Result<Option<PeriodRecord>, E>,
+    run_period: impl AsyncFn(PeriodId, Micros) -> Result<Option<PeriodRecord>, E>,
     on_event: &dyn Fn(ExperimentEvent<'_>),
 ) -> Result<ExperimentOutcome, E> {
     let last = start.finished_periods.iter().map(|p| p.started_s).fold(0.0, f64::max);
@@ -103,7 +103,7 @@ pub async fn run_periods_in_order<E: Display>(
                 )
                 .0,
             }));
-            match period(PeriodId { pair, attempt, variant }, elapsed()).await {
+            match run_period(PeriodId { pair, attempt, variant }, elapsed()).await {
                 Ok(Some(done)) => outcome.periods.push(done),
                 Ok(None) => {
                     return Ok(ExperimentOutcome { ended: RunEndReason::Stopped, ..outcome });
@@ -137,7 +137,7 @@ pub async fn run_periods_in_order<E: Display>(
 
 /// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
 fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
-    let Ok(compared) = compare::compare_with_e_values(file) else { return Vec::new() };
+    let Ok(compared) = compare::interim_primary_comparisons(file) else { return Vec::new() };
     let verdicts_of = |c: &VariantComparison| -> Vec<InterimVerdict> {
         c.primaries
             .iter()

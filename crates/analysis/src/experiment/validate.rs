@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::apply_changes::apply_plan_changes;
+use super::apply_changes::apply_changes_and_list_problems;
 use super::format::ExperimentFile;
 use super::metrics::PRIMARY_METRIC_NAMES;
 use super::model::{Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PILOT_PAIRS};
@@ -10,7 +10,7 @@ use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::{Plan, ValidationProblem, validate_plan};
 use fwit_quantities::units::Micros;
 use fwit_stats::design::{
-    PairOrder, balanced_block_orders, balanced_pair_orders, draw_random_order,
+    PairOrder, balanced_block_orders, balanced_pair_orders, draw_variant_order_for_pair,
 };
 
 /// Longest name of an experiment or a variant, in characters.
@@ -142,7 +142,7 @@ fn build_variants(
         let mut value =
             fwit_plan::json::parse_json(fwit_plan::json::to_compact_string(&file.base).as_bytes())
                 .ok()?;
-        let invalid_paths = apply_plan_changes(&mut value, &variant.changes);
+        let invalid_paths = apply_changes_and_list_problems(&mut value, &variant.changes);
         let clean = invalid_paths.is_empty();
         let variant_path = |field: &str| format!("arms.{i}.{field}");
         errors.extend(
@@ -205,7 +205,7 @@ fn resolve_period_order(
     if file.design.order.is_empty() {
         if file.design.extendable {
             return (0..pairs)
-                .map(|pair| draw_random_order(variants, pair, 1, file.seed))
+                .map(|pair| draw_variant_order_for_pair(variants, pair, 1, file.seed))
                 .collect();
         }
         if variants != 2 {

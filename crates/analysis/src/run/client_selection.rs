@@ -66,7 +66,7 @@ fn pool_client_stats(a: ClientOpStats, b: ClientOpStats) -> ClientOpStats {
 mod tests {
     use super::*;
     use crate::run::sample::sample_run_view;
-    use crate::run::view::ClientView;
+    use crate::run::view::VirtualClientView;
     use fwit_stats::moments::Moments;
 
     fn client_stats_from(values: &[u64]) -> ClientOpStats {
@@ -79,9 +79,9 @@ mod tests {
     fn pooled_client_stats_equal_stats_of_all_samples() {
         let mut run = sample_run_view("a", 1.0);
         run.clients = [&[3, 9][..], &[1, 100, 7], &[5], &[]]
-            .map(|values| ClientView {
+            .map(|values| VirtualClientView {
                 ops: vec![client_stats_from(values)],
-                ..ClientView::default()
+                ..VirtualClientView::default()
             })
             .to_vec();
         let rows = client_selection_rows(&run, &[0, 1, 3], &[]);

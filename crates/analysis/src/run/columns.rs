@@ -104,7 +104,7 @@ impl StatColumn {
                 (summary.count > 0 && summary.has_mean()).then_some(summary.mean_us)
             }
             StatColumn::Percentile(percentile) => {
-                summary.visible_percentile_us(percentile).map(|us| us as f64)
+                summary.percentile_us_if_enough_samples(percentile).map(|us| us as f64)
             }
             StatColumn::Max => (summary.count_including_censored() > 0 && summary.has_max())
                 .then_some(summary.max_us as f64),
@@ -182,6 +182,6 @@ pub enum BetterDirection {
 }
 
 /// A percentile's name: `p50`, `p99.9`.
-pub fn percentile_name(p: f64) -> String {
-    format!("p{}", (p * 1_000_000.0).round() / 10_000.0)
+pub fn percentile_name(quantile: f64) -> String {
+    format!("p{}", (quantile * 1_000_000.0).round() / 10_000.0)
 }

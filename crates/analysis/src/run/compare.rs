@@ -212,7 +212,7 @@ pub fn build_run_comparison(
         // Removes metrics that no file has.
         metrics.retain(|metric| metric.values.iter().any(Option::is_some));
     }
-    discount_changes_for_errors(&mut metrics, runs);
+    neutralize_changes_confounded_by_errors(&mut metrics, runs);
     RunComparison {
         measure,
         notes: build_comparison_notes(runs, &headers),
@@ -350,7 +350,7 @@ pub(super) const ERROR_SHARE_TOLERANCE: f64 = 0.001;
 
 /// Removes "better" from runs in which more requests failed, and "worse" from runs in which fewer
 /// did: failed requests are not included in latencies, and leave more capacity for others.
-fn discount_changes_for_errors(metrics: &mut [MetricAcrossRuns], runs: &[&RunView]) {
+fn neutralize_changes_confounded_by_errors(metrics: &mut [MetricAcrossRuns], runs: &[&RunView]) {
     let share = |run: &RunView, op: &Option<String>| match op {
         None => run.total.error_share(),
         Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, StatsRow::error_share),

@@ -121,7 +121,7 @@ pub fn build_headline_warnings(
     let failures = mostly_failed_warning(total, errors).into_iter();
     failures
         .chain(mostly_not_found_warning(total))
-        .chain(response_gap_warning(total, seconds))
+        .chain(no_success_gap_warning(total, seconds))
         .collect()
 }
 
@@ -201,7 +201,7 @@ fn all_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> String {
 }
 
 /// A warning about the longest gap without a successful request, if some were expected in it.
-fn response_gap_warning(total: &StatsRow, seconds: &[SecondActivity]) -> Option<String> {
+fn no_success_gap_warning(total: &StatsRow, seconds: &[SecondActivity]) -> Option<String> {
     let silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
     let mut longest = 0..0;
     let mut from = 0;
@@ -326,19 +326,21 @@ mod tests {
     fn reports_a_long_response_gap_with_its_start() {
         let mut successes = [100; 24];
         assert_eq!(
-            response_gap_warning(&total_row(2_400, 0), &seconds_with_successes(&successes)),
+            no_success_gap_warning(&total_row(2_400, 0), &seconds_with_successes(&successes)),
             None
         );
         successes[16..].fill(0);
-        let text = response_gap_warning(&total_row(1_600, 0), &seconds_with_successes(&successes))
-            .unwrap();
+        let text =
+            no_success_gap_warning(&total_row(1_600, 0), &seconds_with_successes(&successes))
+                .unwrap();
         assert_eq!(text, "No answer came in the last 8 s of the measured time.");
         successes[20] = 1;
-        let text = response_gap_warning(&total_row(1_601, 0), &seconds_with_successes(&successes))
-            .unwrap();
+        let text =
+            no_success_gap_warning(&total_row(1_601, 0), &seconds_with_successes(&successes))
+                .unwrap();
         assert_eq!(text, "No answer came for at least 4 s, from 0:16 on.");
         // At about one response per second, three seconds without one are not unusual.
         let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
-        assert_eq!(response_gap_warning(&total_row(7, 0), &seconds_with_successes(&slow)), None);
+        assert_eq!(no_success_gap_warning(&total_row(7, 0), &seconds_with_successes(&slow)), None);
     }
 }

@@ -50,7 +50,7 @@ pub fn recover_run(head: &str, parts: &[String]) -> Result<RunFile, RunFileError
         seconds.extend(newer);
     }
     file.ended = RunEndReason::Recovered;
-    abort_unfinished_requests(&mut file, &mut seconds);
+    count_unfinished_as_aborted(&mut file, &mut seconds);
     let ran_s = file.window.warmup_s + file.window.measured_s;
     file.health.add_hint(
         WarningKind::Interrupted,
@@ -66,7 +66,7 @@ pub fn recover_run(head: &str, parts: &[String]) -> Result<RunFile, RunFileError
 }
 
 /// Counts requests that were issued but have not ended as aborted, also in the last second.
-fn abort_unfinished_requests(file: &mut RunFile, seconds: &mut [PerSecondRecord]) {
+fn count_unfinished_as_aborted(file: &mut RunFile, seconds: &mut [PerSecondRecord]) {
     let abort = |counts: &mut OutcomeCounts| {
         let ended: u64 = counts.counts_by_outcome().iter().sum();
         let unfinished = counts.issued.saturating_sub(ended);

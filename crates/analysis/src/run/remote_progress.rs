@@ -10,7 +10,7 @@ use super::view::{LiveRunPhase, PerSecondView};
 
 /// The progress of a run, updated about once a second.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct RemoteProgress {
+pub struct RemoteProgressSnapshot {
     /// The phase of the browser that is furthest behind.
     pub phase: LiveRunPhase,
     /// Since the load began, warm-up included.
@@ -96,11 +96,11 @@ const MAX_HISTORY_S: usize = 3_600;
 /// The data that a page reads to show a run in other browsers. The page and the CLI come from the
 /// same build, so the format may change.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct RemoteRunStatus {
+pub struct RemoteProgressWithHistory {
     /// Name of the plan.
     pub name: String,
     /// The current progress.
-    pub now: RemoteProgress,
+    pub now: RemoteProgressSnapshot,
     /// The last hour, from the beginning of the load on, without latencies.
     pub seconds: Vec<PerSecondView>,
     /// The time up to which seconds have been counted, since the CLI started, and the state of each
@@ -112,14 +112,14 @@ pub struct RemoteRunStatus {
     load_started_at: Option<Micros>,
 }
 
-impl RemoteRunStatus {
+impl RemoteProgressWithHistory {
     /// A run that has not begun.
-    pub fn new(name: &str) -> RemoteRunStatus {
-        RemoteRunStatus { name: name.into(), ..RemoteRunStatus::default() }
+    pub fn new(name: &str) -> RemoteProgressWithHistory {
+        RemoteProgressWithHistory { name: name.into(), ..RemoteProgressWithHistory::default() }
     }
 
     /// Updates the progress. `uptime` is the time since the CLI started.
-    pub fn update(&mut self, current: &RemoteProgress, uptime: Micros) {
+    pub fn update(&mut self, current: &RemoteProgressSnapshot, uptime: Micros) {
         if current.phase == LiveRunPhase::Starting && self.load_started_at.is_none() {
             self.last_sample.0 = uptime;
         } else if current.phase != LiveRunPhase::Starting && current.elapsed != self.now.elapsed {
@@ -129,7 +129,7 @@ impl RemoteRunStatus {
     }
 
     /// If a new second has begun, appends it with the successes and errors since the previous one.
-    fn record_second(&mut self, current: &RemoteProgress, uptime: Micros) {
+    fn record_second(&mut self, current: &RemoteProgressSnapshot, uptime: Micros) {
         let began = *self.load_started_at.get_or_insert(uptime.since(current.elapsed));
         let t_s = uptime.since(began).as_secs() as u32;
         if self.seconds.last().is_some_and(|last| last.t_s >= t_s) {
@@ -176,7 +176,7 @@ mod tests {
 
     #[test]
     fn computes_per_second_counts_from_progress_updates() {
-        let mut watched = RemoteRunStatus::new("plan");
+        let mut watched = RemoteProgressWithHistory::new("plan");
         let mut update = |uptime, elapsed, phase, successes, errors| {
             let numbers = ProgressStats { successes, errors, ..ProgressStats::default() };
             let state = RemoteBrowserState::Running;
@@ -188,11 +188,11 @@ mod tests {
                 numbers,
             };
             let elapsed = Micros::from_secs(elapsed);
-            let current = RemoteProgress {
+            let current = RemoteProgressSnapshot {
                 phase,
                 elapsed,
                 browsers: vec![browser],
-                ..RemoteProgress::default()
+                ..RemoteProgressSnapshot::default()
             };
             watched.update(&current, Micros::from_secs(uptime));
         };
@@ -209,7 +209,7 @@ mod tests {
         let seconds: Vec<_> = watched.seconds.iter().map(browser).collect();
         assert_eq!(seconds, [(1, 100, 0), (3, 100, 1), (4, 310, 1), (5, 90, 0)]);
         let text = fwit_plan::json::to_compact_string(&watched);
-        let read: RemoteRunStatus = fwit_plan::json::parse_json(text.as_bytes()).unwrap();
+        let read: RemoteProgressWithHistory = fwit_plan::json::parse_json(text.as_bytes()).unwrap();
         assert_eq!((read.now, read.seconds), (watched.now, watched.seconds));
     }
 }

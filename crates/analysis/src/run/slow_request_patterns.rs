@@ -37,7 +37,7 @@ pub(super) fn describe_slow_request_patterns(file: &RunFile) -> Vec<String> {
     if slow.len() < MIN_SLOW_REQUESTS {
         return Vec::new();
     }
-    let shares = RequestDistribution::from_run(file);
+    let shares = RequestsByOperationAndNode::from_run(file);
     let mean = |share: &dyn Fn(&SlowRequest) -> f64| {
         slow.iter().map(|request| share(request)).sum::<f64>() / slow.len() as f64
     };
@@ -65,7 +65,7 @@ pub(super) fn describe_slow_request_patterns(file: &RunFile) -> Vec<String> {
         }
     };
     let mut found = Vec::new();
-    if let Some(description) = describe_event_overlap(file, &slow, &format_count) {
+    if let Some(description) = describe_fault_or_election_overlap(file, &slow, &format_count) {
         found.push(description);
     }
     match (op, node) {
@@ -90,7 +90,7 @@ pub(super) fn describe_slow_request_patterns(file: &RunFile) -> Vec<String> {
 
 /// A sentence if most of the slow requests were in flight during a leader change or a fault, or
 /// began just after it.
-fn describe_event_overlap(
+fn describe_fault_or_election_overlap(
     file: &RunFile,
     slow: &[&SlowRequest],
     format_count: &dyn Fn(usize) -> String,
@@ -139,17 +139,17 @@ fn is_significant_majority(count: usize, all: usize, chance: f64) -> bool {
 }
 
 /// The number of requests by operation and node.
-struct RequestDistribution(BTreeMap<String, BTreeMap<String, u64>>);
+struct RequestsByOperationAndNode(BTreeMap<String, BTreeMap<String, u64>>);
 
-impl RequestDistribution {
-    fn from_run(file: &RunFile) -> RequestDistribution {
+impl RequestsByOperationAndNode {
+    fn from_run(file: &RunFile) -> RequestsByOperationAndNode {
         let mut all: BTreeMap<String, BTreeMap<String, u64>> = BTreeMap::new();
         for entry in &file.counts {
             let slot = all.entry(entry.op.clone()).or_default().entry(entry.node.clone());
             let sum = slot.or_default();
             *sum = sum.saturating_add(entry.counts.issued);
         }
-        RequestDistribution(all)
+        RequestsByOperationAndNode(all)
     }
 
     fn operation_share(&self, op: &str) -> f64 {

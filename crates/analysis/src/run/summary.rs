@@ -6,8 +6,9 @@ use hdrhistogram::Histogram;
 
 use super::log_bins::build_log_histogram;
 use super::view::{
-    CensoredLatencies, ClientOpStats, ClientView, LatencyBreakdown, LatencyPercentileCurve,
-    LatencySummary, LogHistogram, Measure, OpSeries, PERCENTILES, PerSecondView, RunView, StatsRow,
+    CensoredLatencies, ClientOpStats, LatencyBreakdown, LatencyPercentileCurve, LatencySummary,
+    LogHistogram, Measure, OpSeries, PERCENTILES, PerSecondView, RunView, StatsRow,
+    VirtualClientView,
 };
 use super::{headline_warnings, time_series};
 use fwit_plan::protocol::OperationKind;
@@ -97,11 +98,11 @@ pub fn build_run_view(file: &RunFile) -> RunView {
 }
 
 /// Builds a table row: the sums of an operation, a node, both, or all, over a window of this
-/// length. Only the measures in `latencies` are filled in.
+/// length. Only the latencies of `measures` are filled in.
 pub fn build_stats_row(
     measured: &Measurements,
     window: RunPhase,
-    latencies: &[Measure],
+    measures: &[Measure],
     op: Option<&str>,
     node: Option<&str>,
     length_s: f64,
@@ -119,10 +120,10 @@ pub fn build_stats_row(
         completed: counts.completed,
         rate_per_s: rate_per_second(counts.completed, length_s),
         bytes: Some(counts.bytes).filter(|_| !counts.lacks_bytes && counts.completed > 0),
-        parts: LatencyBreakdown::from_sums(&measured.total_breakdown(&is_selected)),
+        parts: LatencyBreakdown::from_sums(&measured.total_latency_breakdown(&is_selected)),
         ..StatsRow::default()
     };
-    for measure in latencies {
+    for measure in measures {
         *row.latency_mut(*measure) = summarize_with_censored(
             &measured.success_latency_histogram(*measure, &is_selected),
             &measured.censored_histogram(*measure, &is_selected),
@@ -351,8 +352,8 @@ fn build_log_histograms(
         .collect()
 }
 
-fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<ClientView> {
-    let client = |e: &fwit_run_file::format::ClientRecord| ClientView {
+fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<VirtualClientView> {
+    let client = |e: &fwit_run_file::format::ClientRecord| VirtualClientView {
         name: e.name.clone(),
         home: e.home.clone(),
         sticky_node: e.sticky_node.clone(),

@@ -301,7 +301,7 @@ pub struct LatencyHeatMap {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct ClientView {
+pub struct VirtualClientView {
     /// Its name: `entity-12`.
     pub name: String,
     /// The node it picked at random when it was created.
@@ -363,7 +363,7 @@ pub struct RunView {
     pub heat: LatencyHeatMap,
     /// Warnings to show before all numbers, one sentence each.
     pub headlines: Vec<String>,
-    pub clients: Vec<ClientView>,
+    pub clients: Vec<VirtualClientView>,
     /// Latency groups of clients and of requests.
     pub latency_groups: LatencyGroupsView,
     /// What the slowest requests have in common, if it is unlikely to be chance, one sentence each.

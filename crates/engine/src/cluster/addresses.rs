@@ -62,9 +62,9 @@ pub fn max_clients_per_node(plan: &Plan) -> u32 {
     u32::try_from(share).unwrap_or(all).min(all)
 }
 
-/// How many extra addresses each node needs, so that no client waits for a connection. Fewer if the
-/// extra addresses of all nodes would exceed the browser's limit.
-pub fn extra_addresses_per_node(plan: &Plan) -> usize {
+/// How many addresses each node needs, including its own, so that no client waits for a connection.
+/// Fewer if the addresses of all nodes would exceed the browser's limit.
+pub fn addresses_needed_per_node(plan: &Plan) -> usize {
     let nodes = plan.cluster.nodes.len().max(1) as u32;
     let max_addresses = (MAX_BROWSER_CONNECTIONS / CONNECTIONS_PER_ORIGIN / nodes).max(1);
     max_clients_per_node(plan).div_ceil(CONNECTIONS_PER_ORIGIN).clamp(1, max_addresses) as usize
@@ -87,7 +87,7 @@ pub fn candidate_addresses(plan: &Plan, node: &NodeConfig, count: usize) -> Vec<
 /// local nodes, each with its first and last candidate address. `None` if there is nothing to
 /// check.
 pub fn address_probe_plan(plan: &Plan, is_selected: impl Fn(&NodeConfig) -> bool) -> Option<Plan> {
-    let count = extra_addresses_per_node(plan);
+    let count = addresses_needed_per_node(plan);
     if count < 2 || plan.cluster.sim.is_some() {
         return None;
     }
@@ -106,7 +106,7 @@ pub fn address_search_results(
     plan: &Plan,
     checks: &[NodeConnectionCheck],
 ) -> Vec<ExtraAddressSearchResult> {
-    let count = extra_addresses_per_node(plan);
+    let count = addresses_needed_per_node(plan);
     let nodes = plan.cluster.nodes.iter();
     nodes
         .filter_map(|node| {
@@ -192,17 +192,17 @@ mod tests {
     fn potential_leader_needs_connections_for_all_clients() {
         let mut plan =
             plan_with_nodes(&["http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3"]);
-        assert_eq!((max_clients_per_node(&plan), extra_addresses_per_node(&plan)), (50, 9));
+        assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (50, 9));
         plan.disable_leader_stickiness = true;
-        assert_eq!((max_clients_per_node(&plan), extra_addresses_per_node(&plan)), (50, 9));
+        assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (50, 9));
         // Reads stay at the home node, with 17 clients each on average.
         plan.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get"));
-        assert_eq!((max_clients_per_node(&plan), extra_addresses_per_node(&plan)), (25, 5));
+        assert_eq!((max_clients_per_node(&plan), addresses_needed_per_node(&plan)), (25, 5));
         plan.load.clients = 6;
-        assert_eq!(extra_addresses_per_node(&plan), 1);
+        assert_eq!(addresses_needed_per_node(&plan), 1);
         plan.disable_leader_stickiness = false;
         plan.load.clients = 0;
-        assert_eq!(extra_addresses_per_node(&plan), 1);
+        assert_eq!(addresses_needed_per_node(&plan), 1);
     }
 
     #[test]
@@ -211,7 +211,7 @@ mod tests {
             let urls: Vec<String> = (1..=nodes).map(|i| format!("http://127.0.0.1:{i}")).collect();
             let mut plan = plan_with_nodes(&urls.iter().map(String::as_str).collect::<Vec<_>>());
             plan.load.clients = 1_000;
-            assert_eq!(extra_addresses_per_node(&plan), extra_addresses, "{nodes} nodes");
+            assert_eq!(addresses_needed_per_node(&plan), extra_addresses, "{nodes} nodes");
             assert!(
                 nodes * extra_addresses as u32 * CONNECTIONS_PER_ORIGIN
                     <= MAX_BROWSER_CONNECTIONS.max(64 * 6)

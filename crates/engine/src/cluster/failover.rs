@@ -30,7 +30,7 @@ pub fn backoff_duration(failures: u32, random: f64) -> Micros {
 
 /// Why a client pauses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum PauseReason {
+pub enum ClientPauseReason {
     /// Its connection failed.
     #[default]
     Failure,
@@ -40,27 +40,27 @@ pub enum PauseReason {
 
 /// How long a client paused, by cause.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct PauseTotals {
+pub struct ClientPauseTotals {
     pub after_failures: Micros,
     pub retry_after: Micros,
 }
 
 /// The pauses of a client.
 #[derive(Debug, Default)]
-pub struct PauseTracker {
+pub struct ClientPauseTracker {
     /// The last one: from, until, cause.
-    last: Cell<(Micros, Micros, PauseReason)>,
+    last: Cell<(Micros, Micros, ClientPauseReason)>,
     /// All before it, as far as they were in the measured window.
-    before: Cell<PauseTotals>,
+    before: Cell<ClientPauseTotals>,
 }
 
-impl PauseTracker {
+impl ClientPauseTracker {
     /// Records a pause that begins when the last one is over.
     pub fn record_pause(
         &self,
         from: Micros,
         until: Micros,
-        cause: PauseReason,
+        cause: ClientPauseReason,
         window: (Micros, Micros),
     ) {
         self.before.set(self.totals_in_window(window));
@@ -68,13 +68,13 @@ impl PauseTracker {
     }
 
     /// How long the client has paused in this window.
-    pub fn totals_in_window(&self, window: (Micros, Micros)) -> PauseTotals {
+    pub fn totals_in_window(&self, window: (Micros, Micros)) -> ClientPauseTotals {
         let (from, until, cause) = self.last.get();
         let time = until.min(window.1).since(from.max(window.0));
         let mut all = self.before.get();
         match cause {
-            PauseReason::Failure => all.after_failures += time,
-            PauseReason::RetryAfter => all.retry_after += time,
+            ClientPauseReason::Failure => all.after_failures += time,
+            ClientPauseReason::RetryAfter => all.retry_after += time,
         }
         all
     }
@@ -84,7 +84,8 @@ impl PauseTracker {
 pub type AbandonedNodes = BTreeMap<u16, Micros>;
 
 /// The node that a client uses if the protocol has no leader: its home node, or else the first
-/// other one that it has not abandoned. `number` spreads the clients of a node over the others.
+/// other one that it has not abandoned. `client_number` spreads the clients of a node over the
+/// others.
 pub fn failover_node(
     home: u16,
     client_number: u32,
@@ -161,17 +162,17 @@ mod tests {
 
     #[test]
     fn only_pauses_in_the_measured_window_count() {
-        let (pauses, window) = (PauseTracker::default(), (Micros(100), Micros(200)));
-        pauses.record_pause(Micros(50), Micros(120), PauseReason::Failure, window);
-        pauses.record_pause(Micros(130), Micros(900), PauseReason::RetryAfter, window);
+        let (pauses, window) = (ClientPauseTracker::default(), (Micros(100), Micros(200)));
+        pauses.record_pause(Micros(50), Micros(120), ClientPauseReason::Failure, window);
+        pauses.record_pause(Micros(130), Micros(900), ClientPauseReason::RetryAfter, window);
         let paused = |until| pauses.totals_in_window((window.0, Micros(until)));
         assert_eq!(
             paused(150),
-            PauseTotals { after_failures: Micros(20), retry_after: Micros(20) }
+            ClientPauseTotals { after_failures: Micros(20), retry_after: Micros(20) }
         );
         assert_eq!(
             paused(200),
-            PauseTotals { after_failures: Micros(20), retry_after: Micros(70) }
+            ClientPauseTotals { after_failures: Micros(20), retry_after: Micros(70) }
         );
     }
 }

@@ -86,7 +86,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         RandomStream::new(self.plan.seed, "by hand", self.clock.now().0)
     }
 
-    /// Executes an action, and undoes it when its time is over. `line` is its text.
+    /// Executes an action, and undoes it when its time is over. `rule_text` is the text of its
+    /// rule.
     pub(crate) async fn execute_chaos_action(
         &self,
         rule_text: &str,
@@ -94,7 +95,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         random: &mut RandomStream,
     ) {
         // No faults are injected after the load.
-        if self.permits.is_closed() {
+        if self.permits.is_closed_to_new_requests() {
             return;
         }
         match action {
@@ -164,7 +165,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let Some(node) = self.wait_for_fault_target(target_node, random).await else {
             // If the load has ended in the meantime, the fault was not due any more.
-            if !self.permits.is_closed() {
+            if !self.permits.is_closed_to_new_requests() {
                 self.record_failed_fault(rule_text, "no leader is known");
             }
             return self.add_timeline_event(
@@ -418,7 +419,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Option<u16> {
         let deadline = self.clock.now() + LEADER_WAIT_TIMEOUT;
         // No faults are injected after the load.
-        while !self.permits.is_closed() {
+        while !self.permits.is_closed_to_new_requests() {
             let node = self.resolve_fault_target(target_node, random);
             if node.is_some() || self.clock.now() >= deadline {
                 return node;

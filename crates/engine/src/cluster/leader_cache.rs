@@ -31,7 +31,7 @@ impl LeaderCache {
     }
 
     /// Invalidates the cached leader. The next client that needs it asks the nodes.
-    pub(crate) fn invalidate(&self, leader: u16) {
+    pub(crate) fn invalidate_if_leader_is(&self, leader: u16) {
         if self.cached_leader() == Some(leader) {
             self.last_result.set(None);
         }

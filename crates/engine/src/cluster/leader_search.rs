@@ -206,7 +206,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
         let served_by = reply.served_by.as_deref();
         let leader =
-            self.resolve_redirect_target(&reply.final_url?, &request.path, served_by, node)?;
+            self.node_from_redirect_url(&reply.final_url?, &request.path, served_by, node)?;
         Some(leader).filter(|leader| *leader != node)
     }
 
@@ -251,7 +251,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let by_host = |host: &String| self.topology.borrow().sole_node_on_host(host);
         leader = leader.or_else(|| hosts.iter().find_map(by_host));
         leader.or_else(|| {
-            leader_urls.iter().find_map(|(url, from)| self.resolve_leader_url(url, *from))
+            leader_urls.iter().find_map(|(url, from)| self.leader_node_from_url(url, *from))
         })
     }
 

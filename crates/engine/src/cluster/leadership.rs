@@ -72,7 +72,7 @@ pub struct LeadershipTracker {
 
 impl LeadershipTracker {
     /// Starts the load. Only the current leader is kept from the time before.
-    pub fn start_load(&mut self, now: Micros) {
+    pub fn reset_at_load_start(&mut self, now: Micros) {
         let last = self.spans.last().copied();
         let reports = std::mem::take(&mut self.reports);
         *self = LeadershipTracker {
@@ -185,7 +185,7 @@ impl LeadershipTracker {
     }
 
     /// Ends the load, so no more writes are expected.
-    pub fn end_load(&mut self, now: Micros) {
+    pub fn record_load_end(&mut self, now: Micros) {
         self.record_write_gap(now);
         self.last_write = None;
     }
@@ -204,11 +204,11 @@ impl LeadershipTracker {
         }
     }
 
-    /// Times without an acknowledged write that are too long to be random. `load` is the duration
-    /// of the load. If writes were acknowledged independently at their mean rate (a Poisson
-    /// process), the longest pause would exceed the limit in one of 150 runs. Gaps are at least
-    /// half a second long, and twice as long as a write takes, because clients that start together
-    /// wait for their first responses together.
+    /// Times without an acknowledged write that are too long to be random. If writes were
+    /// acknowledged independently at their mean rate (a Poisson process), the longest pause would
+    /// exceed the limit in one of 150 runs. Gaps are at least half a second long, and twice as long
+    /// as a write takes, because clients that start together wait for their first responses
+    /// together.
     pub fn significant_write_gaps(&self, load_duration: Micros) -> Vec<(Micros, Micros)> {
         let n = self.acknowledged as f64;
         if n < 10.0 {
@@ -248,7 +248,7 @@ mod tests {
     fn records_election_with_leaderless_span() {
         let mut roles = LeadershipTracker::default();
         roles.record_leader_report(0, Some(0), Some(1), seconds_to_micros(0.1));
-        roles.start_load(seconds_to_micros(1.0));
+        roles.reset_at_load_start(seconds_to_micros(1.0));
         for node in [1, 2] {
             roles.record_leader_report(node, None, Some(1), seconds_to_micros(1.5));
         }
@@ -319,7 +319,7 @@ mod tests {
     #[test]
     fn random_pauses_are_not_write_gaps() {
         let mut roles = LeadershipTracker::default();
-        roles.start_load(seconds_to_micros(0.0));
+        roles.reset_at_load_start(seconds_to_micros(0.0));
         // 100 writes per second, and none between 10 and 12.5 s.
         for i in 0..3_000 {
             let t = 0.01 * f64::from(i);
@@ -327,25 +327,25 @@ mod tests {
                 roles.record_write_acknowledged(seconds_to_micros(t), seconds_to_micros(0.01));
             }
         }
-        roles.end_load(seconds_to_micros(31.0));
+        roles.record_load_end(seconds_to_micros(31.0));
         let gaps = roles.significant_write_gaps(seconds_to_micros(31.0));
         let seconds: Vec<f64> = gaps.iter().map(|(a, b)| b.since(*a).as_secs()).collect();
         assert!((seconds[0] - 2.51).abs() < 1e-6 && (seconds[1] - 1.01).abs() < 1e-6, "{gaps:?}");
         assert_eq!(seconds.len(), 2);
         // With one write per second, pauses of a second are normal.
         let mut slow = LeadershipTracker::default();
-        slow.start_load(seconds_to_micros(0.0));
+        slow.reset_at_load_start(seconds_to_micros(0.0));
         (0..60).for_each(|i| {
             slow.record_write_acknowledged(
                 seconds_to_micros(f64::from(i)),
                 seconds_to_micros(0.01),
             );
         });
-        slow.end_load(seconds_to_micros(60.0));
+        slow.record_load_end(seconds_to_micros(60.0));
         assert!(slow.significant_write_gaps(seconds_to_micros(60.0)).is_empty());
         // Twenty clients whose writes take 0.6 s, and come in waves.
         let mut waves = LeadershipTracker::default();
-        waves.start_load(seconds_to_micros(0.0));
+        waves.reset_at_load_start(seconds_to_micros(0.0));
         for i in 0..600 {
             waves.record_write_acknowledged(
                 seconds_to_micros(0.6 * f64::from(i / 20 + 1)),
@@ -358,7 +358,7 @@ mod tests {
     #[test]
     fn stored_spans_and_gaps_are_bounded() {
         let mut roles = LeadershipTracker::default();
-        roles.start_load(seconds_to_micros(0.0));
+        roles.reset_at_load_start(seconds_to_micros(0.0));
         for i in 0..10_000_u32 {
             let now = seconds_to_micros(f64::from(i));
             roles.record_leader_report(0, Some((i % 2) as u16), None, now);
@@ -372,7 +372,7 @@ mod tests {
     fn a_new_leader_is_established_after_four_seconds() {
         let mut roles = LeadershipTracker::default();
         roles.record_leader_report(0, Some(0), Some(1), Micros(5));
-        roles.start_load(Micros(10));
+        roles.reset_at_load_start(Micros(10));
         assert_eq!(roles.leader_and_catch_up_deadline(), Some((0, Micros(10))));
         roles.record_leader_report(1, Some(1), Some(2), Micros(2_000_000));
         assert_eq!(roles.leader_and_catch_up_deadline(), Some((1, Micros(6_000_000))));

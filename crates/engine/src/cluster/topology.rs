@@ -119,9 +119,10 @@ impl ClusterTopology {
         Some((address, self.addresses.get(address)?.base.clone()))
     }
 
-    /// The connection limit of every address, if a browser opens `connections` connections to an
-    /// origin. Addresses with the same origin share them evenly, with at least one each.
-    pub fn connection_limits(&self, connections_per_origin: u32) -> Vec<u32> {
+    /// The connection limit of every address, if a browser opens `connections_per_origin`
+    /// connections to an origin. Addresses with the same origin share them evenly, with at least
+    /// one each.
+    pub fn connection_limits_per_address(&self, connections_per_origin: u32) -> Vec<u32> {
         let mut sharing: BTreeMap<BaseUrl, u32> = BTreeMap::new();
         for address in &self.addresses {
             *sharing.entry(address.url.without_path()).or_default() += 1;
@@ -333,14 +334,14 @@ mod tests {
 
     #[test]
     fn addresses_of_one_origin_share_its_connections() {
-        assert_eq!(two_node_topology().connection_limits(6), [6, 6, 6]);
+        assert_eq!(two_node_topology().connection_limits_per_address(6), [6, 6, 6]);
         let mut t = two_node_topology();
         for base in ["http://p/1", "http://p/2", "http://p/3", "http://p/4"] {
             t.find_or_add_node(&parse_base_url(base), None);
         }
-        assert_eq!(t.connection_limits(6), [6, 6, 6, 1, 1, 1, 1]);
-        assert_eq!(t.connection_limits(2)[3..], [1, 1, 1, 1]);
+        assert_eq!(t.connection_limits_per_address(6), [6, 6, 6, 1, 1, 1, 1]);
+        assert_eq!(t.connection_limits_per_address(2)[3..], [1, 1, 1, 1]);
         t.find_or_add_node(&parse_base_url("https://p/1"), None);
-        assert_eq!(t.connection_limits(9), [9, 9, 9, 2, 2, 2, 2, 9]);
+        assert_eq!(t.connection_limits_per_address(9), [9, 9, 9, 2, 2, 2, 2, 9]);
     }
 }

@@ -278,7 +278,9 @@ impl OperationHistory {
             verdict => verdict,
         };
         let is_comparison = match verdict {
-            ReadVerdict::Allowed => found != ObservedValue::Present && register.has_stored_value(),
+            ReadVerdict::Allowed => {
+                found != ObservedValue::Present && register.has_ever_stored_value()
+            }
             ReadVerdict::Rejected => true,
             _ => register.has_acknowledged_write(),
         };
@@ -342,13 +344,16 @@ impl OperationHistory {
     }
 
     /// Reads during the load, by operation and node.
-    pub fn read_counts(&self) -> impl Iterator<Item = ((u8, u16), ReadCheckCounts)> {
+    pub fn reads_by_operation_and_node(
+        &self,
+    ) -> impl Iterator<Item = ((u8, u16), ReadCheckCounts)> {
         self.reads.iter().map(|(key, reads)| (*key, *reads))
     }
 
     /// How many keys and counters will be read back.
-    pub fn read_back_counts(&self) -> (u64, u64) {
-        let known = self.iter_key_histories().filter(|(.., register)| register.has_stored_value());
+    pub fn stored_key_and_counter_counts(&self) -> (u64, u64) {
+        let known =
+            self.iter_key_histories().filter(|(.., register)| register.has_ever_stored_value());
         (known.count() as u64, self.iter_incremented_counters().count() as u64)
     }
 
@@ -358,8 +363,9 @@ impl OperationHistory {
     }
 
     /// The keys in which a value was stored. It may have been deleted later.
-    pub(crate) fn stored_keys(&self) -> Vec<(KeyPool, String)> {
-        let stored = self.iter_key_histories().filter(|(.., register)| register.has_stored_value());
+    pub(crate) fn ever_stored_keys(&self) -> Vec<(KeyPool, String)> {
+        let stored =
+            self.iter_key_histories().filter(|(.., register)| register.has_ever_stored_value());
         stored.map(|(pool, key, _)| (pool, key.clone())).collect()
     }
 
@@ -369,8 +375,9 @@ impl OperationHistory {
         let can_be_wrong = |r: &KeyWriteHistory| {
             r.has_acknowledged_write() || self.rejections_are_final && r.has_rejected_write()
         };
-        let unstored =
-            self.iter_key_histories().filter(|(.., r)| !r.has_stored_value() && can_be_wrong(r));
+        let unstored = self
+            .iter_key_histories()
+            .filter(|(.., r)| !r.has_ever_stored_value() && can_be_wrong(r));
         unstored.take(MAX_UNSTORED_KEYS).map(|(pool, key, _)| (pool, key.clone())).collect()
     }
 
@@ -527,7 +534,7 @@ mod tests {
             stale_max_us: 15,
             not_checked: 0,
         };
-        assert_eq!(s.history.read_counts().collect::<Vec<_>>(), [((1, 2), reads)]);
+        assert_eq!(s.history.reads_by_operation_and_node().collect::<Vec<_>>(), [((1, 2), reads)]);
         let found: Vec<_> =
             s.history.findings.as_slice().iter().map(|f| (f.violation, f.at_us)).collect();
         assert_eq!(found, [(ViolationKind::StaleRead, 40), (ViolationKind::ForeignRead, 50)]);
@@ -538,10 +545,10 @@ mod tests {
         let mut s = HistoryFixture::new();
         s.record_write("set", "k", "one", RequestOutcome::Ok);
         s.read_from_node(false, "k", ObservedValue::Value(hash_value("from an earlier run")));
-        let (_, reads) = s.history.read_counts().next().unwrap();
+        let (_, reads) = s.history.reads_by_operation_and_node().next().unwrap();
         assert_eq!((reads.stale, reads.stale_violations, reads.foreign), (1, 0, 0));
         s.read_from_node(true, "k", ObservedValue::Value(hash_value("from an earlier run")));
-        let (_, reads) = s.history.read_counts().next().unwrap();
+        let (_, reads) = s.history.reads_by_operation_and_node().next().unwrap();
         assert_eq!((reads.stale, reads.stale_violations, reads.foreign), (1, 0, 1));
         let after =
             s.classify_final_value("k", ObservedValue::Value(hash_value("from an earlier run")));
@@ -557,7 +564,11 @@ mod tests {
             };
             s.record_write("set", "k", "one", RequestOutcome::Rejected);
             s.read_from_node(false, "k", ObservedValue::Value(hash_value("one")));
-            let refused = s.history.read_counts().map(|(_, reads)| reads.rejected).sum::<u64>();
+            let refused = s
+                .history
+                .reads_by_operation_and_node()
+                .map(|(_, reads)| reads.rejected)
+                .sum::<u64>();
             (
                 refused,
                 s.classify_final_value("k", ObservedValue::Value(hash_value("one"))),
@@ -578,10 +589,13 @@ mod tests {
         let mut s = HistoryFixture::new();
         s.record_write("set", "k", "one", RequestOutcome::Ok);
         s.read_from_leader("k", ObservedValue::Present);
-        assert!(s.history.read_counts().next().is_none());
+        assert!(s.history.reads_by_operation_and_node().next().is_none());
         s.record_write("delete", "k", "", RequestOutcome::Ok);
         s.read_from_leader("k", ObservedValue::Present);
-        assert_eq!(s.history.read_counts().map(|(_, reads)| reads.stale).sum::<u64>(), 1);
+        assert_eq!(
+            s.history.reads_by_operation_and_node().map(|(_, reads)| reads.stale).sum::<u64>(),
+            1
+        );
     }
 
     #[test]
@@ -601,7 +615,7 @@ mod tests {
         s.record_write("delete", "k", "", RequestOutcome::Timeout);
         assert_eq!(s.classify_final_value("k", ObservedValue::Absent), ReadVerdict::Allowed);
         assert_eq!(s.history.tracked_writes, 2);
-        assert_eq!(s.history.stored_keys(), [(KeyPool::Values, "k".to_string())]);
+        assert_eq!(s.history.ever_stored_keys(), [(KeyPool::Values, "k".to_string())]);
     }
 
     #[test]
@@ -629,10 +643,13 @@ mod tests {
         };
         s.record_write("set", "k", "one", RequestOutcome::Ok);
         s.read_from_leader("k", ObservedValue::Absent);
-        assert!(s.history.stored_keys().is_empty() && s.history.read_counts().next().is_none());
+        assert!(
+            s.history.ever_stored_keys().is_empty()
+                && s.history.reads_by_operation_and_node().next().is_none()
+        );
         let mut s = HistoryFixture::new();
         s.record_write("cache_set", "k", "one", RequestOutcome::Ok);
-        assert!(s.history.stored_keys().is_empty() && s.history.untracked_writes == 0);
+        assert!(s.history.ever_stored_keys().is_empty() && s.history.untracked_writes == 0);
     }
 
     #[test]
@@ -640,7 +657,10 @@ mod tests {
         let mut s = HistoryFixture::new();
         s.record_write("delete", "k", "", RequestOutcome::NotFound);
         s.read_from_leader("k", ObservedValue::Absent);
-        assert!(s.history.read_counts().next().is_none() && s.history.stored_keys().is_empty());
+        assert!(
+            s.history.reads_by_operation_and_node().next().is_none()
+                && s.history.ever_stored_keys().is_empty()
+        );
         assert_eq!((s.history.values_compared, s.history.deleted_or_rejected_keys().len()), (0, 1));
     }
 

@@ -269,7 +269,7 @@ impl LinearizabilityChecker {
 
     /// Resolves the reads at the leader that have waited long enough. `leader` is the current
     /// leader, and since when it has been the leader.
-    pub fn confirm_leader_reads(&mut self, now: Micros, leader: Option<(u16, Micros)>) {
+    pub fn resolve_due_leader_reads(&mut self, now: Micros, leader: Option<(u16, Micros)>) {
         while let Some(first) = self.unconfirmed_reads.front() {
             if now.since(first.read.ended) < LEADER_CONFIRMATION_DELAY {
                 return;

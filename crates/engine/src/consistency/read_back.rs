@@ -189,7 +189,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut concurrency = (in_flight.ceil() as usize).clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
         let mut silent_rounds = 0;
         if let Some(node) = nodes.first() {
-            self.discover_value_location(*node).await;
+            self.discover_value_location_in_responses(*node).await;
         }
         while !nodes.is_empty() {
             let round = self.read_round(&nodes, items, progress, concurrency, settled_at).await;
@@ -264,7 +264,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         UncheckedCount::new(UncheckedReason::KeyLimit, history.untracked_writes)
             .merge_into(&mut result.unchecked);
         let keys =
-            history.stored_keys().into_iter().map(|(pool, key)| ReadBackItem::Key(pool, key));
+            history.ever_stored_keys().into_iter().map(|(pool, key)| ReadBackItem::Key(pool, key));
         let counters = history
             .incremented_counters()
             .into_iter()
@@ -318,7 +318,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Reads some keys one by one, if the location of the value in responses is not known yet.
-    async fn discover_value_location(&self, node: u16) {
+    async fn discover_value_location_in_responses(&self, node: u16) {
         let op = self.protocol.read_back_operation_index(KeyPool::Values);
         let Some(op) = op.filter(|op| self.must_discover_value_location(*op)) else { return };
         let keys: Vec<String> = self
@@ -525,14 +525,19 @@ struct ReadRoundCounts {
 }
 
 impl ReadBackProgress {
-    /// The final result, in which unfinished items are unchecked. `end` is why the check has ended.
-    fn into_result(mut self, items: &[ReadBackItem], end: UncheckedReason) -> ReadBackResult {
+    /// The final result, in which unfinished items are unchecked. `end_reason` is why the check has
+    /// ended.
+    fn into_result(
+        mut self,
+        items: &[ReadBackItem],
+        end_reason: UncheckedReason,
+    ) -> ReadBackResult {
         for (item, state) in items.iter().zip(&self.states) {
             let reason = match state {
                 ReadBackItemState::Done => continue,
                 ReadBackItemState::Failed(_) => UncheckedReason::Unreadable,
                 ReadBackItemState::Unsettled(_) => UncheckedReason::Unconfirmed,
-                ReadBackItemState::Unread => end,
+                ReadBackItemState::Unread => end_reason,
             };
             let mut unchecked = UncheckedCount::new(reason, 1);
             if let (UncheckedReason::Unreadable, Some(error)) = (reason, &self.last_error) {

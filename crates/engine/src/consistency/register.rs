@@ -137,7 +137,7 @@ impl KeyWriteHistory {
     }
 
     /// Whether a value was stored. If not, finding nothing is no evidence that writes are durable.
-    pub fn has_stored_value(&self) -> bool {
+    pub fn has_ever_stored_value(&self) -> bool {
         self.was_stored
     }
 

@@ -97,7 +97,12 @@ impl PreflightCache {
 
     /// Records a non-simple request to `url` at `now`, and returns whether the browser sends a
     /// preflight first. If so, the preflight is cached for `max_age`.
-    pub fn needs_preflight(&mut self, url: &str, now: Micros, max_age: Micros) -> bool {
+    pub fn record_request_and_check_miss(
+        &mut self,
+        url: &str,
+        now: Micros,
+        max_age: Micros,
+    ) -> bool {
         if self.expires_at.get(url).is_some_and(|until| *until > now) {
             return false;
         }
@@ -332,7 +337,11 @@ impl<'a> PreflightSimulation<'a> {
             None => fragments.push(done),
         }
         let sends_preflight = (self.has_key || !request.is_cors_simple())
-            && self.cache.needs_preflight(&format!("{url}#{free}"), sent, self.assumed.max_age);
+            && self.cache.record_request_and_check_miss(
+                &format!("{url}#{free}"),
+                sent,
+                self.assumed.max_age,
+            );
         if let Some(result) = self.results.get_mut(chosen.op).filter(|_| is_measured) {
             result.requests += 1;
             result.preflights += u64::from(sends_preflight);
@@ -353,7 +362,11 @@ mod tests {
         let count_preflights = |browser: &str, urls: u64| {
             let mut cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(browser));
             let needs_preflight = |i: u64| {
-                cache.needs_preflight(&format!("/{}", i % urls), Micros(i), MAX_PREFLIGHT_AGE)
+                cache.record_request_and_check_miss(
+                    &format!("/{}", i % urls),
+                    Micros(i),
+                    MAX_PREFLIGHT_AGE,
+                )
             };
             (0..10 * urls).map(needs_preflight).filter(|count_preflights| *count_preflights).count()
                 as u64
@@ -365,10 +378,10 @@ mod tests {
         let mut cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(safari));
         let at = |minutes: u64| Micros(minutes * 60_000_000);
         assert!(
-            cache.needs_preflight("/", at(0), MAX_PREFLIGHT_AGE)
-                && !cache.needs_preflight("/", at(9), MAX_PREFLIGHT_AGE)
+            cache.record_request_and_check_miss("/", at(0), MAX_PREFLIGHT_AGE)
+                && !cache.record_request_and_check_miss("/", at(9), MAX_PREFLIGHT_AGE)
         );
-        assert!(cache.needs_preflight("/", at(11), MAX_PREFLIGHT_AGE));
+        assert!(cache.record_request_and_check_miss("/", at(11), MAX_PREFLIGHT_AGE));
     }
     use fwit_plan::plan::preset_plan;
 
@@ -377,14 +390,17 @@ mod tests {
         let mut cache = PreflightCache::default();
         let age = Micros(100);
         assert!(
-            cache.needs_preflight("a", Micros(0), age)
-                && !cache.needs_preflight("a", Micros(99), age)
+            cache.record_request_and_check_miss("a", Micros(0), age)
+                && !cache.record_request_and_check_miss("a", Micros(99), age)
         );
-        assert!(cache.needs_preflight("a#1", Micros(0), age), "a fragment is part of the URL");
-        assert!(cache.needs_preflight("a", Micros(100), age));
-        assert!(cache.needs_preflight("a", Micros::from_secs(8_000.0), Micros::MAX));
         assert!(
-            cache.needs_preflight("a", Micros::from_secs(16_000.0), Micros::MAX),
+            cache.record_request_and_check_miss("a#1", Micros(0), age),
+            "a fragment is part of the URL"
+        );
+        assert!(cache.record_request_and_check_miss("a", Micros(100), age));
+        assert!(cache.record_request_and_check_miss("a", Micros::from_secs(8_000.0), Micros::MAX));
+        assert!(
+            cache.record_request_and_check_miss("a", Micros::from_secs(16_000.0), Micros::MAX),
             "two hours at most"
         );
     }
@@ -395,7 +411,8 @@ mod tests {
         let mut preflights = 0;
         for n in 0..20_000_u64 {
             let url = (n * 7_919 % 2_048).to_string();
-            preflights += u64::from(cache.needs_preflight(&url, Micros(n), MAX_PREFLIGHT_AGE));
+            preflights +=
+                u64::from(cache.record_request_and_check_miss(&url, Micros(n), MAX_PREFLIGHT_AGE));
         }
         // Half of the URLs fit into the cache, and some of them are dropped before they are used
         // again.

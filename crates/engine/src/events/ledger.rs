@@ -92,7 +92,7 @@ pub struct DeliveryCounts {
     /// Lost events that were sent while its stream was interrupted.
     pub missed: u64,
     /// Lost events that should have arrived by now: see
-    /// [`EventDeliveryLedger::counts_for_publisher`].
+    /// [`EventDeliveryLedger::subscriber_counts_for_publisher`].
     pub overdue: u64,
 }
 
@@ -249,7 +249,7 @@ impl EventDeliveryLedger {
 
     /// A subscriber's counts for one publisher. A lost event is overdue if the subscriber stayed
     /// connected or resumed, its node was up, and the timeout has passed at `now`.
-    pub fn counts_for_publisher(
+    pub fn subscriber_counts_for_publisher(
         &self,
         subscriber: usize,
         publisher: usize,
@@ -275,17 +275,16 @@ impl EventDeliveryLedger {
 
     /// A subscriber's counts for all publishers.
     pub fn counts_for_subscriber(&self, subscriber: usize, now: Micros) -> DeliveryCounts {
-        (0..self.publishers.len()).map(|p| self.counts_for_publisher(subscriber, p, now)).fold(
-            DeliveryCounts::default(),
-            |a, b| DeliveryCounts {
+        (0..self.publishers.len())
+            .map(|p| self.subscriber_counts_for_publisher(subscriber, p, now))
+            .fold(DeliveryCounts::default(), |a, b| DeliveryCounts {
                 received: a.received + b.received,
                 duplicates: a.duplicates + b.duplicates,
                 reordered: a.reordered + b.reordered,
                 lost: a.lost + b.lost,
                 missed: a.missed + b.missed,
                 overdue: a.overdue + b.overdue,
-            },
-        )
+            })
     }
 
     /// The sum of the events that the subscribers received. Does not compute the lost ones.
@@ -308,7 +307,7 @@ impl EventDeliveryLedger {
     }
 
     /// Whether an event will be overdue unless it still arrives.
-    pub fn has_outstanding_events(&self) -> bool {
+    pub fn has_unexcused_missing_events(&self) -> bool {
         (0..self.subscribers.len()).any(|s| self.counts_for_subscriber(s, Micros::MAX).overdue > 0)
     }
 
@@ -542,7 +541,7 @@ mod tests {
     fn an_event_is_not_overdue_before_the_timeout() {
         let mut l = ledger_with_four_events();
         l.record_acknowledged(0, 1, Micros(2_000_000));
-        assert!(l.has_outstanding_events());
+        assert!(l.has_unexcused_missing_events());
         assert_eq!(
             [6_999_999, 7_000_000].map(|now| l.counts_for_subscriber(0, Micros(now)).overdue),
             [0, 1]

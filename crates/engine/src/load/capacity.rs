@@ -60,7 +60,7 @@ pub struct CapacitySearch {
 
 impl CapacityOptions {
     /// The options that repeat the search of an earlier run with this plan.
-    pub fn from_previous_search(previous: &CapacityResult, plan: &Plan) -> CapacityOptions {
+    pub fn for_repeating_search(previous: &CapacityResult, plan: &Plan) -> CapacityOptions {
         let at_most = Some(previous.at_most_per_s);
         CapacityOptions { limit: previous.limit.clone(), at_most, length: plan.load.duration }
     }

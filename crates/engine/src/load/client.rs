@@ -8,13 +8,13 @@ use std::rc::Rc;
 use futures_util::future::{Either, select};
 
 use super::error_message::{
-    failure_message, protocol_mismatch_message, replace_key_with_placeholder,
+    failure_message, protocol_mismatch_message, replace_item_key_with_placeholder,
 };
 use super::guards::{ActiveClientGuard, WaitingClientGuard};
 use super::permits::ConnectionPermit;
 use super::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::cluster::failover::{
-    AbandonedNodes, PauseReason, PauseTracker, backoff_duration, failover_node,
+    AbandonedNodes, ClientPauseReason, ClientPauseTracker, backoff_duration, failover_node,
 };
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{
@@ -37,7 +37,7 @@ const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
 const NO_LEADER_PAUSE: Micros = Micros(250_000);
 
 #[derive(Debug)]
-pub struct SimulatedClient<T, C> {
+pub struct VirtualClient<T, C> {
     shared: Rc<SharedRunState<T, C>>,
     pub number: u32,
     /// The node that it chose at random when it was created. It never changes.
@@ -48,9 +48,9 @@ pub struct SimulatedClient<T, C> {
     /// When its leader or home node failed, if no leader has been found since.
     leader_lost_at: Cell<Option<Micros>>,
     /// The client sends no request before this time, and the reason.
-    not_before: Cell<(Micros, PauseReason)>,
+    not_before: Cell<(Micros, ClientPauseReason)>,
     /// Time spent in those pauses.
-    pub pauses: PauseTracker,
+    pub pauses: ClientPauseTracker,
     /// Failed connections since the last response.
     consecutive_failures: Cell<u32>,
     /// Nodes that the client has failed over from, if the protocol has no leader.
@@ -69,7 +69,7 @@ pub struct SimulatedClient<T, C> {
 /// A request that never got a connection permit was never issued, and only its waiting time is
 /// recorded.
 struct PendingRequest<'a, T: Transport, C: Clock> {
-    client: &'a SimulatedClient<T, C>,
+    client: &'a VirtualClient<T, C>,
     sample: RequestSample,
     /// The node where its last hop is in flight, if one is.
     current_node: Option<u16>,
@@ -123,7 +123,7 @@ impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
         };
         let mut recorder = self.client.shared.recorder.borrow_mut();
         recorder.record_request_departure(self.sample.done);
-        recorder.record_ended(self.sample, self.current_node, known, pending_ticket);
+        recorder.record_request_outcome(self.sample, self.current_node, known, pending_ticket);
     }
 
     /// Records that the request never got a permit.
@@ -157,19 +157,19 @@ struct HopResult {
     error_message: Option<String>,
 }
 
-impl<T: Transport, C: Clock> SimulatedClient<T, C> {
+impl<T: Transport, C: Clock> VirtualClient<T, C> {
     /// A client. The plan's seed determines its home node.
-    pub fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> SimulatedClient<T, C> {
+    pub fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> VirtualClient<T, C> {
         let nodes = shared.plan.cluster.nodes.len() as u32;
         let home = RandomStream::new(shared.plan.seed, "home", u64::from(number))
             .uniform_below(nodes.max(1)) as u16;
-        SimulatedClient {
+        VirtualClient {
             number,
             home,
             sticky_node: Cell::new(None),
             leader_lost_at: Cell::new(None),
             not_before: Cell::default(),
-            pauses: PauseTracker::default(),
+            pauses: ClientPauseTracker::default(),
             consecutive_failures: Cell::default(),
             abandoned_nodes: RefCell::default(),
             backoff_rng: RefCell::new(RandomStream::new(
@@ -195,7 +195,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
         loop {
             self.execute_request(shared.clock.now()).await;
-            if shared.permits.is_closed() {
+            if shared.permits.is_closed_to_new_requests() {
                 return;
             }
             let mut think_start = shared.clock.now();
@@ -256,7 +256,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
                 self.consecutive_failures.get(),
                 self.backoff_rng.borrow_mut().uniform_unit(),
             );
-            self.not_before.set((now + pause, PauseReason::Failure));
+            self.not_before.set((now + pause, ClientPauseReason::Failure));
         }
         if !is_local_failure && !shared.protocol.supports_leader_discovery() {
             self.abandoned_nodes.borrow_mut().insert(node, now);
@@ -462,7 +462,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         let shared = &*self.shared;
         let named = reply.leader.clone().or_else(|| reply.leader_hint.clone());
         let hint = named.or_else(|| shared.protocol.extract_leader_hint(reply.text.as_deref()))?;
-        shared.resolve_leader_url(&hint, node).filter(|leader| *leader != node)
+        shared.leader_node_from_url(&hint, node).filter(|leader| *leader != node)
     }
 
     /// Waits for a connection permit for the client's address at a node. `is_next_hop` is set for
@@ -582,7 +582,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
                 outcome,
                 op: chosen.op as u8,
                 node: pending.sample.first_node,
-                text: replace_key_with_placeholder(message, &chosen.key),
+                text: replace_item_key_with_placeholder(message, &chosen.key),
             };
             shared.record_error(key, self.number, status, pending.sample.issued);
         }
@@ -615,7 +615,8 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
         }
         if let Ok(Some(TransportResponse { retry_after: Some(pause), .. })) = reply {
             let now = shared.clock.now();
-            self.not_before.set((now + (*pause).min(MAX_RETRY_AFTER), PauseReason::RetryAfter));
+            self.not_before
+                .set((now + (*pause).min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
         }
         self.back_off_after_failure(hop_result.node, outcome);
         // The remembered leader may have changed. The next redirected request asks for it again.
@@ -625,7 +626,7 @@ impl<T: Transport, C: Clock> SimulatedClient<T, C> {
                 RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
             )
         {
-            shared.leader_cache.invalidate(hop_result.node);
+            shared.leader_cache.invalidate_if_leader_is(hop_result.node);
         }
         // A node that accepts writes is as good as the leader. If no node has ever reported that it
         // is the leader, so is any node that responds.

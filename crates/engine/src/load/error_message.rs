@@ -56,7 +56,7 @@ pub fn extract_error_message(body: &str) -> String {
 }
 
 /// Replaces a request's key in its message, so that errors of different keys form one group.
-pub fn replace_key_with_placeholder(message: String, key: &str) -> String {
+pub fn replace_item_key_with_placeholder(message: String, key: &str) -> String {
     if key.is_empty() { message } else { message.replace(key, "${key}") }
 }
 
@@ -124,7 +124,7 @@ mod tests {
     #[test]
     fn errors_of_different_keys_have_one_message() {
         let message = |key: &str| {
-            replace_key_with_placeholder(format!("HTTP 422: \"{key}\" is invalid"), key)
+            replace_item_key_with_placeholder(format!("HTTP 422: \"{key}\" is invalid"), key)
         };
         assert_eq!(message("stress-key-4"), "HTTP 422: \"${key}\" is invalid");
         assert_eq!(message("stress-key-22"), message("stress-key-4"));

@@ -125,7 +125,7 @@ impl PermitPool {
     }
 
     /// Stops granting permits to new requests. Those that are waiting get `None` immediately.
-    pub fn close(&self) {
+    pub fn close_to_new_requests(&self) {
         let mut inner = self.inner.borrow_mut();
         inner.closed = true;
         let mut rejected = 0;
@@ -143,8 +143,8 @@ impl PermitPool {
         inner.grant_permits_to_waiters();
     }
 
-    /// Whether [`PermitPool::close`] was called.
-    pub fn is_closed(&self) -> bool {
+    /// Whether [`PermitPool::close_to_new_requests`] was called.
+    pub fn is_closed_to_new_requests(&self) -> bool {
         self.inner.borrow().closed
     }
 
@@ -176,7 +176,7 @@ impl PermitPool {
 
     /// The sum of each address's peak number of requests in flight: the number of connections
     /// needed.
-    pub fn peak_connections(&self) -> u32 {
+    pub fn sum_of_peak_connections(&self) -> u32 {
         self.inner.borrow().addresses.iter().map(|address| address.peak_in_use).sum()
     }
 
@@ -383,7 +383,7 @@ mod tests {
         let pool = PermitPool::new(&[1], 10);
         let held = poll_once(&mut pool.acquire(0)).unwrap();
         let (entry, mut onward) = (pool.acquire(0), pool.acquire_for_next_hop(0));
-        pool.close();
+        pool.close_to_new_requests();
         assert!(entry.is_rejected() && !onward.is_granted());
         drop((entry, held));
         assert!(poll_once(&mut onward).is_some());

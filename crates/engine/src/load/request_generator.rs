@@ -303,12 +303,12 @@ impl RememberedKeys {
         self.oldest = 0;
         let key = self.keys.swap_remove(at);
         let version = self.versions.get(&key).cloned();
-        self.drop_version(key);
+        self.drop_version_if_key_absent(key);
         Some((key, version))
     }
 
     /// Forgets the version of a removed key, unless the pool contains the key twice.
-    fn drop_version(&mut self, key: u32) {
+    fn drop_version_if_key_absent(&mut self, key: u32) {
         if !self.versions.is_empty() && !self.keys.contains(&key) {
             self.versions.remove(&key);
         }
@@ -319,7 +319,7 @@ impl RememberedKeys {
             self.keys.push(key);
         } else if let Some(entry) = self.keys.get_mut(self.oldest) {
             let evicted = std::mem::replace(entry, key);
-            self.drop_version(evicted);
+            self.drop_version_if_key_absent(evicted);
             self.oldest = (self.oldest + 1) % cap.max(1);
         }
     }

@@ -35,7 +35,7 @@ impl Recorder {
 
     /// The first second with latencies that were not recorded because of the limit
     /// [`super::MAX_SERIES_BUCKETS`]; `None` if all were recorded.
-    pub fn first_truncated_second(&self) -> Option<u32> {
+    pub fn first_second_with_dropped_latencies(&self) -> Option<u32> {
         self.full_from_s
     }
 

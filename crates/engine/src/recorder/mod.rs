@@ -29,7 +29,7 @@ use fwit_stats::error_groups::ErrorAggregator;
 use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
 use fwit_stats::histogram::{new_latency_histogram, record_latency};
 use fwit_stats::moments::Moments;
-use fwit_stats::slowest::SlowestRequestTracker;
+use fwit_stats::slowest::SlowestPerOperationTracker;
 use fwit_stats::sparse::SparseHistogram;
 
 /// The maximum time from a response's last byte until our code runs. If it takes longer, the page
@@ -68,7 +68,7 @@ pub struct Recorder {
     /// Failed requests by class, operation, node and text.
     pub errors: ErrorAggregator,
     /// The slowest requests of the measured window.
-    pub slowest: SlowestRequestTracker,
+    pub slowest: SlowestPerOperationTracker,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -111,7 +111,7 @@ impl Recorder {
             server: new_latency_histogram(),
             redirect: new_latency_histogram(),
             errors: ErrorAggregator::default(),
-            slowest: SlowestRequestTracker::default(),
+            slowest: SlowestPerOperationTracker::default(),
         };
         nodes.into_iter().for_each(|name| recorder.add_node(name));
         recorder
@@ -236,7 +236,7 @@ impl Recorder {
     /// A request ended. `last_hop_node` is the node of its last hop, if that hop is still in
     /// flight. `wire` has the times from the network stack, if they have arrived. Otherwise,
     /// `timing_ticket` is the ticket with which they will arrive.
-    pub fn record_ended(
+    pub fn record_request_outcome(
         &mut self,
         sample: RequestSample,
         last_hop_node: Option<u16>,
@@ -336,7 +336,7 @@ impl Recorder {
     }
 
     /// The times of a request arrived from the network stack. The transport delivers them only
-    /// after [`Recorder::record_ended`].
+    /// after [`Recorder::record_request_outcome`].
     pub fn record_network_timing(&mut self, ticket: u64, timing: Option<&NetworkTiming>) {
         if let Some(pending) = self.pending_timings.remove(&ticket) {
             self.record_latencies(&pending.sample, timing);
@@ -377,9 +377,13 @@ impl Recorder {
             sample.done,
             sample.op,
             |op| &mut op.cluster,
-            parts.cluster_latency().0,
+            parts.redirect_plus_service_time().0,
         );
-        self.record_node_success(sample.done, sample.first_node, parts.cluster_latency());
+        self.record_node_success(
+            sample.done,
+            sample.first_node,
+            parts.redirect_plus_service_time(),
+        );
         // These times belong to the node that responded.
         let responder = sample.responding_node.unwrap_or(sample.first_node);
         if let Some(node) = self.nodes.get_mut(usize::from(responder)) {
@@ -400,7 +404,7 @@ impl Recorder {
         if let Some(cell) = second {
             cell.parts.add_request(parts, server, source);
             cell.slowest = cell.slowest.max(SlowestSample {
-                latency: parts.cluster_latency(),
+                latency: parts.redirect_plus_service_time(),
                 op: sample.op,
                 node: sample.first_node,
             });
@@ -420,7 +424,7 @@ impl Recorder {
         if let Some(client) = self.clients.get_mut(sample.client as usize)
             && let Some(moments) = client.ops.get_mut(usize::from(sample.op))
         {
-            moments.add(parts.cluster_latency().0);
+            moments.add(parts.redirect_plus_service_time().0);
         }
         if let Some(wire) = wire {
             record_latency(&mut self.stall, (parts.browser_queue - wire.connect).0);

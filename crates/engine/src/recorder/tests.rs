@@ -81,7 +81,7 @@ fn record_request(recorder: &mut Recorder, s: RequestSample, timing_ticket: Opti
         recorder.record_next_hop(next, s.sent);
         at = next;
     }
-    recorder.record_ended(s, Some(at), None, timing_ticket);
+    recorder.record_request_outcome(s, Some(at), None, timing_ticket);
 }
 
 #[test]
@@ -124,7 +124,10 @@ fn redirected_request_parts_sum_to_response_time() {
         server_timed_successes: 1,
         server_us: 20_000,
     };
-    assert_eq!(r.measurements().total_breakdown(&|op, node| (op, node) == ("0", "0")), sums);
+    assert_eq!(
+        r.measurements().total_latency_breakdown(&|op, node| (op, node) == ("0", "0")),
+        sums
+    );
     let value = |measure| latency_histogram(&r, measure).max();
     let near = |measure, us: u64| assert!(value(measure).abs_diff(us) <= us / 1_000, "{measure:?}");
     near(Measure::Service, 40_000);
@@ -220,7 +223,7 @@ proptest! {
             prop_assert_eq!(latency_histogram(&r, measure).len(), expected, "{:?}", measure);
         }
         prop_assert_eq!(r.measurements().censored_histogram(Measure::Response, &|_, _| true).len(), cut);
-        let parts = r.measurements().total_breakdown(&|_, _| true);
+        let parts = r.measurements().total_latency_breakdown(&|_, _| true);
         prop_assert_eq!(parts.successes, due_answers);
         let sum = parts.wait_us + parts.redirect_us + parts.browser_us + parts.service_us + parts.page_us;
         prop_assert_eq!(sum, responses);

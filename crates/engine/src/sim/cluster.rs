@@ -346,10 +346,10 @@ impl SimClusterState {
 
     /// Sends a committed event to every subscriber, through the subscriber's node.
     fn publish_event(&mut self, leader: usize, text: &str, at: Micros) {
-        for (index, node) in self.event_streams.streams_for_event(text) {
+        for (index, node) in self.event_streams.subscribed_stream_indices_and_nodes(text) {
             let delay =
                 self.sample_link_delay(leader, node) + self.sample_client_network_delay(node);
-            self.event_streams.deliver_event(index, text, at + delay);
+            self.event_streams.schedule_event_delivery(index, text, at + delay);
         }
     }
 

@@ -83,7 +83,7 @@ impl SimEventStreams {
     }
 
     /// The streams with the topic of an event: their indices and nodes.
-    pub fn streams_for_event(&self, text: &str) -> Vec<(usize, usize)> {
+    pub fn subscribed_stream_indices_and_nodes(&self, text: &str) -> Vec<(usize, usize)> {
         let topic = substring_between(text, "{\"topic\":\"", b'"');
         let matching = self.streams.iter().enumerate().filter(|(_, s)| s.topic == topic);
         matching.map(|(i, s)| (i, s.node)).collect()
@@ -91,7 +91,7 @@ impl SimEventStreams {
 
     /// Sends an event to the stream at `stream_index`. It arrives at `at`, plus the simulated
     /// delay, and can be lost or duplicated.
-    pub fn deliver_event(&mut self, stream_index: usize, text: &str, at: Micros) {
+    pub fn schedule_event_delivery(&mut self, stream_index: usize, text: &str, at: Micros) {
         let Some(stream) = self.streams.get(stream_index) else { return };
         let SimEventDelivery { delay, loss, duplication } = self.events;
         if loss > 0.0 && self.random.bernoulli(loss) {

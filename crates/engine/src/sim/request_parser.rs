@@ -30,19 +30,19 @@ pub enum SimWrite {
     Publish,
 }
 
-/// The names of the operations in plans. [`parse_request`] returns their indices.
+/// The names of the operations in plans. [`parse_request_and_op_index`] returns their indices.
 const OPERATION_NAMES: [&str; 9] =
     ["set", "get", "delete", "cache_set", "publish", "bump", "blob_set", "blob_get", "blob_delete"];
 
 pub const OPERATION_COUNT: usize = OPERATION_NAMES.len();
 
-/// The name in plans of an operation index from [`parse_request`].
+/// The name in plans of an operation index from [`parse_request_and_op_index`].
 pub fn operation_name(index: usize) -> &'static str {
     OPERATION_NAMES.get(index).copied().unwrap_or_default()
 }
 
 /// Parses a request. Also returns the index of its operation.
-pub fn parse_request(request: &ProtocolRequest) -> (SimRequest, usize) {
+pub fn parse_request_and_op_index(request: &ProtocolRequest) -> (SimRequest, usize) {
     let path = request.path.strip_prefix("/db/api/v1/").unwrap_or_default();
     let (path, query) = path.split_at(path.bytes().position(|b| b == b'?').unwrap_or(path.len()));
     let body = &*request.body;
@@ -113,7 +113,7 @@ mod tests {
         let protocol = built_in_protocol(SIMULATED_PROTOCOL).unwrap();
         let choice = OperationArgs { key: "stress-key-7", value: "\"some value\"", version: "" };
         for (op, operation) in protocol.operations().iter().enumerate() {
-            let (parsed, number) = parse_request(&protocol.build_request(op, &choice));
+            let (parsed, number) = parse_request_and_op_index(&protocol.build_request(op, &choice));
             assert_eq!((number, super::operation_name(number)), (op, operation.name.as_str()));
             assert_eq!(
                 matches!(parsed, SimRequest::Read(_)),
@@ -124,15 +124,18 @@ mod tests {
                 operation.kind == OperationKind::Publish
             );
         }
-        assert_eq!(parse_request(&protocol.status_request()).0, SimRequest::Ping);
-        assert_eq!(parse_request(&ProtocolRequest::get("/elsewhere")).0, SimRequest::Unknown);
+        assert_eq!(parse_request_and_op_index(&protocol.status_request()).0, SimRequest::Ping);
+        assert_eq!(
+            parse_request_and_op_index(&ProtocolRequest::get("/elsewhere")).0,
+            SimRequest::Unknown
+        );
     }
 
     #[test]
     fn set_get_and_delete_address_the_same_key() {
         let protocol = built_in_protocol(SIMULATED_PROTOCOL).unwrap();
         let parse = |op| {
-            parse_request(
+            parse_request_and_op_index(
                 &protocol.build_request(op, &OperationArgs { key: "k-1", value: "v", version: "" }),
             )
             .0

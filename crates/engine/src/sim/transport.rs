@@ -151,19 +151,19 @@ impl SimTransport {
     async fn forward_to_leader(
         &self,
         node: usize,
-        to: usize,
+        leader: usize,
         request: SimRequest,
         operation: usize,
         text: &str,
     ) -> RequestDisposition {
-        let outbound_delay = self.inner.borrow_mut().cluster.sample_link_delay(node, to);
+        let outbound_delay = self.inner.borrow_mut().cluster.sample_link_delay(node, leader);
         self.sleep_until(self.clock.now() + outbound_delay).await;
-        let disposition = if self.is_node_up(to) {
-            self.deliver_request(to, request, operation, text, true)
+        let disposition = if self.is_node_up(leader) {
+            self.deliver_request(leader, request, operation, text, true)
         } else {
             RequestDisposition::Crash { at: self.clock.now() }
         };
-        let return_delay = self.inner.borrow_mut().cluster.sample_link_delay(to, node);
+        let return_delay = self.inner.borrow_mut().cluster.sample_link_delay(leader, node);
         let failed = SimResponseBody::Text("Failed to forward request to leader");
         match disposition {
             RequestDisposition::Respond { at, status, body } => {
@@ -247,7 +247,7 @@ impl Transport for SimTransport {
         let Some(first) = first else {
             return Err(TransportError("there is no such simulated node".into()));
         };
-        let (sim_request, operation) = request_parser::parse_request(call.request);
+        let (sim_request, operation) = request_parser::parse_request_and_op_index(call.request);
         let text = &*call.request.body;
         let mut node = first;
         for _ in 0..MAX_HOPS {

@@ -42,7 +42,7 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
             outcome: RequestOutcome::Ok,
             bytes: BodyByteCounts { sent: 18, received: 120 },
         };
-        recorder.record_ended(sample, Some(node), None, Some(n));
+        recorder.record_request_outcome(sample, Some(node), None, Some(n));
         let wire = NetworkTiming {
             request_start: issued + Micros(200),
             response_start: Some(issued + service - Micros(150)),

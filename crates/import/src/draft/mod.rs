@@ -23,7 +23,7 @@ use crate::overrides::ValueInterpretation;
 pub use crate::request_classification::{
     classify_failure, kind_from_method, outcome_from_status, url_origin,
 };
-use crate::script_results::ExportedScriptResults;
+use crate::script_results::ScriptPlanAndHopCounts;
 
 /// Maximum number of distinct operations. The rest are counted as `(others)`.
 pub const MAX_OPERATIONS: usize = 60;
@@ -155,7 +155,7 @@ pub struct RunDraft {
     /// What subscribers received, if the tool has subscribers.
     pub subscribers: SubscriberResults,
     /// Data that only the results of a script exported by fwit contain.
-    pub script_results: Option<Box<ExportedScriptResults>>,
+    pub script_results: Option<Box<ScriptPlanAndHopCounts>>,
     pub(crate) ops: Vec<(String, OperationKind)>,
     /// Counts and latencies. Its nodes are addresses.
     pub(crate) measurements: Measurements,
@@ -513,7 +513,7 @@ impl RunDraft {
 
     /// Adds `count` failures with the same message, and their first and last timestamp if the tool
     /// reports them.
-    pub fn add_errors(
+    pub fn add_error_details(
         &mut self,
         op_node: OpNodeIndex,
         outcome: RequestOutcome,

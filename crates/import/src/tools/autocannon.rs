@@ -21,7 +21,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::units::parse_rfc3339;
+use crate::units::parse_rfc3339_to_epoch_us;
 
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "autocannon",
@@ -96,7 +96,7 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
     });
     draft.name = file.title.as_str().unwrap_or_default().to_string();
     draft.duration_s = json_summary::parse_duration_s(&file.duration, 1.0);
-    draft.started_us = file.start.as_str().and_then(parse_rfc3339);
+    draft.started_us = file.start.as_str().and_then(parse_rfc3339_to_epoch_us);
     let connections = json_summary::parse_count(&file.connections).filter(|n| *n <= 1_000_000);
     draft.clients_planned = connections.and_then(|n| u32::try_from(n).ok());
     let pipelining = json_summary::parse_count(&file.pipelining).unwrap_or_default();

@@ -23,7 +23,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::{ImportError, truncate_to_line};
 use crate::input::ImportInput;
-use crate::units::{parse_go_duration_us, parse_rfc3339};
+use crate::units::{parse_go_duration_us, parse_rfc3339_to_epoch_us};
 
 /// Nighthawk writes its counts as strings, which distinguishes its files from Fortio's.
 pub const JSON_IMPORTER: Importer = Importer {
@@ -111,7 +111,8 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     let text = |value: &Value| value.as_str().map(truncate_to_line).filter(|text| !text.is_empty());
     draft.version = text(&file.version);
     draft.name = text(&file.labels).unwrap_or_default();
-    draft.started_us = file.start_time.as_str().and_then(parse_rfc3339).filter(|us| *us > 0);
+    draft.started_us =
+        file.start_time.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
     let unit = match json_summary::parse_finite_number(&file.actual_duration) {
         Some(n) if n < MIN_NANOSECOND_DURATION => 1.0,
         _ => 1e-9,

@@ -236,7 +236,7 @@ fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
     if ko > 0 {
         let outcome = classify_failure(0, "");
         draft.add_requests(op_node, outcome, ko);
-        draft.add_errors(op_node, outcome, "KO; the file does not say why", ko, None);
+        draft.add_error_details(op_node, outcome, "KO; the file does not say why", ko, None);
     }
     if total > 0 && draft.reported_summaries.iter().all(|g| g.op.as_deref() != Some(name)) {
         draft.reported_summaries.push(stats.to_summary(Some(name), total));
@@ -295,18 +295,18 @@ fn parse_text_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportEr
 }
 
 /// A time, ms since 1970, as µs.
-fn parse_epoch_ms(text: &str) -> Option<i64> {
-    epoch_ms_to_us(text.parse().ok()?)
+fn parse_epoch_ms_to_us(text: &str) -> Option<i64> {
+    plausible_epoch_ms_to_us(text.parse().ok()?)
 }
 
 /// Converts ms since 1970 to µs. `None` before 2001 and after 2201.
-pub(super) fn epoch_ms_to_us(ms: i64) -> Option<i64> {
+pub(super) fn plausible_epoch_ms_to_us(ms: i64) -> Option<i64> {
     (1_000_000_000_000..7_300_000_000_000).contains(&ms).then(|| ms * 1_000)
 }
 
 fn parse_run_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
-    let at = fields.iter().position(|f| parse_epoch_ms(f).is_some())?;
-    draft.started_us = fields.get(at).and_then(|f| parse_epoch_ms(f));
+    let at = fields.iter().position(|f| parse_epoch_ms_to_us(f).is_some())?;
+    draft.started_us = fields.get(at).and_then(|f| parse_epoch_ms_to_us(f));
     let text = |field: Option<&&str>| field.map(|f| f.trim().to_string()).filter(|f| !f.is_empty());
     draft.version = text(fields.get(at + 2));
     let title = text(fields.get(at + 1)).or_else(|| text(fields.get(1)));
@@ -320,16 +320,16 @@ fn parse_request_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
     let is = |i: usize, needle: &str| fields.get(i) == Some(&needle);
     let at = (4..10_usize).find(|i| {
         let timed = |back: usize| {
-            i.checked_sub(back).and_then(|i| parse_epoch_ms(fields.get(i)?)).is_some()
+            i.checked_sub(back).and_then(|i| parse_epoch_ms_to_us(fields.get(i)?)).is_some()
         };
         (is(*i, "OK") || is(*i, "KO")) && timed(1) && timed(2)
     })?;
     let field = |back: usize| at.checked_sub(back).and_then(|i| fields.get(i)).copied();
     // Old versions write four timestamps: start and end of the request, and of the response.
-    let four =
-        field(3).and_then(parse_epoch_ms).is_some() && field(4).and_then(parse_epoch_ms).is_some();
+    let four = field(3).and_then(parse_epoch_ms_to_us).is_some()
+        && field(4).and_then(parse_epoch_ms_to_us).is_some();
     let before = if four { 4 } else { 2 };
-    let (began, ended) = (parse_epoch_ms(field(before)?)?, parse_epoch_ms(field(1)?)?);
+    let (began, ended) = (parse_epoch_ms_to_us(field(before)?)?, parse_epoch_ms_to_us(field(1)?)?);
     let took_ms = u32::try_from(ended.checked_sub(began)? / 1_000).ok()?;
     let name = field(before + 1)?;
     let groups = if at > before + 2 { field(before + 2)? } else { "" };

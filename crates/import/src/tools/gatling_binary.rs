@@ -14,7 +14,9 @@
 use std::collections::HashMap;
 use std::io::{BufRead, ErrorKind, Read};
 
-use super::gatling::{LoggedRequest, epoch_ms_to_us, gatling_source_info, operation_name};
+use super::gatling::{
+    LoggedRequest, gatling_source_info, operation_name, plausible_epoch_ms_to_us,
+};
 use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
@@ -152,7 +154,7 @@ fn read_run_header<R: BufRead>(
     let description = records.read_string()?;
     let name = if description.trim().is_empty() { &class } else { &description };
     draft.name = format!("Gatling: {}", name.trim());
-    draft.started_us = epoch_ms_to_us(start);
+    draft.started_us = plausible_epoch_ms_to_us(start);
     if draft.started_us.is_none() {
         return Err(RecordError::Invalid(format!("a start at {start}")));
     }

@@ -43,7 +43,7 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     let names =
         ResponseColumnNames { began: "offset", latency: "response-time", status: "status-code" };
     let mut skipped = SkippedRows::default();
-    let on_skipped = |_: &mut RunDraft, line| skipped.record_line(line);
+    let on_skipped = |_: &mut RunDraft, line| skipped.record_skipped_line(line);
     let Some(stats) = response_csv::parse_response_rows(input, &mut draft, &names, on_skipped)?
     else {
         return Err(ImportError::malformed_at_line(

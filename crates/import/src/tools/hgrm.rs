@@ -40,8 +40,8 @@ fn is_percentile_distribution(head: &[u8]) -> bool {
     !is_wrk_output(head) && text.lines().take(60).any(is_percentile_header)
 }
 
-/// The unit of a table, and the reason for the choice. `stated`: the unit that a text in the file
-/// names.
+/// The unit of a table, and the reason for the choice. `stated_unit`: the unit that a text in the
+/// file names.
 fn infer_unit(table: &PercentileTable, stated_unit: Option<TimeUnit>) -> (TimeUnit, String) {
     let largest = table.rows.last().map_or(0.0, |row| row.value);
     if let Some(unit) = stated_unit {
@@ -94,7 +94,10 @@ fn parse_percentile_tables(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>,
             if drafts.len() >= MAX_RUNS_TO_PARSE {
                 return Ok(drafts);
             }
-        } else if !table.as_mut().is_some_and(|block| block.parse_line(&line, line_number)) {
+        } else if !table
+            .as_mut()
+            .is_some_and(|block| block.try_parse_row_or_footer(&line, line_number))
+        {
             stated = find_unit_in_text(&line).or(stated);
         }
     }
@@ -114,7 +117,7 @@ fn build_draft(
         return None;
     }
     let (unit, reason) = match chosen_unit.filter(|_| stated_unit.is_none()) {
-        Some(unit) => (unit, super::unit_override_warning(unit)),
+        Some(unit) => (unit, super::chosen_time_unit_warning(unit)),
         None => infer_unit(table, stated_unit),
     };
     let mut draft = RunDraft::new(SourceInfo {

@@ -296,7 +296,7 @@ fn operation_kind_from_tag(tag: &str) -> OperationKind {
 fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let chosen = input.overrides().time_unit();
     let unit = match chosen {
-        Some(unit) => (unit.0, unit.1, super::unit_override_warning(unit)),
+        Some(unit) => (unit.0, unit.1, super::chosen_time_unit_warning(unit)),
         None => infer_unit(input.head()),
     };
     let several = ops_with_several_latency_kinds(input.head());
@@ -363,7 +363,7 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         });
         last_line_failed = added.is_err();
         if let Err(reason) = added {
-            run.skipped.record_line(line_number);
+            run.skipped.record_skipped_line(line_number);
             first_error.get_or_insert((line_number, reason));
         }
     }

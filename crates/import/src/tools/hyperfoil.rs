@@ -265,7 +265,7 @@ fn add_phase_metric(
     ] {
         if n > 0 {
             draft.add_requests(op_node, outcome, n);
-            draft.add_errors(op_node, outcome, text, n, None);
+            draft.add_error_details(op_node, outcome, text, n, None);
         }
     }
     add_histogram_latencies(draft, op_node, entry);

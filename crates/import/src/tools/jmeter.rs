@@ -56,7 +56,8 @@ fn jtl_has_header_row(head: &[u8]) -> Option<bool> {
     let is_time = if number(0) {
         began.len() == 13
     } else {
-        began.contains([':', 'E']) && timestamps::parse_timestamp(&began, None).is_some()
+        began.contains([':', 'E'])
+            && timestamps::parse_timestamp_to_epoch_us(&began, None).is_some()
     };
     let success = rows.cell_text(Some(7));
     let plain = is_time && number(1) && (success == "true" || success == "false");
@@ -128,7 +129,7 @@ impl JmeterRun {
         };
         let (Some((began, kind)), Some(latency), Some(success)) = (time, latency_us, success)
         else {
-            self.invalid_samples.record_line(line);
+            self.invalid_samples.record_skipped_line(line);
             return;
         };
         if !self.timestamp_qualities.contains(&kind) {
@@ -300,7 +301,7 @@ pub(super) fn runs_into_drafts(
 
 /// Begins another run, and drops the last one if it has no samples. Returns `false` if there are
 /// too many runs.
-pub(super) fn start_next_run(runs: &mut Vec<JmeterRun>, format: &'static str) -> bool {
+pub(super) fn try_start_next_run(runs: &mut Vec<JmeterRun>, format: &'static str) -> bool {
     if runs.last().is_some_and(|run| run.draft.is_empty()) {
         runs.pop();
     }
@@ -341,7 +342,7 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             && rows.cell_text(Some(0)).parse::<f64>().is_err()
             && let Some(header) = self::parse_header_row(&rows)
         {
-            if columns.is_some() && !start_next_run(&mut runs, "CSV") {
+            if columns.is_some() && !try_start_next_run(&mut runs, "CSV") {
                 break;
             }
             samples = header.iter().position(|name| name == "SampleCount");
@@ -350,7 +351,7 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         }
         let columns = columns.get_or_insert_with(|| default_columns(rows.column_count()));
         if rows.column_count() < columns.len() {
-            short_rows.record_line(last);
+            short_rows.record_skipped_line(last);
             continue;
         }
         row.fill_from_csv_row(columns, &rows);
@@ -388,7 +389,7 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             );
         }
         if profile.unit != MILLISECONDS {
-            draft.warn(super::unit_override_warning(profile.unit));
+            draft.warn(super::chosen_time_unit_warning(profile.unit));
         } else if profile.has_fractional_latencies {
             draft.warn(
                 "Its latencies were read as ms, though they have fractions, which JMeter does not \

@@ -68,7 +68,7 @@ impl JtlFileProfile {
         let detected_order = head_rows
             .iter()
             .find_map(|row| timestamps::detect_date_order(&row.started))
-            .or_else(|| infer_date_order_from_range(&head_rows));
+            .or_else(|| date_order_with_shorter_span(&head_rows));
         let fractional = |row: &JtlSample| {
             strip_thousands_separators(&row.elapsed).is_none()
                 && row.elapsed.parse::<f64>().is_ok_and(|ms| ms.fract() != 0.0)
@@ -83,7 +83,7 @@ impl JtlFileProfile {
         };
         let times: Vec<_> = head_rows
             .iter()
-            .map(|row| timestamps::parse_timestamp(&row.started, profile.order))
+            .map(|row| timestamps::parse_timestamp_to_epoch_us(&row.started, profile.order))
             .collect();
         if let (Some(row), true) = (head_rows.first(), times.iter().all(Option::is_none)) {
             profile.unusable_timestamps_warning = Some(format!(
@@ -127,8 +127,8 @@ impl JtlFileProfile {
             Some(DayMonthOrder::DayFirst) => DayMonthOrder::MonthFirst,
             _ => DayMonthOrder::DayFirst,
         };
-        timestamps::parse_timestamp(text, self.order).or_else(|| {
-            timestamps::parse_timestamp(text, Some(other()))
+        timestamps::parse_timestamp_to_epoch_us(text, self.order).or_else(|| {
+            timestamps::parse_timestamp_to_epoch_us(text, Some(other()))
                 .map(|_| (None, TimestampQuality::WrongDateOrder))
         })
     }
@@ -145,11 +145,11 @@ impl JtlFileProfile {
 
 /// The date order under which the rows cover a much shorter time. `03/04` and `04/04` are
 /// consecutive days, not a month apart.
-fn infer_date_order_from_range(rows: &[JtlSample]) -> Option<DayMonthOrder> {
+fn date_order_with_shorter_span(rows: &[JtlSample]) -> Option<DayMonthOrder> {
     let length = |order| {
-        let times = rows
-            .iter()
-            .map(|row| timestamps::parse_timestamp(&row.started, Some(order)).and_then(|t| t.0));
+        let times = rows.iter().map(|row| {
+            timestamps::parse_timestamp_to_epoch_us(&row.started, Some(order)).and_then(|t| t.0)
+        });
         let times = times.collect::<Option<Vec<i64>>>()?;
         Some(times.iter().max()? - times.iter().min()?)
     };

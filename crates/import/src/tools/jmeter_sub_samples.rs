@@ -45,7 +45,7 @@ impl Default for SubSampleDetector {
 }
 
 impl SubSampleDetector {
-    /// `step_us`: the precision of the times.
+    /// `resolution_us`: the precision of the times.
     pub(super) fn from_head_samples(
         head_samples: &[FileHeadSample],
         resolution_us: i64,

@@ -71,7 +71,7 @@ impl TransactionDetector {
             for (i, span) in spans.iter().enumerate().filter(|(_, span)| span.row.is_transaction) {
                 let (with, all) = counts.entry(&span.row.label).or_default();
                 *with += usize::from(
-                    matches_sum_of_requests(span, &spans, resolution_us)
+                    duration_matches_sum_of_requests(span, &spans, resolution_us)
                         || contains_other_row(i, span, &spans),
                 );
                 *all += 1;
@@ -96,8 +96,9 @@ fn sorted_spans(mut rows: Vec<&FileHeadSample>, resolution_us: i64) -> Vec<Sampl
     rows.sort_by_key(|row| row.at_us);
     let requests: Vec<&FileHeadSample> =
         rows.iter().copied().filter(|row| !row.is_transaction).collect();
-    let (as_starts, as_ends) = match count_start_and_end_overlaps(&requests, resolution_us) {
-        (0, 0) => count_start_and_end_overlaps(&rows, resolution_us),
+    let (as_starts, as_ends) = match count_overlaps_per_timestamp_meaning(&requests, resolution_us)
+    {
+        (0, 0) => count_overlaps_per_timestamp_meaning(&rows, resolution_us),
         counts => counts,
     };
     let span = |row: &'_ FileHeadSample| {
@@ -118,7 +119,10 @@ fn sorted_spans(mut rows: Vec<&FileHeadSample>, resolution_us: i64) -> Vec<Sampl
 }
 
 /// Number of overlapping rows if the timestamps are start times, and if they are end times.
-fn count_start_and_end_overlaps(rows: &[&FileHeadSample], resolution_us: i64) -> (usize, usize) {
+fn count_overlaps_per_timestamp_meaning(
+    rows: &[&FileHeadSample],
+    resolution_us: i64,
+) -> (usize, usize) {
     rows.windows(2).fold((0, 0), |(as_starts, as_ends), pair| {
         let [before, after] = [pair[0], pair[1]].map(|row| row.at_us.unwrap_or_default());
         let gap_us = after.saturating_sub(before).saturating_add(2 * resolution_us);
@@ -128,7 +132,7 @@ fn count_start_and_end_overlaps(rows: &[&FileHeadSample], resolution_us: i64) ->
 }
 
 /// Whether a transaction took as long as the requests after its start together.
-fn matches_sum_of_requests(
+fn duration_matches_sum_of_requests(
     transaction: &SampleSpan<'_>,
     spans: &[SampleSpan<'_>],
     resolution_us: i64,

@@ -14,7 +14,7 @@
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use super::jmeter::{JmeterRun, runs_into_drafts, start_next_run};
+use super::jmeter::{JmeterRun, runs_into_drafts, try_start_next_run};
 use super::jmeter_profile::JtlFileProfile;
 use super::jmeter_sample::JtlSample;
 use super::jmeter_transactions::has_transaction_marker;
@@ -111,7 +111,7 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             Ok(Event::Eof) => break (state.depth > 0).then(|| "it ends in an element".to_string()),
             Ok(Event::Start(e)) => {
                 if state.depth == 0 && samples > 0 && e.name().as_ref() == b"testResults" {
-                    if !start_next_run(&mut runs, "XML") {
+                    if !try_start_next_run(&mut runs, "XML") {
                         break None;
                     }
                     samples = 0;
@@ -122,9 +122,9 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             Ok(Event::Empty(e)) => {
                 state.depth += 1;
                 state.handle_start_tag(&e, samples + 1);
-                samples += state.handle_end_tag(&mut runs);
+                samples += state.close_element_and_count_sample(&mut runs);
             }
-            Ok(Event::End(_)) => samples += state.handle_end_tag(&mut runs),
+            Ok(Event::End(_)) => samples += state.close_element_and_count_sample(&mut runs),
             Ok(Event::Text(text)) => state.add_text(&text.decode().unwrap_or_default()),
             Ok(Event::CData(text)) => state.add_text(&text.decode().unwrap_or_default()),
             Ok(Event::GeneralRef(name)) => state.add_text(match &*name {
@@ -160,7 +160,7 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
 }
 
 impl XmlParserState {
-    fn handle_start_tag(&mut self, element: &BytesStart<'_>, number: u64) {
+    fn handle_start_tag(&mut self, element: &BytesStart<'_>, sample_number: u64) {
         let name = element.name();
         if is_sample_element(name.as_ref()) {
             let (row, is_http) = (sample_from_element(element), name.as_ref() == b"httpSample");
@@ -187,7 +187,7 @@ impl XmlParserState {
                 let depth = self.depth;
                 self.samples.push(UnclosedSampleElement {
                     row,
-                    number,
+                    number: sample_number,
                     depth,
                     is_http,
                     has_requests: false,
@@ -202,7 +202,7 @@ impl XmlParserState {
     }
 
     /// Handles the end of an element. Returns 1 if it was a sample.
-    fn handle_end_tag(&mut self, runs: &mut [JmeterRun]) -> u64 {
+    fn close_element_and_count_sample(&mut self, runs: &mut [JmeterRun]) -> u64 {
         self.text_field = None;
         if self.sub_sample_depth == Some(self.depth) {
             self.sub_sample_depth = None;

@@ -240,7 +240,7 @@ pub(super) fn add_status_count(
     }
     if outcome.is_error() {
         let text = if status == 0 { "no answer".to_string() } else { format!("HTTP {status}") };
-        draft.add_errors(op_node, outcome, &text, count, None);
+        draft.add_error_details(op_node, outcome, &text, count, None);
     }
 }
 
@@ -254,7 +254,7 @@ pub(super) fn add_transport_failures(
     if count > 0 {
         let outcome = crate::draft::classify_failure(0, error_message);
         draft.add_requests(op_node, outcome, count);
-        draft.add_errors(op_node, outcome, error_message, count, None);
+        draft.add_error_details(op_node, outcome, error_message, count, None);
     }
 }
 

@@ -62,7 +62,7 @@ pub(super) fn trend_to_summary(
         let p = match name.as_str() {
             "min" => Some(0.0),
             "med" => Some(0.5),
-            other => parse_percentile_name(other),
+            other => percentile_name_to_fraction(other),
         };
         if let (Some(p), Some(us)) = (p, millis_to_micros(*ms)) {
             points.push((p, us));
@@ -94,7 +94,7 @@ pub(super) fn trend_to_summary(
 }
 
 /// Converts `p(99.9)` to 0.999.
-fn parse_percentile_name(name: &str) -> Option<f64> {
+fn percentile_name_to_fraction(name: &str) -> Option<f64> {
     let p: f64 = name.strip_prefix("p(")?.strip_suffix(')')?.trim().parse().ok()?;
     (0.0..=100.0).contains(&p).then_some(p / 100.0)
 }

@@ -32,7 +32,7 @@ use crate::draft::{
 };
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::units::{millis_to_micros, parse_rfc3339};
+use crate::units::{millis_to_micros, parse_rfc3339_to_epoch_us};
 
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "k6",
@@ -274,7 +274,7 @@ impl K6RunCollector {
     }
 
     /// Begins the next run. Returns `false` if there are too many.
-    fn start_next_run(&mut self) -> bool {
+    fn try_start_next_run(&mut self) -> bool {
         self.finish_current_run();
         self.finished.len() < MAX_RUNS_TO_PARSE
     }
@@ -403,14 +403,14 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             continue;
         }
         let Ok(line) = serde_json::from_str::<JsonLine<'_>>(&text) else {
-            malformed.record_line(line_number);
+            malformed.record_skipped_line(line_number);
             continue;
         };
         if line.kind == "Metric" {
             if declared.contains(&*line.metric) {
                 // k6 declares each metric once per run.
                 declared.clear();
-                if !runs.start_next_run() {
+                if !runs.try_start_next_run() {
                     break;
                 }
             }
@@ -432,7 +432,7 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             continue;
         }
         let (ended_us, value) =
-            (parse_rfc3339(&line.data.time), line.data.value.unwrap_or(f64::NAN));
+            (parse_rfc3339_to_epoch_us(&line.data.time), line.data.value.unwrap_or(f64::NAN));
         runs.last_us = runs.last_us.max(ended_us);
         let (tags, metadata) =
             (line.data.tags.unwrap_or_default(), line.data.metadata.unwrap_or_default());
@@ -442,13 +442,13 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         }
         if k6_script::is_script_metric(&line.metric) {
             let point = (&*line.metric, value, ended_us);
-            if !k6_script::add_script_point(
+            if !k6_script::add_script_point_if_valid(
                 &mut runs.current,
                 point,
                 &tags.to_script_tags(),
                 &metadata.vu,
             ) {
-                invalid.record_line(line_number);
+                invalid.record_skipped_line(line_number);
             }
             continue;
         }
@@ -483,7 +483,7 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             ms: value,
         };
         if !runs.add_request(&point) {
-            invalid.record_line(line_number);
+            invalid.record_skipped_line(line_number);
         }
     }
     if malformed.take_truncated_last_line(line_number) {
@@ -512,16 +512,16 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
         if is_same_column_name(&metric, "metric_name") {
             header = rows.all_cells();
             columns = CsvColumnIndexes::new(&header);
-            if !runs.start_next_run() {
+            if !runs.try_start_next_run() {
                 break;
             }
             continue;
         }
         if rows.column_count() < header.len() {
-            short_rows.record_line(last);
+            short_rows.record_skipped_line(last);
             continue;
         }
-        let (ended_us, is_whole_seconds) = parse_csv_timestamp(&time);
+        let (ended_us, is_whole_seconds) = parse_epoch_us_and_coarseness(&time);
         let value = value.parse().unwrap_or(f64::NAN);
         if metric == "http_req_failed" {
             runs.apply_http_req_failed(value);
@@ -553,7 +553,7 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
             ms: value,
         };
         if !runs.add_request(&point) {
-            invalid.record_line(last);
+            invalid.record_skipped_line(last);
         } else if is_whole_seconds {
             runs.current.warn(
                 "Its times are whole seconds: the run's length and rate are only so exact, and \
@@ -600,10 +600,10 @@ impl CsvColumnIndexes {
 
 /// A time in µs since 1970, and whether it has whole seconds only. Depending on `timeFormat`, it
 /// is in seconds, milli-, micro- or nanoseconds since 1970, or RFC 3339.
-fn parse_csv_timestamp(text: &str) -> (Option<i64>, bool) {
+fn parse_epoch_us_and_coarseness(text: &str) -> (Option<i64>, bool) {
     let Ok(number) = text.parse::<i64>() else {
-        let local = || timestamps::parse_timestamp(text, None).and_then(|(at, _)| at);
-        return (parse_rfc3339(text).or_else(local), false);
+        let local = || timestamps::parse_timestamp_to_epoch_us(text, None).and_then(|(at, _)| at);
+        return (parse_rfc3339_to_epoch_us(text).or_else(local), false);
     };
     match number {
         ..0 => (None, false),
@@ -621,12 +621,15 @@ mod tests {
     #[test]
     fn infers_timestamp_unit_from_magnitude() {
         let us = 1_795_814_721_000_000;
-        assert_eq!(parse_csv_timestamp("1795814721"), (Some(us), true));
-        assert_eq!(parse_csv_timestamp("1795814721000"), (Some(us), false));
-        assert_eq!(parse_csv_timestamp("1795814721000000"), (Some(us), false));
-        assert_eq!(parse_csv_timestamp("1795814721000000000"), (Some(us), false));
-        assert_eq!(parse_csv_timestamp("2026-11-27T21:25:21Z"), (Some(us), false));
-        assert_eq!((parse_csv_timestamp("-1").0, parse_csv_timestamp("soon").0), (None, None));
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721"), (Some(us), true));
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721000"), (Some(us), false));
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721000000"), (Some(us), false));
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721000000000"), (Some(us), false));
+        assert_eq!(parse_epoch_us_and_coarseness("2026-11-27T21:25:21Z"), (Some(us), false));
+        assert_eq!(
+            (parse_epoch_us_and_coarseness("-1").0, parse_epoch_us_and_coarseness("soon").0),
+            (None, None)
+        );
     }
 
     #[test]

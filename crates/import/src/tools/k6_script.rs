@@ -17,7 +17,7 @@ use serde_json::Value;
 use super::k6_metric::{K6MetricMap, trend_to_summary};
 use super::kind_from_op_name;
 use crate::draft::{RequestSample, RunDraft};
-use crate::script_results::ExportedScriptResults;
+use crate::script_results::ScriptPlanAndHopCounts;
 use crate::units::millis_to_micros;
 
 /// What the script measures as latency.
@@ -60,7 +60,7 @@ pub(super) fn start_script_run(draft: &mut RunDraft, plan_json: &str, at_us: Opt
 /// `has_nodes` says whether the file records the node of each request.
 fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_tags: bool) {
     draft.source_info.latency = LATENCY_DESCRIPTION;
-    let results = ExportedScriptResults::new(file);
+    let results = ScriptPlanAndHopCounts::new(file);
     if let Some(plan) = results.plan() {
         draft.name.clone_from(&plan.name);
         if let (LoadModel::Open { rate_per_s, .. }, true) =
@@ -72,7 +72,7 @@ fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_tags: bool)
         let mix = plan.mix.iter().filter(|(_, weight)| *weight > 0);
         for (op, kind) in mix.filter_map(|(op, _)| Some((op, results.operation_kind(op)?))) {
             for node in plan.cluster.nodes.iter().filter(|_| has_node_tags) {
-                draft.op_node_index(op, kind, &results.node_key(&node.name));
+                draft.op_node_index(op, kind, &results.draft_node_name(&node.name));
             }
         }
     } else {
@@ -84,7 +84,7 @@ fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_tags: bool)
 /// Counts a hop of a request, or a leader status request.
 pub(super) fn count_hop_or_leader_probe(draft: &mut RunDraft, tags: &ScriptTags<'_>) {
     let results = draft.script_results.get_or_insert_default();
-    let node = results.node_key(tags.node);
+    let node = results.draft_node_name(tags.node);
     if tags.hop == "0" {
         results.count_status_request(&node);
     } else if tags.phase != "warmup" {
@@ -93,7 +93,7 @@ pub(super) fn count_hop_or_leader_probe(draft: &mut RunDraft, tags: &ScriptTags<
 }
 
 /// Adds a point of one of the script's metrics. Returns `false` if its values are not valid.
-pub(super) fn add_script_point(
+pub(super) fn add_script_point_if_valid(
     draft: &mut RunDraft,
     (metric, value, ended_us): (&str, f64, Option<i64>),
     tags: &ScriptTags<'_>,
@@ -103,7 +103,7 @@ pub(super) fn add_script_point(
         return false;
     };
     let results = draft.script_results.get_or_insert_default();
-    let node = results.node_key(tags.node);
+    let node = results.draft_node_name(tags.node);
     let kind = results.operation_kind(tags.op).unwrap_or_else(|| kind_from_op_name(tags.op));
     let (latency_us, began_us) = match metric {
         "fwit_requests" if tags.phase == "warmup" => {
@@ -200,7 +200,7 @@ pub(super) fn add_script_summary(
             }
             draft.add_requests(op_node, outcome, count);
             if outcome.is_error() {
-                draft.add_errors(op_node, outcome, outcome.label(), count, None);
+                draft.add_error_details(op_node, outcome, outcome.label(), count, None);
             }
         }
         if let Some(trend) = metrics.get(&format!("fwit_cluster{tags}}}")) {

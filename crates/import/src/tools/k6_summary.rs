@@ -26,7 +26,7 @@ use super::{Importer, RecordLayout, k6_points, k6_script, kind_from_op_name};
 use crate::draft::{RunDraft, SourceInfo, classify_failure};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::units::parse_rfc3339;
+use crate::units::parse_rfc3339_to_epoch_us;
 
 pub const SUMMARY_IMPORTER: Importer = Importer {
     tool: "k6",
@@ -136,7 +136,7 @@ fn parse_k6_summary(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
     draft.duration_s = run_duration_s(document.state, document.config, &metrics);
     if let Some(metadata) = document.metadata {
         draft.version = metadata.version;
-        let end = metadata.generated_at.as_deref().and_then(parse_rfc3339);
+        let end = metadata.generated_at.as_deref().and_then(parse_rfc3339_to_epoch_us);
         let length_us = (draft.duration_s.unwrap_or_default().clamp(0.0, 1e9) * 1e6) as i64;
         draft.started_us = end.map(|end| end.saturating_sub(length_us));
     }
@@ -275,7 +275,13 @@ fn add_ok_and_failed_counts(draft: &mut RunDraft, op: &str, count: u64, failed: 
     if failed > 0 {
         let outcome = classify_failure(0, "");
         draft.add_requests(op_node, outcome, failed);
-        draft.add_errors(op_node, outcome, "failed; k6's summary does not say why", failed, None);
+        draft.add_error_details(
+            op_node,
+            outcome,
+            "failed; k6's summary does not say why",
+            failed,
+            None,
+        );
     }
 }
 

@@ -99,7 +99,7 @@ pub(super) fn add_ok_and_failed_counts(
     if failures > 0 {
         let outcome = classify_failure(0, "");
         draft.add_requests(op_node, outcome, failures);
-        draft.add_errors(op_node, outcome, UNEXPLAINED_FAILURE_MESSAGE, failures, None);
+        draft.add_error_details(op_node, outcome, UNEXPLAINED_FAILURE_MESSAGE, failures, None);
         draft.warn(NO_FAILURE_REASONS_WARNING);
     }
 }

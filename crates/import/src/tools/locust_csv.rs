@@ -152,12 +152,12 @@ impl LocustColumnIndexes {
         })
     }
 
-    fn parse_number_cell(row: &csv::StringRecord, at: Option<usize>) -> Option<f64> {
-        row.get(at?)?.trim().parse().ok().filter(|n: &f64| n.is_finite() && *n >= 0.0)
+    fn parse_number_cell(row: &csv::StringRecord, column: Option<usize>) -> Option<f64> {
+        row.get(column?)?.trim().parse().ok().filter(|n: &f64| n.is_finite() && *n >= 0.0)
     }
 
-    fn parse_count_cell(row: &csv::StringRecord, at: usize) -> Option<u64> {
-        row.get(at)?.trim().parse().ok().filter(|n| *n <= MAX_COUNT)
+    fn parse_count_cell(row: &csv::StringRecord, column: usize) -> Option<u64> {
+        row.get(column)?.trim().parse().ok().filter(|n| *n <= MAX_COUNT)
     }
 
     /// Name and kind of a row. `None` for the row that sums up all names: it has no method.
@@ -202,13 +202,13 @@ impl LocustColumnIndexes {
     }
 }
 
-/// Passes each row of a CSV file to `each`, and counts invalid rows in `skipped`. Returns whether
-/// the last row was truncated.
-fn for_each_row(
+/// Passes each row of a CSV file to `try_add_row`, and counts the rows that it rejects or that are
+/// invalid in `skipped`. Returns whether the last row was truncated.
+fn visit_rows_and_detect_truncation(
     input: &mut ImportInput<'_>,
     format: &str,
     skipped: &mut SkippedRows,
-    mut each: impl FnMut(&LocustColumnIndexes, &csv::StringRecord) -> bool,
+    mut try_add_row: impl FnMut(&LocustColumnIndexes, &csv::StringRecord) -> bool,
 ) -> Result<bool, ImportError> {
     let mut csv = csv::ReaderBuilder::new().flexible(true).from_reader(input.reader_mut());
     let header = csv.headers().map_err(|e| csv_error(format, &e))?.clone();
@@ -221,7 +221,7 @@ fn for_each_row(
             Ok(true) => {}
             Ok(false) => break,
             Err(error) if matches!(error.kind(), csv::ErrorKind::Utf8 { .. }) => {
-                skipped.record_line(error.position().map_or(1, csv::Position::line));
+                skipped.record_skipped_line(error.position().map_or(1, csv::Position::line));
                 continue;
             }
             Err(error) => return Err(csv_error(format, &error)),
@@ -231,8 +231,8 @@ fn for_each_row(
             break;
         }
         is_truncated = row.len() < columns.width;
-        if is_truncated || !each(&columns, &row) {
-            skipped.record_line(row.position().map_or(1, csv::Position::line));
+        if is_truncated || !try_add_row(&columns, &row) {
+            skipped.record_skipped_line(row.position().map_or(1, csv::Position::line));
         }
     }
     skipped.next_run_line = next_run_line;
@@ -291,15 +291,20 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
     let mut totals = StatsTable::default();
     let mut skipped = SkippedRows::default();
     let mut has_too_many = false;
-    let is_truncated = for_each_row(input, "Locust stats CSV", &mut skipped, |columns, row| {
-        let Some(stats) = columns.parse_row_stats(row) else { return false };
-        let [method, name] = columns.method_and_name(row);
-        let rate =
-            LocustColumnIndexes::parse_number_cell(row, columns.rate).filter(|rate| *rate > 0.0);
-        has_too_many |=
-            !totals.add_row(StatsRow { method: method.into(), name: name.into(), rate, stats });
-        true
-    })?;
+    let is_truncated = visit_rows_and_detect_truncation(
+        input,
+        "Locust stats CSV",
+        &mut skipped,
+        |columns, row| {
+            let Some(stats) = columns.parse_row_stats(row) else { return false };
+            let [method, name] = columns.method_and_name(row);
+            let rate = LocustColumnIndexes::parse_number_cell(row, columns.rate)
+                .filter(|rate| *rate > 0.0);
+            has_too_many |=
+                !totals.add_row(StatsRow { method: method.into(), name: name.into(), rate, stats });
+            true
+        },
+    )?;
     if has_too_many {
         draft.warn(format!("It has more than {MAX_NAMES} names: the rest were left out."));
     }
@@ -342,7 +347,7 @@ fn is_newest_first(head: &[u8]) -> bool {
 
 /// A row's time, µs since 1970.
 fn parse_row_timestamp(text: &str) -> Option<i64> {
-    let date = || timestamps::parse_timestamp(text, None).and_then(|(at, _)| at);
+    let date = || timestamps::parse_timestamp_to_epoch_us(text, None).and_then(|(at, _)| at);
     text.parse().ok().and_then(epoch_secs_to_micros).or_else(date)
 }
 
@@ -368,29 +373,34 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
     let mut names = BTreeMap::<String, LatestOperationStats>::new();
     let mut all = None::<LocustRowStats>;
     let mut seconds = HistorySeries::default();
-    let is_truncated = for_each_row(input, "Locust history CSV", &mut skipped, |columns, row| {
-        let at = columns.timestamp.and_then(|at| parse_row_timestamp(row.get(at)?.trim()));
-        let (Some(at), Some(stats)) = (at, columns.parse_row_stats(row)) else { return false };
-        let users = LocustColumnIndexes::parse_number_cell(row, columns.users);
-        match columns.row_operation(row) {
-            None => {
-                let before = all.replace(stats.clone()).unwrap_or_default();
-                seconds.add_aggregate_row(&mut draft, at, users, (&before, &stats));
+    let is_truncated = visit_rows_and_detect_truncation(
+        input,
+        "Locust history CSV",
+        &mut skipped,
+        |columns, row| {
+            let at = columns.timestamp.and_then(|at| parse_row_timestamp(row.get(at)?.trim()));
+            let (Some(at), Some(stats)) = (at, columns.parse_row_stats(row)) else { return false };
+            let users = LocustColumnIndexes::parse_number_cell(row, columns.users);
+            match columns.row_operation(row) {
+                None => {
+                    let before = all.replace(stats.clone()).unwrap_or_default();
+                    seconds.add_aggregate_row(&mut draft, at, users, (&before, &stats));
+                }
+                Some((op, _)) if names.len() >= MAX_NAMES && !names.contains_key(&op) => {
+                    draft.warn("It has too many names: the rest were left out.");
+                }
+                Some((op, kind)) => {
+                    seconds.is_full_history = true;
+                    let name = names
+                        .entry(op.clone())
+                        .or_insert(LatestOperationStats { kind, stats: LocustRowStats::default() });
+                    let before = std::mem::replace(&mut name.stats, stats);
+                    seconds.add_operation_row(&mut draft, at, (&op, kind), (&before, &name.stats));
+                }
             }
-            Some((op, _)) if names.len() >= MAX_NAMES && !names.contains_key(&op) => {
-                draft.warn("It has too many names: the rest were left out.");
-            }
-            Some((op, kind)) => {
-                seconds.is_full_history = true;
-                let name = names
-                    .entry(op.clone())
-                    .or_insert(LatestOperationStats { kind, stats: LocustRowStats::default() });
-                let before = std::mem::replace(&mut name.stats, stats);
-                seconds.add_operation_row(&mut draft, at, (&op, kind), (&before, &name.stats));
-            }
-        }
-        true
-    })?;
+            true
+        },
+    )?;
     skipped.add_warnings(&mut draft, INVALID_ROW_REASON);
     if is_truncated {
         draft.warn("It ends within a row: it is cut off.");

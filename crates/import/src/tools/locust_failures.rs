@@ -9,7 +9,7 @@ use super::{Importer, RecordLayout, csv_error, find_column, header_has_columns, 
 use crate::draft::{RunDraft, classify_failure, kind_from_method};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::units::parse_rfc3339;
+use crate::units::parse_rfc3339_to_epoch_us;
 
 pub const FAILURES_IMPORTER: Importer = Importer {
     tool: "Locust",
@@ -55,21 +55,21 @@ fn parse_failures_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impo
         let Some(n) = cell(count).parse().ok().filter(|n| (1..=MAX_COUNT).contains(n)) else {
             continue;
         };
-        let [first, last] = times.map(|at| parse_rfc3339(cell(at?)));
+        let [first, last] = times.map(|at| parse_rfc3339_to_epoch_us(cell(at?)));
         let op_node = draft.op_node_index(
             &op_name(cell(method), cell(name)),
             kind_from_method(cell(method)),
             "",
         );
-        let outcome = classify_failure(status_from_error(cell(error)), cell(error));
-        draft.add_errors(op_node, outcome, cell(error), n, first.zip(last));
+        let outcome = classify_failure(http_status_from_error(cell(error)), cell(error));
+        draft.add_error_details(op_node, outcome, cell(error), n, first.zip(last));
     }
     Ok(vec![draft])
 }
 
 /// The status in `HTTPError('404 Client Error: …')` or `BadStatusCode('…', code=404)`; 0 if
 /// there is none.
-fn status_from_error(error: &str) -> u16 {
+fn http_status_from_error(error: &str) -> u16 {
     let after = ["HTTPError('", "code="].iter().find_map(|mark| Some(error.split_once(mark)?.1));
     let digits = after.and_then(|text| text.get(..3)).and_then(|text| text.parse().ok());
     digits.filter(|status| (400..600).contains(status)).unwrap_or(0)
@@ -88,7 +88,7 @@ mod tests {
             ("HTTPSConnectionPool(host='x', port=443): Max retries exceeded", 0),
             ("CatchResponseError('slower than 500 ms')", 0),
         ] {
-            assert_eq!(status_from_error(text), expected, "{text}");
+            assert_eq!(http_status_from_error(text), expected, "{text}");
         }
     }
 }

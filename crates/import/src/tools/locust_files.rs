@@ -37,7 +37,7 @@ pub(crate) fn join_run_files(
     let mut names = vec![name];
     let mut separate = Vec::new();
     for (file, other) in of_run {
-        if !is_same_run(&other, &first) {
+        if !have_matching_request_counts(&other, &first) {
             separate.push((file, Ok(other)));
             continue;
         }
@@ -71,7 +71,7 @@ fn is_routine_warning(warning: &str) -> bool {
 
 /// Whether two files count the same requests. Locust writes CSV files once per second, so the last
 /// requests may be missing there.
-fn is_same_run(csv: &RunDraft, run: &RunDraft) -> bool {
+fn have_matching_request_counts(csv: &RunDraft, run: &RunDraft) -> bool {
     let [all, some] = [run, csv].map(|draft| draft.request_count() as f64);
     let seconds = run.duration_s.unwrap_or(1.0).max(1.0);
     (all - some).abs() <= 2.0 * all / seconds + 0.05 * all
@@ -135,7 +135,7 @@ fn merge_failure_reasons(run: &mut RunDraft, failures: &RunDraft) {
         run.add_requests(op_node, group.outcome, n);
         // If the run has no start, times can't be converted to its clock.
         let span = Some((span[0], span[1])).filter(|s| *s != (0, 0) && run.base_us.is_some());
-        run.add_errors(op_node, group.outcome, &group.text, n, span);
+        run.add_error_details(op_node, group.outcome, &group.text, n, span);
     }
     run.errors.retain(|(error, _)| error.count > 0);
     run.remove_warning(NO_FAILURE_REASONS_WARNING);

@@ -73,7 +73,7 @@ impl HistorySeries {
         // Latencies from 100 ms on are rounded to two significant digits.
         let is_below = |(longest, max): (u64, u64)| longest < max - max / 10;
         self.has_windowed_max |= now.requests > 0 && longest.zip(now.max_us).is_some_and(is_below);
-        let second = self.row_second_start_us(at, now.requests > 0);
+        let second = self.extend_range_and_get_second(at, now.requests > 0);
         if now.requests < before.requests {
             draft
                 .warn("Its counts fall: Locust set them back, and what was before is not counted.");
@@ -99,24 +99,24 @@ impl HistorySeries {
     pub(super) fn add_operation_row(
         &mut self,
         draft: &mut RunDraft,
-        at: i64,
+        row_time_us: i64,
         op: (&str, OperationKind),
         (before, now): (&LocustRowStats, &LocustRowStats),
     ) {
-        let second = self.row_second_start_us(at, now.requests > 0);
+        let second = self.extend_range_and_get_second(row_time_us, now.requests > 0);
         let failures = counter_increase(before.failures, now.failures);
         let requests = counter_increase(before.requests, now.requests);
         draft.add_counts_to_second(second, op, requests.saturating_sub(failures), failures, None);
     }
 
     /// The second that a row belongs to.
-    fn row_second_start_us(&mut self, at: i64, has_requests: bool) -> i64 {
-        let second = at - 1_000_000;
+    fn extend_range_and_get_second(&mut self, row_time_us: i64, has_requests: bool) -> i64 {
+        let second = row_time_us - 1_000_000;
         // If the first row has no requests, its time is the start of the run.
-        let from = if has_requests { second } else { at };
+        let from = if has_requests { second } else { row_time_us };
         let known = self.from_us.get_or_insert(from);
         *known = (*known).min(from);
-        self.to_us = self.to_us.max(at);
+        self.to_us = self.to_us.max(row_time_us);
         second.max(*known)
     }
 

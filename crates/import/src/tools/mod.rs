@@ -154,7 +154,7 @@ fn find_column(header: &[String], name: &str) -> Option<usize> {
     header.iter().position(|title| is_same_column_name(title, name))
 }
 
-fn unit_override_warning((unit, _): TimeUnit) -> String {
+fn chosen_time_unit_warning((unit, _): TimeUnit) -> String {
     format!("Times were read as {unit}, as you chose: the file does not say their unit.")
 }
 

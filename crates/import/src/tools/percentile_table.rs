@@ -66,7 +66,7 @@ impl PercentileTable {
     }
 
     /// Reads a row, or a line of the footer. Returns `false` if it is neither.
-    pub(super) fn parse_line(&mut self, line: &str, line_number: u64) -> bool {
+    pub(super) fn try_parse_row_or_footer(&mut self, line: &str, line_number: u64) -> bool {
         if let Some(footer) = line.trim().strip_prefix("#[") {
             self.parse_footer(footer.trim_end_matches(']'));
             return true;
@@ -96,7 +96,7 @@ impl PercentileTable {
                 self.total = total;
                 self.is_complete = percentile >= 1.0;
             }
-            _ => self.skipped.record_line(line_number),
+            _ => self.skipped.record_skipped_line(line_number),
         }
         true
     }

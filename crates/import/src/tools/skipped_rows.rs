@@ -19,7 +19,7 @@ pub(super) struct SkippedRows {
 }
 
 impl SkippedRows {
-    pub(super) fn record_line(&mut self, line: u64) {
+    pub(super) fn record_skipped_line(&mut self, line: u64) {
         if self.count == 0 {
             self.first = line;
         }

@@ -1,7 +1,7 @@
 //! Parses timestamps as logs and spreadsheets write them: epoch numbers, or dates in many national
 //! formats.
 
-use crate::units::parse_rfc3339;
+use crate::units::parse_rfc3339_to_epoch_us;
 
 /// Which part of `03/04/2026` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,14 +80,14 @@ impl TimestampQuality {
 
 /// Parses a timestamp. Returns µs since 1970, if the text is precise enough, and its quality.
 /// Returns `None` if the text is not a timestamp.
-pub(super) fn parse_timestamp(
+pub(super) fn parse_timestamp_to_epoch_us(
     text: &str,
     order: Option<DayMonthOrder>,
 ) -> Option<(Option<i64>, TimestampQuality)> {
     if text.is_empty() {
         return Some((None, TimestampQuality::Missing));
     }
-    if let Some(us) = parse_epoch_number(text) {
+    if let Some(us) = parse_epoch_number_to_us(text) {
         return Some((Some(us), TimestampQuality::Exact));
     }
     if text.contains(['E', 'e']) && text.parse::<f64>().is_ok_and(|ms| ms > 1e9) {
@@ -122,13 +122,14 @@ pub(super) fn parse_timestamp(
     } else {
         normalize_time_of_day(time)?
     };
-    let us = parse_rfc3339(&format!("{date}T{time}{}", zone.as_deref().unwrap_or("Z")))?;
+    let us =
+        parse_rfc3339_to_epoch_us(&format!("{date}T{time}{}", zone.as_deref().unwrap_or("Z")))?;
     Some(if seconds { (Some(us), quality) } else { (None, TimestampQuality::NoSeconds) })
 }
 
 /// Converts an epoch number to µs. Its magnitude reveals the unit: JMeter writes ms, and scripts
 /// also s, µs and ns. The ranges do not overlap between 1973 and 2200.
-fn parse_epoch_number(text: &str) -> Option<i64> {
+fn parse_epoch_number_to_us(text: &str) -> Option<i64> {
     let value: f64 = text.parse().ok().filter(|_| !text.contains(['E', 'e']))?;
     let unit_us = match value {
         1e8..7.3e9 => 1e6,
@@ -281,26 +282,35 @@ mod tests {
                 TimestampQuality::NoTimeZone,
             ),
         ] {
-            assert_eq!(parse_timestamp(text, order), Some((us, quality)), "{text}");
+            assert_eq!(parse_timestamp_to_epoch_us(text, order), Some((us, quality)), "{text}");
         }
         let ten = Some(36_001_250_000);
-        assert_eq!(parse_timestamp("10:00:01.250", None), Some((ten, TimestampQuality::TimeOfDay)));
-        assert_eq!(parse_timestamp("1.79581E+12", None), Some((None, TimestampQuality::Rounded)));
-        assert_eq!(parse_timestamp("46353.89", None), Some((None, TimestampQuality::Rounded)));
         assert_eq!(
-            parse_timestamp("25:21.0", None),
+            parse_timestamp_to_epoch_us("10:00:01.250", None),
+            Some((ten, TimestampQuality::TimeOfDay))
+        );
+        assert_eq!(
+            parse_timestamp_to_epoch_us("1.79581E+12", None),
+            Some((None, TimestampQuality::Rounded))
+        );
+        assert_eq!(
+            parse_timestamp_to_epoch_us("46353.89", None),
+            Some((None, TimestampQuality::Rounded))
+        );
+        assert_eq!(
+            parse_timestamp_to_epoch_us("25:21.0", None),
             Some((Some(1_521_000_000), TimestampQuality::MinutesAndSeconds))
         );
         for text in ["27.11.2026 21:25", "2026-11-27T21:25+01:00", "21:25", "2026-11-27"] {
             assert_eq!(
-                parse_timestamp(text, None),
+                parse_timestamp_to_epoch_us(text, None),
                 Some((None, TimestampQuality::NoSeconds)),
                 "{text}"
             );
         }
-        assert_eq!(parse_timestamp("", None), Some((None, TimestampQuality::Missing)));
+        assert_eq!(parse_timestamp_to_epoch_us("", None), Some((None, TimestampQuality::Missing)));
         for text in ["-5", "soon", "1.2", "1/2", "99:99", "40/40/2026"] {
-            assert_eq!(parse_timestamp(text, None), None, "{text}");
+            assert_eq!(parse_timestamp_to_epoch_us(text, None), None, "{text}");
         }
     }
 

@@ -22,7 +22,7 @@ use crate::draft::{
 };
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::units::{nanos_to_micros, parse_rfc3339};
+use crate::units::{nanos_to_micros, parse_rfc3339_to_epoch_us};
 
 pub const JSON_LINES_IMPORTER: Importer = Importer {
     tool: "vegeta",
@@ -50,12 +50,15 @@ pub const GOB_IMPORTER: Importer = Importer {
 /// A CSV row may span several lines, because its error message may contain line breaks.
 const MAX_LINES_PER_ROW: usize = 64;
 
-pub(super) fn vegeta_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
+pub(super) fn vegeta_source_info(
+    format: &'static str,
+    latency_detail: LatencyDetail,
+) -> SourceInfo {
     SourceInfo {
         tool: "vegeta",
         format,
         unit: "ns",
-        carries,
+        carries: latency_detail,
         corrected: OmissionCorrection::Uncorrected,
         latency: "from sending a request, connecting included, to the last byte of its answer; all \
                   requests, failed ones too",
@@ -64,7 +67,7 @@ pub(super) fn vegeta_source_info(format: &'static str, carries: LatencyDetail) -
 
 /// One result. Bodies and headers are not read.
 #[derive(Deserialize)]
-struct VegetaResult<'a> {
+struct VegetaRequestRecord<'a> {
     #[serde(borrow, default)]
     attack: Cow<'a, str>,
     code: u16,
@@ -112,7 +115,12 @@ impl VegetaResultCollector {
             .warn(format!("Lines that can't be read were left out, the first is line {first}."));
     }
 
-    fn add_result(&mut self, began_us: Option<i64>, line: &VegetaResult<'_>, line_number: u64) {
+    fn add_result(
+        &mut self,
+        began_us: Option<i64>,
+        line: &VegetaRequestRecord<'_>,
+        line_number: u64,
+    ) {
         let Some(latency_us) = nanos_to_micros(line.latency) else {
             return self.record_invalid_line(line_number);
         };
@@ -182,8 +190,14 @@ fn parse_vegeta_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>,
             continue;
         }
         is_truncated = false;
-        match serde_json::from_str::<VegetaResult<'_>>(&text) {
-            Ok(line) => collector.add_result(parse_rfc3339(&line.timestamp), &line, line_number),
+        match serde_json::from_str::<VegetaRequestRecord<'_>>(&text) {
+            Ok(line) => {
+                collector.add_result(
+                    parse_rfc3339_to_epoch_us(&line.timestamp),
+                    &line,
+                    line_number,
+                );
+            }
             Err(error) => {
                 is_truncated = error.is_eof();
                 collector.record_invalid_line(line_number);
@@ -268,7 +282,7 @@ fn add_csv_row<'r>(
     if text(8).parse::<u64>().is_err() || !has_valid_width {
         return false;
     }
-    let line = VegetaResult {
+    let line = VegetaRequestRecord {
         attack: text(7),
         code,
         timestamp: Cow::Borrowed(""),

@@ -20,7 +20,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::{ImportError, truncate_to_line};
 use crate::input::ImportInput;
-use crate::units::parse_rfc3339;
+use crate::units::parse_rfc3339_to_epoch_us;
 
 pub const REPORT_IMPORTER: Importer = Importer {
     tool: "vegeta",
@@ -56,7 +56,8 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     let attack_s = json_summary::parse_duration_s(&file.duration, 1e-9);
     let wait_s = json_summary::parse_duration_s(&file.wait, 1e-9).unwrap_or_default();
     draft.duration_s = attack_s.map(|s| s + wait_s).or((wait_s > 0.0).then_some(wait_s));
-    draft.started_us = file.earliest.as_str().and_then(parse_rfc3339).filter(|us| *us > 0);
+    draft.started_us =
+        file.earliest.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
     let op_node = draft.op_node_index("request", OperationKind::Read, "");
     json_summary::add_status_counts(&mut draft, op_node, &file.status_codes);
     let counted: u64 = file

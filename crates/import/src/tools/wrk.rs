@@ -87,7 +87,7 @@ impl WrkTestOutput {
         } else if text.starts_with("---") {
             self.in_spectrum = false;
         } else if self.in_spectrum
-            && self.current_distribution_mut().spectrum.parse_line(text, line_number)
+            && self.current_distribution_mut().spectrum.try_parse_row_or_footer(text, line_number)
         {
         } else if let Some(found) = parse_threads_and_connections(text) {
             self.connections = Some(found);
@@ -234,7 +234,7 @@ impl WrkTestOutput {
         ] {
             if n > 0 {
                 draft.add_requests(op_node, outcome, n);
-                draft.add_errors(op_node, outcome, text, n, None);
+                draft.add_error_details(op_node, outcome, text, n, None);
             }
         }
         if failed > 0 {

@@ -118,7 +118,8 @@ fn parse_schedule(text: &str) -> Result<ChaosSchedule, String> {
 }
 
 fn parse_duration(text: &str) -> Result<Micros, String> {
-    let time = crate::plan::duration::parse_seconds(text.trim()).filter(|s| *s <= MAX_TIME_S);
+    let time =
+        crate::plan::duration::parse_duration_to_seconds(text.trim()).filter(|s| *s <= MAX_TIME_S);
     let invalid = || format!("“{}” is not a time such as 30s, 2m or 1h", text.trim());
     time.map(Micros::from_secs).ok_or_else(invalid)
 }
@@ -198,7 +199,8 @@ pub fn unknown_fault_message(name: &str, protocol: &Protocol) -> String {
 
 impl Plan {
     /// Reports the faults that can't be injected. For a fault that the protocol does not define,
-    /// `external_undo` returns whether it can be undone, or `None` if no command injects it.
+    /// `can_undo_external_fault` returns whether it can be undone, or `None` if no command injects
+    /// it.
     pub fn unsupported_fault_problems(
         &self,
         can_undo_external_fault: impl Fn(&str) -> Option<bool>,

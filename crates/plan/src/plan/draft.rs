@@ -188,9 +188,10 @@ impl PlanDraft {
 
     /// Like [`PlanDraft::sync_mix_with_protocol`], for when the user has chosen another protocol.
     /// Also removes the subscribers if the protocol has no events.
-    pub fn apply_protocol_change(&mut self) {
+    pub fn adapt_to_new_protocol(&mut self) {
         self.sync_mix_with_protocol();
-        if self.resolve_protocol().is_some_and(|protocol| !protocol.has_events()) {
+        if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_event_subscriptions())
+        {
             self.set_field_text("subscribers", "0");
         }
     }
@@ -463,7 +464,7 @@ mod tests {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
         draft.mix[1].1 = "7".into();
         draft.protocol = "etcd".into();
-        draft.apply_protocol_change();
+        draft.adapt_to_new_protocol();
         let weight = |draft: &PlanDraft, op: &str| draft.field_text(&format!("mix.{op}"));
         assert_eq!((weight(&draft, "get").as_deref(), draft.mix.len()), (Some("7"), 7));
         assert!(draft.to_plan().is_ok() && draft.field_text("subscribers").as_deref() == Some("2"));
@@ -471,7 +472,7 @@ mod tests {
         let mut file = built_in_protocol("consul").unwrap().source_file().clone();
         draft.protocol = CUSTOM_PROTOCOL.into();
         draft.custom = crate::json::to_compact_string(&file);
-        draft.apply_protocol_change();
+        draft.adapt_to_new_protocol();
         assert_eq!(draft.field_text("subscribers").as_deref(), Some("0"), "it has no events");
         draft.set_field_text("mix.set", "9");
         file.operations[0].name = "set_it".into();

@@ -272,10 +272,11 @@ pub(super) fn scalar_fields() -> impl Iterator<Item = &'static PlanField> {
 
 /// The fields of a section of the form, for a load of this model.
 pub fn fields_in_section(
-    group: &str,
+    section: &str,
     load_model: &str,
 ) -> impl Iterator<Item = &'static PlanField> {
-    let has = move |field: &&PlanField| field.group == group && field.applies_to_model(load_model);
+    let has =
+        move |field: &&PlanField| field.group == section && field.applies_to_model(load_model);
     FIELDS.iter().filter(has)
 }
 
@@ -350,7 +351,7 @@ impl PlanField {
             Text => Ok(text.into()),
             Integer => parse_integer(&self.path, text).map(Value::from),
             Number => parse_number(text).map(Value::from),
-            Seconds => match duration::parse_seconds(&text.trim().replace(',', ".")) {
+            Seconds => match duration::parse_duration_to_seconds(&text.trim().replace(',', ".")) {
                 Some(seconds) => Ok(seconds.into()),
                 None => parse_number(text).map(Value::from),
             },

@@ -86,7 +86,7 @@ pub fn upgrade_legacy_name(name: &str) -> String {
 
 impl Plan {
     /// The plan, with an automatic name if the user has not chosen one.
-    pub fn with_generated_name(mut self) -> Plan {
+    pub fn with_generated_name_if_unnamed(mut self) -> Plan {
         if is_default_name(&self.name) {
             self.name = GeneratedNameParts::from_plan(&self).name_with_stickiness();
         }
@@ -102,28 +102,43 @@ mod tests {
     #[test]
     fn generated_name_describes_the_load() {
         let mut plan = preset_plan("quick").unwrap();
-        assert_eq!(plan.clone().with_generated_name().name, "50 clients, sticky, 3 nodes");
+        assert_eq!(
+            plan.clone().with_generated_name_if_unnamed().name,
+            "50 clients, sticky, 3 nodes"
+        );
         plan.disable_leader_stickiness = true;
         plan.load.clients = 1;
         plan.cluster.nodes.truncate(1);
-        assert_eq!(plan.clone().with_generated_name().name, "1 client, not sticky, 1 node");
+        assert_eq!(
+            plan.clone().with_generated_name_if_unnamed().name,
+            "1 client, not sticky, 1 node"
+        );
         plan.load.model =
             LoadModel::Open { rate_per_s: 200.0, arrivals: ArrivalDistribution::Poisson };
         plan.name = " ".into();
-        assert_eq!(plan.clone().with_generated_name().name, "200/s, not sticky, 1 node");
+        assert_eq!(plan.clone().with_generated_name_if_unnamed().name, "200/s, not sticky, 1 node");
         plan.load.stages = stages::parse_stages("0→50 in 5s, 350 for 10s, 350→0 in 5s").unwrap();
-        assert_eq!(plan.clone().with_generated_name().name, "up to 350/s, not sticky, 1 node");
+        assert_eq!(
+            plan.clone().with_generated_name_if_unnamed().name,
+            "up to 350/s, not sticky, 1 node"
+        );
         plan.name = "before the change".into();
-        assert_eq!(plan.with_generated_name().name, "before the change");
+        assert_eq!(plan.with_generated_name_if_unnamed().name, "before the change");
     }
 
     #[test]
     fn a_simulated_plan_keeps_the_name_of_its_scenario() {
         let mut plan = preset_plan("three regions").unwrap();
-        assert_eq!(plan.clone().with_generated_name().name, "three regions, 50 clients, sticky");
+        assert_eq!(
+            plan.clone().with_generated_name_if_unnamed().name,
+            "three regions, 50 clients, sticky"
+        );
         if let Some(sim) = &mut plan.cluster.sim {
             sim.drift.per_minute = 1.01;
         }
-        assert_eq!(plan.with_generated_name().name, "own simulation, 50 clients, sticky");
+        assert_eq!(
+            plan.with_generated_name_if_unnamed().name,
+            "own simulation, 50 clients, sticky"
+        );
     }
 }

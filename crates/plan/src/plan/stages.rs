@@ -7,7 +7,7 @@
 
 use std::fmt;
 
-use super::duration::parse_seconds;
+use super::duration::parse_duration_to_seconds;
 use super::file::LoadSection;
 use super::problem::ProblemCollector;
 use fwit_quantities::units::{Micros, parse_decimal};
@@ -120,7 +120,7 @@ pub fn parse_stages(text: &str) -> Result<Vec<LoadStage>, String> {
                 number(to)?
             }
         };
-        let duration = parse_seconds(duration.trim())
+        let duration = parse_duration_to_seconds(duration.trim())
             .ok_or_else(|| bad("its length is not a time such as 30s, 2m or 1h"))?;
         stages.push(LoadStage { duration: Micros::from_secs(duration), target, ramp });
     }

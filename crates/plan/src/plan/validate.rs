@@ -46,10 +46,11 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     problems.check_field_range("keys.known", f64::from(keys.known));
     problems.check_field_range("keys.value_bytes", f64::from(keys.value_bytes));
     problems.check_field_range("subscribers", f64::from(file.subscribers));
-    if file.subscribers > 0 && protocol.as_ref().is_some_and(|d| !d.has_events()) {
+    if file.subscribers > 0 && protocol.as_ref().is_some_and(|d| !d.supports_event_subscriptions())
+    {
         problems.add("subscribers", "this protocol has no event stream to listen to: write 0");
     }
-    let subscriber_limit = max_subscribers(&nodes);
+    let subscriber_limit = max_subscribers_within_connection_limit(&nodes);
     if protocol.as_ref().is_some_and(|d| d.stream_occupies_connection())
         && file.subscribers > subscriber_limit
     {
@@ -94,7 +95,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
 /// The maximum number of subscribers if each stream occupies a connection. Subscribers are assigned
 /// round-robin to nodes, and within a node to its addresses. Each address keeps one connection for
 /// requests. Addresses with the same origin share its six connections.
-fn max_subscribers(nodes: &[NodeConfig]) -> u32 {
+fn max_subscribers_within_connection_limit(nodes: &[NodeConfig]) -> u32 {
     let extra_addresses: Vec<Vec<&BaseUrl>> =
         nodes.iter().map(|n| n.request_target_urls().collect()).collect();
     let sharing = |extra_address: &BaseUrl| {

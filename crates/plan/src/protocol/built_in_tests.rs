@@ -244,7 +244,8 @@ fn parses_leader_status_of_other_systems() {
         ["nacos", "nacos-3", "couchdb", "elasticsearch", "opensearch", "seaweedfs", "hazelcast"]
     {
         assert!(
-            !protocol_named(name).supports_leader_discovery() && !protocol_named(name).has_events(),
+            !protocol_named(name).supports_leader_discovery()
+                && !protocol_named(name).supports_event_subscriptions(),
             "{name}"
         );
         assert!(protocol_named(name).parse_node_status("anything").is_some());

@@ -48,7 +48,7 @@ impl ProtocolFault {
 }
 
 impl ProtocolCompiler {
-    /// Compiles the faults. `has_ids`: whether nodes report their IDs.
+    /// Compiles the faults. `has_node_ids`: whether nodes report their IDs.
     pub(super) fn compile_faults(
         &mut self,
         specs: &[FaultSpec],

@@ -391,7 +391,7 @@ impl Protocol {
     }
 
     /// Whether the protocol supports event subscriptions.
-    pub fn has_events(&self) -> bool {
+    pub fn supports_event_subscriptions(&self) -> bool {
         self.events.is_some()
     }
 

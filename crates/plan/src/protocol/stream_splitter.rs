@@ -9,7 +9,7 @@ const MAX_POLL_RESPONSE_BYTES: usize = 16 << 20;
 
 /// A complete item of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MessageOrPosition {
+pub enum MessageOrResumePosition {
     Message(String),
     /// The stream's position so far: the `id` of server-sent events.
     Position(String),
@@ -44,15 +44,15 @@ impl StreamSplitter {
 
     /// Adds a chunk, and returns the messages that it completes. If a message gets too long, it is
     /// dropped, and the text after it is read as a new one.
-    pub fn push_chunk(&mut self, chunk: &str) -> Vec<MessageOrPosition> {
+    pub fn push_chunk(&mut self, chunk: &str) -> Vec<MessageOrResumePosition> {
         self.buffer.push_str(chunk);
         let messages = match self.kind {
             EventStreamKind::Json => {
-                self.take_json_values().into_iter().map(MessageOrPosition::Message).collect()
+                self.take_json_values().into_iter().map(MessageOrResumePosition::Message).collect()
             }
             EventStreamKind::Sse => self.take_server_sent_events(),
             EventStreamKind::Websocket => {
-                vec![MessageOrPosition::Message(std::mem::take(&mut self.buffer))]
+                vec![MessageOrResumePosition::Message(std::mem::take(&mut self.buffer))]
             }
             EventStreamKind::Poll => Vec::new(),
         };
@@ -119,7 +119,7 @@ impl StreamSplitter {
     }
 
     /// Events end with an empty line; the `data` lines are the message (HTML standard, 9.2).
-    fn take_server_sent_events(&mut self) -> Vec<MessageOrPosition> {
+    fn take_server_sent_events(&mut self) -> Vec<MessageOrResumePosition> {
         let (mut messages, mut data, mut id) = (Vec::new(), Vec::new(), None);
         // Start of the current event, and of the current line.
         let (mut start, mut line) = (0, 0);
@@ -140,10 +140,11 @@ impl StreamSplitter {
             }
             if text.is_empty() {
                 if !data.is_empty() {
-                    messages.push(MessageOrPosition::Message(data.join("\n")));
+                    messages.push(MessageOrResumePosition::Message(data.join("\n")));
                     data.clear();
                 }
-                messages.extend(id.take().map(|id| MessageOrPosition::Position(id.to_string())));
+                messages
+                    .extend(id.take().map(|id| MessageOrResumePosition::Position(id.to_string())));
                 start = next;
             }
             line = next;
@@ -163,8 +164,8 @@ mod tests {
         let mut splitter = StreamSplitter::new(kind);
         let parts = chunks.iter().flat_map(|chunk| splitter.push_chunk(chunk)).collect::<Vec<_>>();
         let text = |part| match part {
-            MessageOrPosition::Message(text) => text,
-            MessageOrPosition::Position(id) => format!("at {id}"),
+            MessageOrResumePosition::Message(text) => text,
+            MessageOrResumePosition::Position(id) => format!("at {id}"),
         };
         parts.into_iter().map(text).chain(splitter.finish_response().unwrap()).collect()
     }

@@ -250,10 +250,10 @@ fn append_encoded(text: &str, encoding: PlaceholderEncoding, out: &mut String) {
     }
 }
 
-/// Percent-encodes all bytes except letters, digits and those in `plain`.
-fn append_percent_encoded(text: &str, plain: &[u8], out: &mut String) {
+/// Percent-encodes all bytes except letters, digits and those in `unescaped_bytes`.
+fn append_percent_encoded(text: &str, unescaped_bytes: &[u8], out: &mut String) {
     for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || plain.contains(&byte) {
+        if byte.is_ascii_alphanumeric() || unescaped_bytes.contains(&byte) {
             out.push(char::from(byte));
         } else {
             out.push('%');

@@ -19,9 +19,9 @@ use super::sim::simulated_plan;
 
 /// One node that is a single server. With Poisson arrivals and exponential service times, the time
 /// in the system is exponential too, so the capacity is `1 / service - ln(100) / limit`.
-fn single_server_cluster(read: ServiceTime) -> SimCluster {
+fn single_server_cluster(read_service_time: ServiceTime) -> SimCluster {
     let none = SimRoundTrip { mean_ms: 0.0, jitter_ms: 0.0 };
-    let node = SimNode { distance: none, read, ..SimNode::default() };
+    let node = SimNode { distance: none, read: read_service_time, ..SimNode::default() };
     SimCluster { nodes: vec![node], ..SimCluster::default() }
 }
 

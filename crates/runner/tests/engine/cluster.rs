@@ -108,14 +108,14 @@ impl FakeCluster {
     }
 
     /// Base URL and name of the leader outside the plan, once it leads.
-    fn active_external_leader(&self) -> Option<(String, &'static str)> {
+    fn external_leader_url_and_name(&self) -> Option<(String, &'static str)> {
         let external_leader = self.state.external_leader.borrow();
         let (base, from, name) = external_leader.as_ref()?;
         (self.clock.now() >= *from).then(|| (base.clone(), *name))
     }
 
     fn current_leader(&self) -> Option<usize> {
-        if self.active_external_leader().is_some() {
+        if self.external_leader_url_and_name().is_some() {
             return None;
         }
         match self.state.dies_at.get() {
@@ -166,7 +166,7 @@ impl Transport for FakeCluster {
             self.clock.sleep_until(self.clock.now() + Micros(300)).await;
             return Err(TransportError("Failed to fetch".into()));
         }
-        let external_leader = self.active_external_leader();
+        let external_leader = self.external_leader_url_and_name();
         let leads_elsewhere = external_leader.as_ref().is_some_and(|(base, _)| base == call.base);
         let (node, base_path) = node_index_and_base_path(call.base);
         if !self.is_alive(node) {
@@ -261,7 +261,8 @@ impl Transport for FakeCluster {
         }
         if write && !leads_elsewhere && !leads && state.slow_set_node.get().is_none() {
             self.clock.sleep_until(issued + Micros(1_000)).await;
-            let (leader, name) = match (self.active_external_leader(), self.current_leader()) {
+            let (leader, name) = match (self.external_leader_url_and_name(), self.current_leader())
+            {
                 (Some((base, name)), _) => (base, Some(name.to_string())),
                 (None, Some(n)) => (format!("http://127.0.0.1:{}{base_path}", 7101 + n), None),
                 (None, None) => {

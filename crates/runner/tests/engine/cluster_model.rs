@@ -16,7 +16,7 @@ use fwit_stats::error::StatsError;
 
 /// Parameters of the cluster and its load.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ClusterModel {
+pub struct ClusterQueueingModel {
     /// Round trip from client to each node; node 0 leads.
     pub rtt: Vec<f64>,
     /// Number of clients.
@@ -67,9 +67,9 @@ pub struct ModelPrediction {
     pub leader_utilisation: f64,
 }
 
-impl ClusterModel {
+impl ClusterQueueingModel {
     /// Predicts the case in which all clients send all requests to the leader.
-    pub fn predict_sticky_routing(
+    pub fn predict_sticky_leader_routing(
         &self,
         discipline: QueueDiscipline,
     ) -> Result<ModelPrediction, StatsError> {
@@ -120,7 +120,8 @@ impl ClusterModel {
     /// use node i.
     ///
     /// # Errors
-    /// As [`Self::predict_sticky_routing`], and if `population` does not have one entry per node.
+    /// As [`Self::predict_sticky_leader_routing`], and if `population` does not have one entry per
+    /// node.
     pub fn predict_pinned_routing(
         &self,
         population: &[u32],
@@ -261,8 +262,8 @@ mod tests {
     use super::*;
     use crate::vectors::{as_f64, as_f64_list, load_reference_values};
 
-    fn model_from_params(p: &serde_json::Value) -> ClusterModel {
-        ClusterModel {
+    fn model_from_params(p: &serde_json::Value) -> ClusterQueueingModel {
+        ClusterQueueingModel {
             rtt: as_f64_list(&p["d"]),
             clients: as_f64(&p["N"]) as u32,
             think: as_f64(&p["Z"]),
@@ -308,7 +309,7 @@ mod tests {
                 }
             };
             check(
-                &m.predict_sticky_routing(QueueDiscipline::ProcessorSharing).unwrap(),
+                &m.predict_sticky_leader_routing(QueueDiscipline::ProcessorSharing).unwrap(),
                 &v["mva_ps_sticky"],
                 1e-9,
             );
@@ -318,7 +319,7 @@ mod tests {
                 1e-9,
             );
             check(
-                &m.predict_sticky_routing(QueueDiscipline::Fcfs).unwrap(),
+                &m.predict_sticky_leader_routing(QueueDiscipline::Fcfs).unwrap(),
                 &v["mva_fcfs_sticky"],
                 1e-9,
             );
@@ -361,7 +362,7 @@ mod tests {
             m.predict_pinned_routing(&[0, 0, 0], QueueDiscipline::Fcfs).unwrap().throughput == 0.0
         );
         m.read_share = 1.5;
-        assert!(m.predict_sticky_routing(QueueDiscipline::Fcfs).is_err());
+        assert!(m.predict_sticky_leader_routing(QueueDiscipline::Fcfs).is_err());
         (m.read_share, m.rtt) = (0.5, vec![]);
         assert!(m.predict_random_routing(QueueDiscipline::Fcfs).is_err());
     }

@@ -65,10 +65,11 @@ impl Transport for BorrowedCluster<'_> {
 pub fn run_with_coarse_clock(
     plan: Plan,
     cluster: &FakeCluster,
-    step: u64,
-    stall: (u64, u64),
+    timer_step_us: u64,
+    stall_range_us: (u64, u64),
 ) -> (RunFile, RunView) {
-    let clock = CoarseClock { inner: cluster.clock.clone(), step, stall };
+    let clock =
+        CoarseClock { inner: cluster.clock.clone(), step: timer_step_us, stall: stall_range_us };
     let run = LiveRun::new(
         plan,
         BorrowedCluster(cluster),

@@ -176,7 +176,7 @@ fn finds_latency_groups_and_names_them_by_role() {
         assert_eq!(*group, Some(u32::from(client.home != "n1")), "{}", client.name);
     }
     let set = latency_groups.requests.iter().find(|r| r.op == "set").unwrap();
-    assert!(set.labels[0].is_explanatory() && set.labels[0].eta_squared > 0.99, "{set:?}");
+    assert!(set.labels[0].explains_latency_groups() && set.labels[0].eta_squared > 0.99, "{set:?}");
     let sticky = run_on_fake_cluster(
         Plan { disable_leader_stickiness: false, ..plan() },
         &FakeCluster::new(3.0),

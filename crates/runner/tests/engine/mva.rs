@@ -217,10 +217,13 @@ mod tests {
     use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
     use proptest::prelude::*;
 
-    fn reference_case(src: &str) -> serde_json::Value {
+    fn reference_case(source_substring: &str) -> serde_json::Value {
         let v = load_reference_values();
-        let found =
-            v["mva"].as_array().unwrap().iter().find(|c| c["src"].as_str().unwrap().contains(src));
+        let found = v["mva"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|c| c["src"].as_str().unwrap().contains(source_substring));
         found.unwrap().clone()
     }
 

@@ -4,7 +4,7 @@
 //! and writes have different service times; with ten clients, an independent simulation differs by
 //! 6.7 % as well.
 
-use super::cluster_model::{ClusterModel, ModelPrediction, QueueDiscipline};
+use super::cluster_model::{ClusterQueueingModel, ModelPrediction, QueueDiscipline};
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, LoadModel, Plan, ServiceTime,
@@ -15,7 +15,7 @@ use fwit_quantities::units::Micros;
 use super::sim::{run_simulation, simulated_plan};
 
 /// The simulated cluster that corresponds to a model, with times in milliseconds.
-fn simulated_plan_for_model(model: &ClusterModel, sticky: bool) -> Plan {
+fn simulated_plan_for_model(model: &ClusterQueueingModel, sticky: bool) -> Plan {
     let node = |rtt: &f64| SimNode {
         distance: SimRoundTrip { mean_ms: *rtt, jitter_ms: 0.0 },
         read: ServiceTime::exponential(model.read),
@@ -44,8 +44,8 @@ fn simulated_plan_for_model(model: &ClusterModel, sticky: bool) -> Plan {
     plan
 }
 
-fn local_cluster_model(clients: u32) -> ClusterModel {
-    ClusterModel {
+fn local_cluster_model(clients: u32) -> ClusterQueueingModel {
+    ClusterQueueingModel {
         rtt: vec![1.0; 3],
         clients,
         think: 15.5,
@@ -57,8 +57,8 @@ fn local_cluster_model(clients: u32) -> ClusterModel {
     }
 }
 
-fn geo_distributed_model() -> ClusterModel {
-    ClusterModel {
+fn geo_distributed_model() -> ClusterQueueingModel {
+    ClusterQueueingModel {
         rtt: vec![80.0, 40.0, 40.0],
         clients: 50,
         read: 1.0,
@@ -114,7 +114,7 @@ fn sticky_clients_match_queueing_model() {
         let (_, view) = run_simulation(simulated_plan_for_model(&model, true));
         assert_matches_prediction(
             &view,
-            &model.predict_sticky_routing(QueueDiscipline::Fcfs).unwrap(),
+            &model.predict_sticky_leader_routing(QueueDiscipline::Fcfs).unwrap(),
         );
     }
 }
@@ -157,9 +157,9 @@ fn pinned_clients_match_queueing_model() {
 #[test]
 fn with_one_mean_service_time_the_formulas_are_exact() {
     for clients in [5, 10, 50] {
-        let model = ClusterModel { read: 1.6, write: 1.6, ..local_cluster_model(clients) };
+        let model = ClusterQueueingModel { read: 1.6, write: 1.6, ..local_cluster_model(clients) };
         let (_, view) = run_simulation(simulated_plan_for_model(&model, true));
-        let predicted = model.predict_sticky_routing(QueueDiscipline::Fcfs).unwrap();
+        let predicted = model.predict_sticky_leader_routing(QueueDiscipline::Fcfs).unwrap();
         assert_near_prediction(
             "throughput",
             view.total.rate_per_s,

@@ -62,7 +62,7 @@ fn preset_cluster(name: &str) -> SimCluster {
     preset_sim_cluster(name).unwrap()
 }
 
-fn read_latency_groups(file: &RunFile) -> Vec<Vec<usize>> {
+fn group_clients_by_get_latency(file: &RunFile) -> Vec<Vec<usize>> {
     let mean = |e: &ClientRecord| {
         let get = e.ops.get("get")?;
         Some(PooledMeanLatency { count: get.count, mean_us: get.mean_us, sd_us: Some(get.sd_us) })
@@ -73,7 +73,7 @@ fn read_latency_groups(file: &RunFile) -> Vec<Vec<usize>> {
 #[test]
 fn two_read_groups_without_stickiness_and_one_with_it() {
     let (file, _) = run_simulation(simulated_plan(preset_cluster("three regions"), false, 120.0));
-    let latency_groups = read_latency_groups(&file);
+    let latency_groups = group_clients_by_get_latency(&file);
     assert_eq!(latency_groups.len(), 2, "{latency_groups:?}");
     let homes = |group: &[usize]| -> BTreeSet<&str> {
         group.iter().map(|e| file.clients[*e].home.as_str()).collect()
@@ -81,7 +81,7 @@ fn two_read_groups_without_stickiness_and_one_with_it() {
     assert_eq!(homes(&latency_groups[0]), BTreeSet::from(["near-1", "near-2"]));
     assert_eq!(homes(&latency_groups[1]), BTreeSet::from(["leader-far"]));
     let (file, view) = run_simulation(simulated_plan(preset_cluster("three regions"), true, 120.0));
-    assert_eq!(read_latency_groups(&file).len(), 1);
+    assert_eq!(group_clients_by_get_latency(&file).len(), 1);
     assert!(
         file.clients.iter().all(|e| e.sticky_node.as_deref().unwrap_or(&e.home) == "leader-far")
     );
@@ -380,7 +380,7 @@ fn a_large_regression_is_found_although_the_runs_drift() {
         regression::evaluate_baseline_rules(&rules, first, second).remove(0).verdict
     };
     let unfit =
-        regression::baseline_rejection_reason(RunWithView { file: &before.0, view: &before.1 });
+        regression::unusable_as_baseline_reason(RunWithView { file: &before.0, view: &before.1 });
     assert!(unfit.unwrap().contains("it drifted too slowly"));
     assert_eq!((side(&again), side(&slower)), (RuleVerdict::Passed, RuleVerdict::Regressed));
 }

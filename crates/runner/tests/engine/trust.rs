@@ -120,7 +120,7 @@ fn without_a_key_a_leader_may_be_anywhere() {
 }
 
 /// Runs an experiment of six pairs with a key; returns the number of included periods.
-fn run_experiment_with_api_key(
+fn included_periods_with_api_key(
     mut plan: Plan,
     cluster: &FakeCluster,
 ) -> Result<usize, RunStartError> {
@@ -159,12 +159,13 @@ fn run_experiment_with_api_key(
 #[test]
 fn experiment_rejects_untrusted_leader_with_same_message() {
     let cluster = cluster_with_external_leader(0.0, "");
-    let error = run_experiment_with_api_key(quick_plan(), &cluster).unwrap_err();
+    let error = included_periods_with_api_key(quick_plan(), &cluster).unwrap_err();
     assert!(error.to_string().ends_with(&format!("{UNTRUSTED_LEADER_MESSAGE}.")), "{error}");
     assert_only_plan_nodes_contacted(&cluster);
     let cluster = cluster_with_external_leader(0.0, "");
     assert_eq!(
-        run_experiment_with_api_key(with_external_origin_trusted(quick_plan()), &cluster).unwrap(),
+        included_periods_with_api_key(with_external_origin_trusted(quick_plan()), &cluster)
+            .unwrap(),
         12
     );
     assert!(cluster.state.bases.borrow()[EXTERNAL_LEADER_URL] > 500);

@@ -86,12 +86,12 @@ fn random_recorder_calls(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Record
     events
 }
 
-/// The file of a run from these events. `number_of` selects its clients, and returns their numbers
-/// in that run.
+/// The file of a run from these events. `client_number_in_run` selects its clients, and returns
+/// their numbers in that run.
 fn replay_into_run_file(
     plan: &Plan,
     events: &[(u64, RecorderCall)],
-    number_of: impl Fn(u32) -> Option<u32>,
+    client_number_in_run: impl Fn(u32) -> Option<u32>,
 ) -> RunFile {
     let clock = VirtualClock::default();
     let transport = SimTransport::new(plan.cluster.sim.as_ref().unwrap(), 1, clock);
@@ -110,7 +110,7 @@ fn replay_into_run_file(
     let mut r = Recorder::new(ops, nodes, run.clients.len(), Micros(0), (from, to));
     for (at, event) in events {
         let sample = |sample: &RequestSample| {
-            Some(RequestSample { client: number_of(sample.client)?, ..*sample })
+            Some(RequestSample { client: client_number_in_run(sample.client)?, ..*sample })
         };
         match event {
             RecorderCall::Issued(s) => {
@@ -121,7 +121,7 @@ fn replay_into_run_file(
             RecorderCall::Ended(s, wire) => {
                 let Some(s) = sample(s) else { continue };
                 r.record_request_departure(Micros(*at));
-                r.record_ended(s, Some(s.first_node), *wire, None);
+                r.record_request_outcome(s, Some(s.first_node), *wire, None);
                 if s.outcome.is_error() {
                     let text = format!("failed with {}", s.outcome.label());
                     let key =

@@ -7,7 +7,7 @@
 //! of them, and the means of neighbouring groups must differ by a factor of 1.25.
 
 use super::super::distributions::chi2_upper_tail;
-use super::super::error::{StatsError, require_finite};
+use super::super::error::{StatsError, require_enough_finite_values};
 use super::dip::dip_test;
 use super::kmeans::{KMeansClustering, optimal_kmeans_1d};
 
@@ -100,7 +100,7 @@ pub struct HeterogeneityTestResult {
 
 impl HeterogeneityTestResult {
     /// p below 0.001 and I^2 of 0.75 or more.
-    pub fn is_significant(&self) -> bool {
+    pub fn is_significant_and_large(&self) -> bool {
         self.p < 0.001 && self.i_squared >= 0.75
     }
 }
@@ -115,7 +115,7 @@ pub fn heterogeneity_test(
     standard_errors: &[f64],
 ) -> Result<HeterogeneityTestResult, StatsError> {
     let subject = "Cochran's Q";
-    require_finite(subject, means, 2)?;
+    require_enough_finite_values(subject, means, 2)?;
     if means.len() != standard_errors.len() {
         return Err(StatsError::LengthMismatch {
             subject,
@@ -173,7 +173,7 @@ pub fn cluster_clients(
         .filter_map(|(i, m)| m.filter(|m| m.mean_us.is_finite() && m.mean_us > 0.0).map(|m| (i, m)))
         .collect();
     let ln: Vec<f64> = valid.iter().map(|(_, m)| libm::log(m.mean_us)).collect();
-    require_finite("groups among clients", &ln, 2)?;
+    require_enough_finite_values("groups among clients", &ln, 2)?;
     // The noise test also uses ln means, whose error is the relative error.
     let errors: Option<Vec<f64>> = valid
         .iter()
@@ -182,7 +182,7 @@ pub fn cluster_clients(
     let heterogeneity = errors.and_then(|e| heterogeneity_test(&ln, &e).ok());
     let (two, three) = (optimal_kmeans_1d(&ln, &[], 2)?, optimal_kmeans_1d(&ln, &[], 3)?);
     let dip_p = dip_test(&ln)?.p;
-    let differ = heterogeneity.is_none_or(|h| h.is_significant());
+    let differ = heterogeneity.is_none_or(|h| h.is_significant_and_large());
     let within_sum_of_squares =
         |c: &KMeansClustering| c.clusters.iter().map(|c| c.within_sum_of_squares).sum::<f64>();
     let chosen = if !differ {

@@ -11,7 +11,7 @@
 //! `studies/src/bin/dip_table.rs` computes it with this function. It is interpolated in sqrt(n)
 //! times dip.
 
-use super::super::error::{StatsError, require_finite, sorted_copy};
+use super::super::error::{StatsError, require_enough_finite_values, sorted_copy};
 use super::dip_table::{LEVELS, SIZES, TABLE};
 
 /// The dip of a sample.
@@ -32,7 +32,7 @@ pub struct DipTestResult {
 /// ([`super::super::buckets::BucketedSample::evenly_spaced_quantiles`]), because this test treats
 /// equal values as modes.
 pub fn dip_test(values: &[f64]) -> Result<DipTestResult, StatsError> {
-    require_finite("dip test", values, 1)?;
+    require_enough_finite_values("dip test", values, 1)?;
     let x = sorted_copy(values);
     let DipStatistic { dip, low, high } = dip_statistic_of_sorted(&x);
     Ok(DipTestResult { dip, p: dip_p_value(dip, x.len()), modal_low: x[low], modal_high: x[high] })

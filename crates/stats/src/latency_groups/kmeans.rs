@@ -4,7 +4,7 @@
 //! Programming", The R Journal 3(2), 2011; each layer is computed by divide and conquer, because
 //! the cuts are monotone, in O(k n log n).
 
-use super::super::error::{StatsError, require_finite, require_in_range};
+use super::super::error::{StatsError, require_enough_finite_values, require_in_range};
 
 /// One cluster: consecutive sorted values.
 #[derive(Debug, Clone, PartialEq)]
@@ -40,7 +40,7 @@ pub fn optimal_kmeans_1d(
     k: usize,
 ) -> Result<KMeansClustering, StatsError> {
     let subject = "one-dimensional clusters";
-    require_finite(subject, values, 1)?;
+    require_enough_finite_values(subject, values, 1)?;
     require_in_range("the number of clusters", k as f64, 1.0, 16.0)?;
     require_in_range("the number of values to cluster", values.len() as f64, 1.0, 200_000.0)?;
     if !weights.is_empty() && weights.len() != values.len() {

@@ -55,7 +55,7 @@ pub fn find_clearest_valley(
     let raw = bin_counts(sample.buckets(), &edges, clock_resolution);
     let smooth = smooth_counts(&raw);
     let (score, valley_bin, depth) =
-        deepest_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
+        best_scoring_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
     // The boundary is the middle of the valley's lowest bins.
     let floor = smooth[valley_bin];
     let end = (valley_bin..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(valley_bin);
@@ -84,7 +84,7 @@ fn mode_bins_of_counts(raw: &[f64]) -> Vec<usize> {
     let (total, smooth) = (raw.iter().sum::<f64>(), smooth_counts(raw));
     let (mut pending_ranges, mut found) = (vec![(0, raw.len())], Vec::new());
     while let Some((from, to)) = pending_ranges.pop() {
-        match deepest_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
+        match best_scoring_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
             Some((_, valley_bin, _)) => {
                 pending_ranges.extend([(from, from + valley_bin), (from + valley_bin, to)]);
             }
@@ -106,7 +106,7 @@ fn smooth_counts(raw: &[f64]) -> Vec<f64> {
 
 /// The clearest valley with at least `min_samples_per_side` samples on each side: its score, its
 /// bin and its depth.
-fn deepest_valley(
+fn best_scoring_valley(
     raw: &[f64],
     smooth: &[f64],
     min_samples_per_side: f64,

@@ -36,7 +36,7 @@ impl CorrelatedLatencies {
 }
 
 /// The first looks at which p95 reaches the limit: the measured value, and its lower bound.
-fn first_looks_past_limit(
+fn measured_and_proven_breach_seconds(
     [p95, limit]: [f64; 2],
     correlation: f64,
     seed: u64,
@@ -65,10 +65,10 @@ fn first_looks_past_limit(
     [value, bound]
 }
 
-fn looks_at_which_runs_stop(p95: f64, correlation: f64) -> Vec<u64> {
+fn stop_seconds_of_simulated_runs(p95: f64, correlation: f64) -> Vec<u64> {
     (0..SIMULATED_RUNS)
         .filter_map(|seed| {
-            first_looks_past_limit(
+            measured_and_proven_breach_seconds(
                 [p95, 50e3],
                 correlation,
                 seed,
@@ -83,7 +83,8 @@ fn looks_at_which_runs_stop(p95: f64, correlation: f64) -> Vec<u64> {
 fn a_run_within_its_limit_is_hardly_ever_stopped() {
     // A p95 just below the limit is the worst case. The correlations last 0.5 s and 2.5 s.
     for (p95, memory) in [(48e3, 0.0), (49.99e3, 0.0), (48e3, 0.98), (48e3, 0.996)] {
-        let wrong = looks_at_which_runs_stop(p95, memory).len() as f64 / SIMULATED_RUNS as f64;
+        let wrong =
+            stop_seconds_of_simulated_runs(p95, memory).len() as f64 / SIMULATED_RUNS as f64;
         println!("p95 {p95}, memory {memory}: {:.2}% stopped", 100.0 * wrong);
         assert!(wrong <= 0.01, "p95 {p95}, memory {memory}: {wrong}");
     }
@@ -92,7 +93,13 @@ fn a_run_within_its_limit_is_hardly_ever_stopped() {
 #[test]
 fn point_estimate_alone_would_cause_many_false_stops() {
     let value = |seed: u64| {
-        first_looks_past_limit([48e3, 50e3], 0.0, seed, LOOKS_PER_RUN, REQUESTS_PER_SECOND)[0]
+        measured_and_proven_breach_seconds(
+            [48e3, 50e3],
+            0.0,
+            seed,
+            LOOKS_PER_RUN,
+            REQUESTS_PER_SECOND,
+        )[0]
     };
     let wrong = (0..SIMULATED_RUNS).filter(|seed| value(*seed).is_some()).count() as f64
         / SIMULATED_RUNS as f64;
@@ -103,7 +110,7 @@ fn point_estimate_alone_would_cause_many_false_stops() {
 #[test]
 fn a_run_beyond_its_limit_is_stopped_soon() {
     for (memory, within) in [(0.0, 30), (0.8, 60)] {
-        let mut looks = looks_at_which_runs_stop(60e3, memory);
+        let mut looks = stop_seconds_of_simulated_runs(60e3, memory);
         looks.sort_unstable();
         let (stopped, median) =
             (looks.len() as f64 / SIMULATED_RUNS as f64, looks[looks.len() / 2]);
@@ -111,14 +118,15 @@ fn a_run_beyond_its_limit_is_stopped_soon() {
         assert!(stopped >= 0.97 && median <= within, "{stopped}, {median}");
     }
     // A value far above the limit ends the run as soon as there are enough seconds to compare.
-    let [_, first] = first_looks_past_limit([500e3, 50e3], 0.0, 1, LOOKS_PER_RUN, 20);
+    let [_, first] = measured_and_proven_breach_seconds([500e3, 50e3], 0.0, 1, LOOKS_PER_RUN, 20);
     println!("ten times the limit: after {first:?} s");
     assert!(first.is_some_and(|s| s <= 6), "{first:?}");
 }
 
 #[test]
 fn long_run_keeps_error_rate_and_bounded_batches() {
-    let bound = |seed: u64| first_looks_past_limit([49.99e3, 50e3], 0.8, seed, 600, 10)[1];
+    let bound =
+        |seed: u64| measured_and_proven_breach_seconds([49.99e3, 50e3], 0.8, seed, 600, 10)[1];
     let wrong = (0..100).filter(|seed| bound(*seed).is_some()).count();
     println!("600 looks: {wrong} of 100 stopped");
     assert!(wrong <= 1, "{wrong}");
@@ -133,7 +141,7 @@ fn long_run_keeps_error_rate_and_bounded_batches() {
 
 /// The fraction of runs that a test stops, and the median look at which it does. `simulate_second`
 /// returns the increases of both sums in one second.
-fn stop_fraction_and_median_look(
+fn stop_fraction_and_median_second(
     simulate_second: impl Fn(&mut RandomStream) -> [f64; 2],
     should_stop: impl Fn(&BatchedRatioEstimator, f64) -> bool,
 ) -> (f64, u64) {
@@ -174,12 +182,12 @@ fn stops_only_when_error_rate_exceeds_limit() {
         proportion_bounds(batches, alpha).is_some_and(|b| b.low >= 0.01)
     };
     for (p, bursts) in [(0.009, false), (0.009_99, false), (0.009, true), (0.0, false)] {
-        let (wrong, _) = stop_fraction_and_median_look(errors(p, bursts), should_stop);
+        let (wrong, _) = stop_fraction_and_median_second(errors(p, bursts), should_stop);
         println!("errors {p}, bursts {bursts}: {:.2}% stopped", 100.0 * wrong);
         assert!(wrong <= 0.01, "{p} {bursts}: {wrong}");
     }
     for (p, within) in [(0.03, 20), (0.5, 6), (1.0, 6)] {
-        let (right, median) = stop_fraction_and_median_look(errors(p, false), should_stop);
+        let (right, median) = stop_fraction_and_median_second(errors(p, false), should_stop);
         println!("errors {p}: {:.1}% stopped, median after {median} s", 100.0 * right);
         assert!(right >= 0.99 && median <= within, "{p}: {right}, {median}");
     }
@@ -200,12 +208,12 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
         rate_bounds(batches, alpha).is_some_and(|b| b.high <= 200.0)
     };
     for (per_s, most, least) in [(200.0, 0.01, 0.0), (204.0, 0.01, 0.0), (160.0, 1.0, 0.99)] {
-        let (share, median) = stop_fraction_and_median_look(poisson_counts(per_s), low);
+        let (share, median) = stop_fraction_and_median_second(poisson_counts(per_s), low);
         println!("rate {per_s}: {:.1}% stopped, median after {median} s", 100.0 * share);
         assert!((least..=most).contains(&share), "{per_s}: {share}");
     }
     // No successful requests at all.
-    assert!(stop_fraction_and_median_look(|_| [0.0, 1.0], low).1 <= 6);
+    assert!(stop_fraction_and_median_second(|_| [0.0, 1.0], low).1 <= 6);
 
     for (mean_us, most, least) in [(49.9e3, 0.01, 0.0), (60e3, 1.0, 0.99)] {
         let stopped = (0..SIMULATED_RUNS).filter(|seed| {

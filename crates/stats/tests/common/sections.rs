@@ -27,9 +27,9 @@ pub struct CoverageCounts {
 }
 
 /// Results for throughput, p50 and p99, from `runs` runs of `seconds` seconds. The level of the
-/// seconds is an AR(1) process with correlation `phi`. The rate and the median latency of a second
-/// are proportional to the exponential of its level.
-pub fn simulate_coverage(seconds: usize, phi: f64, runs: u64) -> [CoverageCounts; 3] {
+/// seconds is an AR(1) process with the given `autocorrelation`. The rate and the median latency of
+/// a second are proportional to the exponential of its level.
+pub fn simulate_coverage(seconds: usize, autocorrelation: f64, runs: u64) -> [CoverageCounts; 3] {
     let mut hits = [CoverageCounts::default(); 3];
     // The mean of a log-normal rate, and the quantiles of the sum of two normal logarithms. Seconds
     // with a higher level have more requests, which raises the mean level of a request.
@@ -41,7 +41,7 @@ pub fn simulate_coverage(seconds: usize, phi: f64, runs: u64) -> [CoverageCounts
         median * (normal_quantile(0.99) * spread).exp(),
     ];
     for run in 0..runs {
-        let mut s = RandomStream::new(run, &format!("coverage {seconds} {phi}"), 0);
+        let mut s = RandomStream::new(run, &format!("coverage {seconds} {autocorrelation}"), 0);
         let mut level = s.standard_normal();
         let cells: Vec<SparseHistogram> = (0..seconds)
             .map(|_| {
@@ -54,7 +54,8 @@ pub fn simulate_coverage(seconds: usize, phi: f64, runs: u64) -> [CoverageCounts
                     let us = s.lognormal(5_000.0 * (LEVEL_SD * level).exp(), WITHIN_SECOND_SD);
                     cells.record(us as u64);
                 }
-                level = phi * level + (1.0 - phi * phi).sqrt() * s.standard_normal();
+                level = autocorrelation * level
+                    + (1.0 - autocorrelation * autocorrelation).sqrt() * s.standard_normal();
                 cells
             })
             .collect();

@@ -196,7 +196,7 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
         .with_y_range_from_counts_after(run.file.window.warmup_s)
         .with_line(line((0, "p50", DashPattern::Solid)))
         .with_line(line((1, "p99", DashPattern::Dashed)));
-    Ok(some_chart(chart.with_annotations(TimelineMarks::from_run(run).to_chart_marks())))
+    Ok(some_chart(chart.with_annotations(TimelineMarks::from_run(run).to_time_annotations())))
 }
 
 /// The distribution of latencies, of all operations or of one, with its modes.
@@ -335,7 +335,9 @@ pub fn comparison_time_series_chart(
 mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{ClientOpStats, ClientView, LatencyHeatMap, LogHistogram};
+    use fwit_analysis::run::view::{
+        ClientOpStats, LatencyHeatMap, LogHistogram, VirtualClientView,
+    };
     use fwit_chart::figure::LegendSymbol;
     use fwit_chart::scene::MarkerShape;
 
@@ -359,11 +361,11 @@ mod tests {
         run.cluster_curves =
             vec![curve(None, None), curve(Some("get"), None), curve(None, Some("n1"))];
         run.clients = ["n1", "n2"]
-            .map(|home| ClientView {
+            .map(|home| VirtualClientView {
                 name: format!("of {home}"),
                 home: home.into(),
                 ops: vec![ClientOpStats { count: 3, mean_us: 5.0, sd_us: 1.0 }],
-                ..ClientView::default()
+                ..VirtualClientView::default()
             })
             .to_vec();
         run.heat =

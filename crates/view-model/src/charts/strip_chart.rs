@@ -55,7 +55,7 @@ pub fn client_strip_chart_with_selection(
         };
     let group = |(i, label)| StripClientGroup { label, colour: ColourName::for_series(i) };
     let groups: Vec<StripClientGroup> = labels.into_iter().enumerate().map(group).collect();
-    let client = |(e, group): (&view::ClientView, usize)| {
+    let client = |(e, group): (&view::VirtualClientView, usize)| {
         let node = e.sticky_node.as_ref().unwrap_or(&e.home);
         StripClient {
             label: if node.is_empty() { e.name.clone() } else { format!("{} on {node}", e.name) },
@@ -109,7 +109,7 @@ fn group_clients_by_node(run: &RunView) -> (Vec<String>, Vec<usize>) {
         nodes.truncate(SLOWEST_NODES_SHOWN);
     }
     let node_of =
-        |e: &view::ClientView| nodes.iter().position(|node| *node == sticky_or_home_node(e));
+        |e: &view::VirtualClientView| nodes.iter().position(|node| *node == sticky_or_home_node(e));
     let node_of_client = run.clients.iter().map(|e| node_of(e).unwrap_or(nodes.len())).collect();
     let label = |node: &&String| match node.as_str() {
         "" => "node not known".to_string(),

@@ -42,7 +42,7 @@ impl<'a> TimelineMarks<'a> {
         }
     }
 
-    pub fn to_chart_marks(&self) -> annotations::TimeAnnotations {
+    pub fn to_time_annotations(&self) -> annotations::TimeAnnotations {
         let region = |from: f64, to: f64, label: &str, kind| HighlightedRange {
             from,
             to,
@@ -99,7 +99,7 @@ pub(crate) fn new_time_series_chart(
     let end = x.last().map_or(0.0, |last| last + 1.0);
     let chart = LineChart::new(title, ChartAxis::linear("time", AxisQuantity::Elapsed), y, x)?
         .with_x_end(end);
-    Ok(chart.with_y_from_zero(true).with_annotations(marks.to_chart_marks()))
+    Ok(chart.with_y_from_zero(true).with_annotations(marks.to_time_annotations()))
 }
 
 /// The complete seconds of a run. An incomplete last one would look like a drop.

@@ -133,18 +133,19 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
     let sections = vec![
         new_section(ResultTab::Operations, "numbers", "Numbers", whole)
             .with_method(statistical_methods::PERCENTILES),
-        new_section(ResultTab::Operations, "operations", "By operation", by_op).with_brief(true),
+        new_section(ResultTab::Operations, "operations", "By operation", by_op)
+            .with_shown_in_text_reports(true),
         new_section(ResultTab::Operations, "parts", "Where the time goes", bars),
         new_section(ResultTab::Clients, "camps", "Latency groups", groups)
             .with_method(statistical_methods::GROUPS),
         new_section(ResultTab::Charts, "time", "Over time", series),
         new_section(ResultTab::Statistics, "says", "What these runs can say", findings_blocks(c))
             .with_method(statistical_methods::SECTIONS)
-            .with_brief(true),
+            .with_shown_in_text_reports(true),
         new_section(ResultTab::Statistics, "distribution", "Shift function", shifts)
             .with_method(statistical_methods::SHIFT),
         new_section(ResultTab::Details, "runs", "Runs", vec![run_metadata_table(c)])
-            .with_brief(true),
+            .with_shown_in_text_reports(true),
         new_section(
             ResultTab::Details,
             "plans",

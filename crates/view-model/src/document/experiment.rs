@@ -106,7 +106,7 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
             percentile_visibility::recommendation_or_headline(view, c).into(),
         ));
         blocks.extend(
-            percentile_visibility::describe_mean_latency_for_mix(view, c)
+            percentile_visibility::describe_variant_mean_latencies(view, c)
                 .map(|(_, mix)| Block::Text(TextStyle::Lead, mix)),
         );
         blocks.extend(combined_note_block(ColorTone::Warn, &c.warnings));

@@ -45,7 +45,8 @@ pub fn checks_summary_note(all: &[Check]) -> Option<Block> {
         return None;
     }
     let mut sorted: Vec<&Check> = all.iter().collect();
-    sorted.sort_by_key(|check| std::cmp::Reverse((check.is_failed_fault(), check.status)));
+    sorted
+        .sort_by_key(|check| std::cmp::Reverse((check.is_failed_fault_injection(), check.status)));
     let item = |check: &&Check| Block::Check(check.status, checks::describe_check(check));
     let mut reasons: Vec<Block> = sorted.iter().take(MAX_LISTED_CHECKS).map(item).collect();
     if let Some(more @ 1..) = all.len().checked_sub(MAX_LISTED_CHECKS) {

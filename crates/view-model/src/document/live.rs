@@ -32,7 +32,7 @@ pub fn live_document(
         .file
         .capacity
         .as_ref()
-        .map(|found| capacity::search_progress_message(found, live.target_load));
+        .map(|found| capacity::capacity_search_progress_message(found, live.target_load));
     // The chart comes before blocks that may appear later, so that it never moves.
     let mut blocks = vec![
         Block::Text(TextStyle::Verdict, search.unwrap_or_default()),
@@ -100,7 +100,12 @@ pub fn live_document(
         ),
         new_section(ResultTab::Nodes, "nodes", "Nodes", nodes),
         new_section(ResultTab::Errors, "errors", "Errors", vec![errors]),
-        new_section(ResultTab::Events, "events", "Leader and events", event_blocks(live)),
+        new_section(
+            ResultTab::Events,
+            "events",
+            "Leader and events",
+            timeline_and_subscriber_blocks(live),
+        ),
         new_section(ResultTab::Charts, "time", "By second", charts),
     ])
 }
@@ -126,7 +131,7 @@ fn live_metric_tiles(live: &LiveSnapshot, last: Option<&PerSecondView>) -> Block
     block
 }
 
-fn event_blocks(live: &LiveSnapshot) -> Vec<Block> {
+fn timeline_and_subscriber_blocks(live: &LiveSnapshot) -> Vec<Block> {
     let leaders = live
         .view
         .file

@@ -94,7 +94,7 @@ fn new_section(
 }
 
 impl Section {
-    fn with_brief(self, is_brief: bool) -> Section {
+    fn with_shown_in_text_reports(self, is_brief: bool) -> Section {
         Section { is_brief, ..self }
     }
 
@@ -198,7 +198,7 @@ pub struct StatusNote {
 
 impl StatusNote {
     /// Whether its reasons are visible without a click.
-    pub fn shows_reasons(&self) -> bool {
+    pub fn are_reasons_initially_expanded(&self) -> bool {
         self.is_expanded || self.tone == ColorTone::Bad
     }
 }
@@ -296,7 +296,7 @@ fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {
 /// A plan as JSON, without the secrets in its headers.
 fn plan_json_block(plan: &fwit_plan::plan::serialization::PlanFile) -> Block {
     let json = fwit_plan::json::to_pretty_string(plan);
-    Block::Text(TextStyle::Code, fwit_plan::secret::redact_secrets_in_json(&json).into_owned())
+    Block::Text(TextStyle::Code, fwit_plan::secret::redact_headers_in_json_text(&json).into_owned())
 }
 
 /// What the reader has selected in the page.

@@ -15,7 +15,7 @@ use super::{
 use crate::charts::small_multiples;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
 use crate::page::view_state::ResultTab;
-use crate::run::table_cells::role_and_timing_labels;
+use crate::run::table_cells::role_and_timing_header_labels;
 use crate::run::verdict::run_verdict;
 use crate::run::{
     capacity, checks, contradiction, import_source, latency_breakdown, messages, server_metrics,
@@ -34,7 +34,8 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         .into_iter()
         .any(|by| small_multiples::has_small_multiples(run, by));
     let multiples = has_multiples.then_some(Block::Control(PageControl::SmallMultiples));
-    let facts = simulated::measurement_facts(run).into_iter().chain(run.file.environment.clone());
+    let facts =
+        simulated::relevant_health_facts(run).into_iter().chain(run.file.environment.clone());
     let facts =
         Block::Facts([("id".into(), run.file.id.clone())].into_iter().chain(facts).collect());
     let missing = import_source::unavailable_views(run)
@@ -48,21 +49,21 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
             "Correctness",
             events::correctness_blocks(run),
         )
-        .with_brief(true),
+        .with_shown_in_text_reports(true),
         new_section(
             ResultTab::Operations,
             "operations",
             "By operation",
             requests::by_operation_blocks(run, filters),
         )
-        .with_brief(true),
+        .with_shown_in_text_reports(true),
         new_section(
             ResultTab::Operations,
             "slowest",
             "Slowest requests",
             requests::slowest_request_blocks(run, filters),
         )
-        .with_brief(true)
+        .with_shown_in_text_reports(true)
         .ignoring_selection(),
         new_section(
             ResultTab::Operations,
@@ -107,14 +108,14 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         new_section(ResultTab::Clients, "entities", "Clients", client_blocks(run, filters))
             .ignoring_selection(),
         new_section(ResultTab::Errors, "errors", "Errors", requests::error_blocks(run, filters))
-            .with_brief(!run.file.errors.is_empty()),
+            .with_shown_in_text_reports(!run.file.errors.is_empty()),
         new_section(
             ResultTab::Events,
             "events",
             "Leader and events",
             events::cluster_event_blocks(run),
         )
-        .with_brief(!run.event_impacts.is_empty()),
+        .with_shown_in_text_reports(!run.event_impacts.is_empty()),
         new_section(
             ResultTab::Events,
             "subscribers",
@@ -136,10 +137,11 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
             multiples.into_iter().collect(),
         ),
         new_section(ResultTab::Details, "source", "About this file", import_source_blocks(run))
-            .with_brief(true),
+            .with_shown_in_text_reports(true),
         new_section(ResultTab::Details, "missing", "What this file can't show", vec![missing]),
         new_section(ResultTab::Details, "environment", "Environment", vec![facts]),
-        new_section(ResultTab::Details, "plan", "Plan", plan_blocks(run)).with_brief(true),
+        new_section(ResultTab::Details, "plan", "Plan", plan_blocks(run))
+            .with_shown_in_text_reports(true),
     ];
     lead_only_document(run, filters.selection, measure).with_sections(sections)
 }
@@ -151,7 +153,7 @@ pub fn lead_only_document(
     measure: Measure,
 ) -> Document {
     let lead = lead_blocks(run, selection, measure);
-    Document::new(&run.file.name, messages::run_byline_parts(run), &run.file.started_at, lead)
+    Document::new(&run.file.name, messages::run_setup_facts(run), &run.file.started_at, lead)
 }
 
 /// The first sentence of the document.
@@ -236,7 +238,7 @@ pub(super) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block> {
         None => vec![hint_block("The file does not have the parts of these response times.")],
         Some(total) => vec![
             text_block(
-                latency_breakdown::describe_largest_component(total, run.is_browser_run())
+                latency_breakdown::describe_largest_overhead(total, run.is_browser_run())
                     .unwrap_or_default(),
             ),
             Block::LatencyBreakdown(latency_breakdown::operation_breakdown_bars(
@@ -253,7 +255,7 @@ fn connections_table(run: &RunView) -> Block {
     let more =
         [number_column("in flight"), number_column("connections"), text_column("extra addresses")];
     let node = |node: &NodeRecord| {
-        let (role, timing) = role_and_timing_labels(node);
+        let (role, timing) = role_and_timing_header_labels(node);
         let found = if node.discovered { " (found by redirect)" } else { "" };
         table_row![
             format!("{}{found}", node.name),

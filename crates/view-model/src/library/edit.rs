@@ -34,7 +34,7 @@ impl LibraryEdit {
     }
 
     /// The run's file after the change. `None` if the name can't be changed.
-    pub fn apply_to_file(&self, json: &str) -> Option<String> {
+    pub fn apply_to_run_json(&self, json: &str) -> Option<String> {
         let named = match &self.name {
             Some(name) => replace_name_in_json(json, name)?,
             None => json.to_string(),
@@ -73,7 +73,7 @@ mod tests {
         };
         let labels = UserLabels::from_user_input("x", "y").unwrap();
         let edit = LibraryEdit { labels: Some(labels.clone()), ..LibraryEdit::default() };
-        let file = edit.apply_to_file(json).unwrap();
+        let file = edit.apply_to_run_json(json).unwrap();
         assert_eq!(
             file,
             r#"{"format":"fwit-run","name":"a","labels":{"tags":["x"],"note":"y"},"plan":{}}"#
@@ -83,15 +83,15 @@ mod tests {
         assert_eq!((changed.bytes, changed.expires_at.as_str()), (file.len() as u64, ""));
         // A change of the name must not affect the labels, and vice versa.
         let renamed = LibraryEdit { name: Some("b".into()), ..LibraryEdit::default() };
-        let file = renamed.apply_to_file(&file).unwrap();
+        let file = renamed.apply_to_run_json(&file).unwrap();
         assert!(file.contains(r#""name":"b""#) && file.contains(r#""tags":["x"]"#));
         let changed = renamed.apply_to_card(changed, 1);
         assert_eq!(
             LibraryEdit::from_card(&changed),
             LibraryEdit { name: Some("b".into()), labels: Some(labels), expected_labels: None }
         );
-        assert_eq!(LibraryEdit::default().apply_to_file(json).unwrap(), json);
-        assert_eq!(renamed.apply_to_file("{}"), None);
+        assert_eq!(LibraryEdit::default().apply_to_run_json(json).unwrap(), json);
+        assert_eq!(renamed.apply_to_run_json("{}"), None);
     }
 
     #[test]

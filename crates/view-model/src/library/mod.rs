@@ -16,7 +16,7 @@ use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{RunEndReason, RunView};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::labels::UserLabels;
-use fwit_run_file::timestamp::parse_rfc3339;
+use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
 pub const CARD_VERSION: u32 = 7;
@@ -130,9 +130,9 @@ impl LibraryCard {
             sticky: view.is_sticky(),
             simulated: view.is_simulated(),
             rate_per_s: view.total.rate_per_s,
-            p50_us: cluster.visible_percentile_us(Percentile::P50),
-            p95_us: cluster.visible_percentile_us(Percentile::P95),
-            p99_us: cluster.visible_percentile_us(Percentile::P99),
+            p50_us: cluster.percentile_us_if_enough_samples(Percentile::P50),
+            p95_us: cluster.percentile_us_if_enough_samples(Percentile::P95),
+            p99_us: cluster.percentile_us_if_enough_samples(Percentile::P99),
             intervals: card_confidence_intervals(view),
             errors: view.total.errors(),
             error_share: view.total.error_share(),
@@ -296,18 +296,19 @@ pub fn sort_newest_first(cards: &mut [LibraryCard]) {
 /// Completed runs are preferred.
 pub fn nearest_run_with_settings_hash(
     cards: &[LibraryCard],
-    setting: u64,
+    settings_hash: u64,
     excluded: &[&str],
     started_at: &str,
 ) -> Option<String> {
     let matching = || {
-        cards
-            .iter()
-            .filter(|c| c.setting == setting && setting != 0 && !excluded.contains(&c.id.as_str()))
+        cards.iter().filter(|c| {
+            c.setting == settings_hash && settings_hash != 0 && !excluded.contains(&c.id.as_str())
+        })
     };
-    let started_at = parse_rfc3339(started_at).unwrap_or_default();
+    let started_at = parse_rfc3339_to_epoch_us(started_at).unwrap_or_default();
     let time_difference = |c: &LibraryCard| {
-        parse_rfc3339(&c.started_at).map_or(u64::MAX, |started| started.abs_diff(started_at))
+        parse_rfc3339_to_epoch_us(&c.started_at)
+            .map_or(u64::MAX, |started| started.abs_diff(started_at))
     };
     matching()
         .min_by_key(|c| (c.ended != RunEndReason::Completed, time_difference(c)))

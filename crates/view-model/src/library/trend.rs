@@ -108,12 +108,12 @@ impl RunTrend {
     }
 
     /// Number of different plans.
-    pub fn plan_count(&self) -> usize {
+    pub fn distinct_plan_count(&self) -> usize {
         self.runs.iter().map(|run| run.group + 1).max().unwrap_or_default()
     }
 
     /// The number of runs and plans, and notes on them, one sentence each.
-    pub fn describe_runs(&self) -> Vec<String> {
+    pub fn summary_sentences(&self) -> Vec<String> {
         let (Some(first), Some(last)) = (self.runs.first(), self.runs.last()) else {
             return Vec::new();
         };
@@ -124,7 +124,7 @@ impl RunTrend {
         } else {
             String::new()
         };
-        let mut lines = vec![match self.plan_count() {
+        let mut lines = vec![match self.distinct_plan_count() {
             1 => format!("{n} runs of one plan{days}."),
             plans => format!(
                 "{n} runs of {plans} plans{days}. A line ends where the plan changes, because the \
@@ -331,7 +331,7 @@ mod tests {
         assert_eq!(plans, "AABBA", "seed and name are no plan");
         assert_eq!(trend.runs[2].summarize_plan_changes(), "Clients: 50 → 100");
         assert!(
-            trend.describe_runs()[0]
+            trend.summary_sentences()[0]
                 .starts_with("5 runs of 2 plans, from 2026-11-01 to 2026-11-07")
         );
         let chart = trend.throughput_chart().unwrap().unwrap();
@@ -363,6 +363,6 @@ mod tests {
         let k6 = LibraryCard { tool: "k6".into(), setting: 0, ..card_for_day(1, 50) };
         let trend = build_trend(&[card_for_day(0, 50), k6], false);
         assert_eq!(trend.runs[1].plan_changes, ["Measured by: fwit → k6"]);
-        assert_eq!(trend.plan_count(), 2);
+        assert_eq!(trend.distinct_plan_count(), 2);
     }
 }

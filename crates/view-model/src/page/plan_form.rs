@@ -95,7 +95,7 @@ pub fn input_mode(kind: PlanFieldKind) -> &'static str {
 }
 
 /// Sorts problems in the order of the form's fields.
-pub fn sort_problems_by_field(problems: &mut [ValidationProblem]) {
+pub fn sort_problems_in_form_order(problems: &mut [ValidationProblem]) {
     const FIELD_ORDER: [&str; 16] = [
         "",
         "cluster.dialect",
@@ -185,7 +185,7 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
     if !new.is_simulated() {
         (new.protocol, new.sim) = (draft.protocol.clone(), draft.sim.clone());
         new.custom.clone_from(&draft.custom);
-        new.apply_protocol_change();
+        new.adapt_to_new_protocol();
     }
     new.set_field_text(
         DISABLE_STICKINESS_FIELD,
@@ -201,7 +201,7 @@ pub fn use_simulated_cluster(draft: &mut PlanDraft, preset_name: &str) {
     if let Some(sim) = preset_sim_cluster(preset_name) {
         edit_draft_updating_name(draft, |draft| {
             draft.protocol = SIMULATED_PROTOCOL.into();
-            draft.apply_protocol_change();
+            draft.adapt_to_new_protocol();
             draft.sim = sim_cluster_to_json(&sim);
             draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
         });
@@ -213,7 +213,7 @@ pub fn use_simulated_cluster(draft: &mut PlanDraft, preset_name: &str) {
 pub fn use_own_cluster(draft: &mut PlanDraft) {
     edit_draft_updating_name(draft, |draft| {
         draft.protocol = "insi".into();
-        draft.apply_protocol_change();
+        draft.adapt_to_new_protocol();
         draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
         if draft.nodes.is_empty() {
             let node = |n: NodeConfig| NodeDraft {
@@ -338,7 +338,7 @@ mod tests {
             "format",
         ];
         let mut problems = fields.map(|f| ValidationProblem::new(f, "is wrong")).to_vec();
-        sort_problems_by_field(&mut problems);
+        sort_problems_in_form_order(&mut problems);
         let sorted: Vec<String> = problems.into_iter().map(|p| p.field).collect();
         assert_eq!(
             sorted,
@@ -385,7 +385,9 @@ mod tests {
         use_simulated_cluster(&mut draft, "busy leader");
         assert_eq!(draft.name, "busy leader, 50 clients, not sticky");
         assert_eq!(
-            draft.to_plan().map(|p| Plan { name: String::new(), ..p }.with_generated_name().name),
+            draft
+                .to_plan()
+                .map(|p| Plan { name: String::new(), ..p }.with_generated_name_if_unnamed().name),
             Ok(draft.name.clone()),
             "as a run of it would be named"
         );

@@ -1,7 +1,7 @@
 //! Presents the progress of a run that other browsers are executing.
 
 use fwit_analysis::run::remote_progress::{
-    BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgress,
+    BrowserProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
 };
 use fwit_analysis::run::view::LiveRunPhase;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
@@ -26,7 +26,7 @@ pub struct WatchedBrowserRow {
 pub const WATCH_HEADINGS: [&str; 6] =
     ["answers", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
 
-pub fn watched_browser_rows(progress: &RemoteProgress) -> Vec<WatchedBrowserRow> {
+pub fn watched_browser_rows(progress: &RemoteProgressSnapshot) -> Vec<WatchedBrowserRow> {
     progress.browsers.iter().map(watched_browser_row).collect()
 }
 
@@ -68,14 +68,14 @@ pub fn progress_cells(numbers: &ProgressStats) -> [String; 6] {
 }
 
 /// The current period of an experiment, as a prefix: `pair 2 of 6, sticky: `. Empty for a plan.
-pub fn period_prefix(progress: &RemoteProgress) -> String {
+pub fn period_prefix(progress: &RemoteProgressSnapshot) -> String {
     progress.period.as_ref().map_or_else(String::new, |period| {
         format!("pair {} of {}, {}: ", period.pair, period.pairs, period.variant)
     })
 }
 
 /// The progress: `measuring, 0:12 of 0:30`. For an experiment, the pair and the variant come first.
-pub fn progress_label(progress: &RemoteProgress) -> String {
+pub fn progress_label(progress: &RemoteProgressSnapshot) -> String {
     let period = period_prefix(progress);
     let phase = messages::phase_label(progress.phase, false);
     if progress.phase == LiveRunPhase::Starting {
@@ -111,12 +111,12 @@ mod tests {
             has_checkpoint: true,
             numbers,
         };
-        let progress = RemoteProgress {
+        let progress = RemoteProgressSnapshot {
             phase: LiveRunPhase::Measuring,
             elapsed: Micros::from_secs(12.0),
             total: Micros::from_secs(30.0),
             browsers: vec![seen(RemoteBrowserState::Running), seen(gone)],
-            ..RemoteProgress::default()
+            ..RemoteProgressSnapshot::default()
         };
         let rows = watched_browser_rows(&progress);
         assert_eq!(rows[0].cells, ["1234", "12.3", "0", "4.20", "–", "3"]);
@@ -124,8 +124,8 @@ mod tests {
         assert_eq!(rows[1].status, "went away: it did not answer; its part until then counts");
         assert_eq!(progress_label(&progress), "measuring, 0:12 of 0:30");
         let period = PeriodProgress { variant: "a".into(), pair: 2, pairs: 6, left: Micros::ZERO };
-        let progress = RemoteProgress { period: Some(period), ..progress };
+        let progress = RemoteProgressSnapshot { period: Some(period), ..progress };
         assert_eq!(progress_label(&progress), "pair 2 of 6, a: measuring, 0:12 of 0:30");
-        assert_eq!(progress_label(&RemoteProgress::default()), "starting");
+        assert_eq!(progress_label(&RemoteProgressSnapshot::default()), "starting");
     }
 }

@@ -69,7 +69,7 @@ pub fn browser_rows(view: &RunView) -> Vec<BrowserRow> {
 }
 
 fn browser_row(b: &BrowserResult) -> BrowserRow {
-    let (status, is_warning) = browser_status(b);
+    let (status, is_warning) = status_text_and_is_warning(b);
     let environment = b.environment.iter().map(|(label, text)| format!("{label}: {text}"));
     BrowserRow {
         name: b.name.clone(),
@@ -95,7 +95,7 @@ fn mark_if_uncertain(cell: FormattedValue) -> FormattedValue {
     }
 }
 
-fn browser_status(b: &BrowserResult) -> (String, bool) {
+fn status_text_and_is_warning(b: &BrowserResult) -> (String, bool) {
     let with_error = |text: String| match &b.problem {
         Some(problem) => format!("{text}: {problem}"),
         None => text,

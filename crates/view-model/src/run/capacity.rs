@@ -110,7 +110,7 @@ pub fn capacity_summary(capacity: &CapacityResult) -> String {
 }
 
 /// The load that a search will send, shown before it starts.
-pub fn search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
+pub fn capacity_search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
     let more = nodes.len().saturating_sub(MAX_NAMED_NODES);
     let mut names: Vec<String> =
         nodes.iter().take(MAX_NAMED_NODES).map(ToString::to_string).collect();
@@ -124,7 +124,7 @@ pub fn search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -
 }
 
 /// What the search is doing.
-pub fn search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> String {
+pub fn capacity_search_progress_message(capacity: &CapacityResult, target_per_s: f64) -> String {
     let now = if target_per_s < 0.1 {
         "Waiting for the cluster to recover".to_string()
     } else {

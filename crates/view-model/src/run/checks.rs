@@ -47,7 +47,7 @@ pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
         Some(variant) => format!("With {variant}, {message}."),
         None => format!("{}.", capitalize(message)),
     };
-    if let Some(fault) = checks.iter().find(|c| c.is_failed_fault()) {
+    if let Some(fault) = checks.iter().find(|c| c.is_failed_fault_injection()) {
         return Some(in_variant(fault, &format!("“{}”: {}", fault.name, fault.detail)));
     }
     let failures = [

@@ -2,7 +2,7 @@
 //! statistics compared with the rest.
 
 use fwit_analysis::run::client_selection::{SelectedVsOtherClients, client_selection_rows};
-use fwit_analysis::run::view::{ClientOpStats, ClientView, RunView};
+use fwit_analysis::run::view::{ClientOpStats, RunView, VirtualClientView};
 
 use crate::number_format;
 
@@ -43,7 +43,7 @@ pub fn selectable_client_groups(run: &RunView) -> Vec<ClientGroup> {
 }
 
 /// The node that a client sticks to, or else its home node.
-pub(crate) fn sticky_or_home_node(client: &ClientView) -> &String {
+pub(crate) fn sticky_or_home_node(client: &VirtualClientView) -> &String {
     client.sticky_node.as_ref().unwrap_or(&client.home)
 }
 
@@ -140,7 +140,7 @@ mod tests {
     #[test]
     fn toggles_client_selection_by_node() {
         let mut run = sample_run_view("a", 1.0);
-        let client = |home: &str, latched: Option<&str>, mean_us| ClientView {
+        let client = |home: &str, latched: Option<&str>, mean_us| VirtualClientView {
             name: format!("of {home}"),
             home: home.into(),
             sticky_node: latched.map(Into::into),

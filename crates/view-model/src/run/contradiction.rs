@@ -5,7 +5,7 @@ use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::{AxisQuantity, format_run_time};
-use fwit_chart::spans::{TimelineChart, TimelineSpan};
+use fwit_chart::spans::{SpanChartBar, TimelineChart};
 use fwit_run_file::verification::{HistoryOperation, NonLinearizableHistory};
 
 use crate::charts::{OptionalChart, some_chart};
@@ -63,7 +63,7 @@ pub fn operation_timeline_chart(
         }
     }
     let colour = |value: &str| ColourName::for_series(usize::from(value != "A"));
-    let span = |op: &HistoryOperation| TimelineSpan {
+    let span = |op: &HistoryOperation| SpanChartBar {
         row: clients.iter().position(|client| *client == op.client).unwrap_or_default(),
         from: op.began_us as f64 / 1e6,
         to: op.ended_us.map(|us| us as f64 / 1e6),

@@ -166,7 +166,7 @@ pub fn run_breakdown_bars<'a>(
 }
 
 /// Describes the largest component other than the service time, if it is large enough to mention.
-pub fn describe_largest_component(view: &LatencyBreakdown, has_browser: bool) -> Option<String> {
+pub fn describe_largest_overhead(view: &LatencyBreakdown, has_browser: bool) -> Option<String> {
     let (wait, before, after) = if has_browser {
         (
             "waiting for a connection: the browser has six connections to an address",
@@ -255,22 +255,22 @@ mod tests {
     #[test]
     fn names_largest_component_other_than_service() {
         assert!(
-            describe_largest_component(&sample_breakdown(), true)
+            describe_largest_overhead(&sample_breakdown(), true)
                 .unwrap()
                 .contains("45.0 ms, was waiting for a connection")
         );
         let redirected = LatencyBreakdown { wait_us: 0.0, ..sample_breakdown() };
         assert!(
-            describe_largest_component(&redirected, true)
+            describe_largest_overhead(&redirected, true)
                 .unwrap()
                 .contains("7.00 ms, was redirects")
         );
         let quick = LatencyBreakdown { wait_us: 0.0, redirect_us: 0.0, ..sample_breakdown() };
         assert_eq!(
-            describe_largest_component(&LatencyBreakdown { page_us: 900.0, ..quick }, true),
+            describe_largest_overhead(&LatencyBreakdown { page_us: 900.0, ..quick }, true),
             None
         );
-        assert_eq!(describe_largest_component(&LatencyBreakdown::default(), true), None);
+        assert_eq!(describe_largest_overhead(&LatencyBreakdown::default(), true), None);
     }
 
     #[test]
@@ -306,7 +306,7 @@ mod tests {
             "a browser's bar names them"
         );
         assert!(
-            !describe_largest_component(&sample_breakdown(), false).unwrap().contains("browser")
+            !describe_largest_overhead(&sample_breakdown(), false).unwrap().contains("browser")
         );
     }
 }

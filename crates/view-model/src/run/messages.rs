@@ -44,7 +44,7 @@ pub fn describe_plan(plan: &Plan) -> String {
                 }
             };
             if load.stages.is_empty() {
-                format!("{} ({think})", pluralize(load.clients, "client", "clients"))
+                format!("{} ({think})", format_count_and_noun(load.clients, "client", "clients"))
             } else {
                 format!("{} clients in stages ({think})", stages::format_stages(&load.stages))
             }
@@ -86,7 +86,7 @@ pub fn describe_plan(plan: &Plan) -> String {
     };
     let subscribers = match plan.subscribers {
         0 => String::new(),
-        n => format!(", {}", pluralize(n, "subscriber", "subscribers")),
+        n => format!(", {}", format_count_and_noun(n, "subscriber", "subscribers")),
     };
     let simulated = plan.cluster.sim.as_ref().map_or_else(String::new, |sim| {
         let preset = SIM_PRESETS.iter().find(|p| preset_sim_cluster(p.name).as_ref() == Some(sim));
@@ -96,7 +96,7 @@ pub fn describe_plan(plan: &Plan) -> String {
     let verify = if plan.verify { "; checks correctness" } else { "" };
     format!(
         "{simulated}{load_text} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}{verify}.",
-        pluralize(nodes as u32, "node", "nodes"),
+        format_count_and_noun(nodes as u32, "node", "nodes"),
         format_planned_duration(load.duration),
         describe_operation_mix(&plan.mix)
     )
@@ -112,8 +112,8 @@ fn format_ms_one_decimal(t: Micros) -> String {
     ((t.as_millis() * 10.0).round() / 10.0).to_string()
 }
 
-fn pluralize(n: u32, one: &str, many: &str) -> String {
-    format!("{n} {}", if n == 1 { one } else { many })
+fn format_count_and_noun(n: u32, singular: &str, plural: &str) -> String {
+    format!("{n} {}", if n == 1 { singular } else { plural })
 }
 
 fn describe_operation_mix(mix: &[(String, u32)]) -> String {
@@ -224,7 +224,7 @@ pub fn health_label_and_reason(
 }
 
 /// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.
-pub fn run_byline_parts(run: &RunView) -> Vec<String> {
+pub fn run_setup_facts(run: &RunView) -> Vec<String> {
     let mut facts = Vec::new();
     if let Some(source) = &run.file.source {
         let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
@@ -233,9 +233,9 @@ pub fn run_byline_parts(run: &RunView) -> Vec<String> {
     if run.file.capacity.is_some() {
         facts.push("capacity search".into());
     } else if run.file.concurrency.clients > 0 {
-        facts.push(pluralize(run.file.concurrency.clients, "client", "clients"));
+        facts.push(format_count_and_noun(run.file.concurrency.clients, "client", "clients"));
     }
-    facts.push(pluralize(run.file.nodes.len() as u32, "node", "nodes"));
+    facts.push(format_count_and_noun(run.file.nodes.len() as u32, "node", "nodes"));
     facts.push(format_planned_duration(Micros::from_secs(run.file.window.measured_s)));
     facts.push(if run.is_sticky() { "leader-sticky" } else { "not sticky" }.to_string());
     if run.is_simulated() {
@@ -310,8 +310,10 @@ pub fn accessible_progress_message(live: &LiveSnapshot) -> String {
 /// A run's result in one sentence, for its heading and for screen readers.
 pub fn describe_run_totals(view: &RunView) -> String {
     let cluster = &view.total.cluster;
-    let known =
-        |p| cluster.visible_percentile_us(p).is_some() && !cluster.is_percentile_lower_bound(p);
+    let known = |p| {
+        cluster.percentile_us_if_enough_samples(p).is_some()
+            && !cluster.is_percentile_lower_bound(p)
+    };
     let latency = match (known(Percentile::P50), known(Percentile::P99)) {
         _ if view.latencies_include_failures() => String::new(),
         (false, _) => String::new(),

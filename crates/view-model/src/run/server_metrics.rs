@@ -70,7 +70,7 @@ pub fn server_metric_chart(
     let time = ChartAxis::linear("time", AxisQuantity::Elapsed);
     let mut chart = LineChart::new(metric.chart_title(), time, metric.y_axis(), x)?
         .with_y_from_zero(true)
-        .with_annotations(marks.to_chart_marks());
+        .with_annotations(marks.to_time_annotations());
     let scale = if metric == ServerMetric::Memory { 1e-6 } else { 1.0 };
     for node in &vitals.nodes {
         let values = metric.node_values(node).iter().map(|v| v.map(|v| v * scale));

@@ -85,7 +85,7 @@ fn estimate_experiment_wall_time_s(experiment: &Experiment) -> f64 {
 
 /// The facts about a run's measurement. For a simulation, facts about the browser are left out,
 /// because they did not affect it.
-pub fn measurement_facts(run: &RunView) -> Vec<(String, String)> {
+pub fn relevant_health_facts(run: &RunView) -> Vec<(String, String)> {
     let is_browser_fact =
         |label: &str| [BROWSER_STALL_FACT, HEARTBEAT_LAG_FACT, CALIBRATION_FACT].contains(&label);
     let all = run.file.health.facts.iter();
@@ -179,9 +179,9 @@ mod tests {
             run.file.health.facts.push((label.into(), "1".into()));
         }
         run.file.concurrency.effective = 0.0;
-        assert_eq!(measurement_facts(&run).len(), 3);
+        assert_eq!(relevant_health_facts(&run).len(), 3);
         run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
-        assert_eq!(measurement_facts(&run), [("redirects".to_string(), "1".to_string())]);
+        assert_eq!(relevant_health_facts(&run), [("redirects".to_string(), "1".to_string())]);
     }
 
     #[test]

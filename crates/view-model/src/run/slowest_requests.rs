@@ -48,7 +48,7 @@ pub fn slow_request_cells(slow: &SlowRequest) -> [String; 7] {
         slow.op.clone(),
         node,
         slow.client.map(|client| client.to_string()).unwrap_or_default(),
-        largest_component_label(slow),
+        slowest_part_or_failure_label(slow),
         texts.join(" · "),
     ]
 }
@@ -71,7 +71,7 @@ pub fn trace_viewer_url(url_template: &str, request_id: &str) -> Option<String> 
 }
 
 /// The part that took most of the time, or how the request failed.
-fn largest_component_label(slow: &SlowRequest) -> String {
+fn slowest_part_or_failure_label(slow: &SlowRequest) -> String {
     if slow.outcome != RequestOutcome::Ok {
         return slow.outcome.label().to_string();
     }

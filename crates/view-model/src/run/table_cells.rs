@@ -81,7 +81,7 @@ pub fn node_role_label(leads: Option<bool>) -> &'static str {
 }
 
 /// Labels for a node's role and for whether it sends the timing header.
-pub fn role_and_timing_labels(node: &NodeRecord) -> (&'static str, &'static str) {
+pub fn role_and_timing_header_labels(node: &NodeRecord) -> (&'static str, &'static str) {
     let role = node_role_label(node.leads);
     let timing = match node.timing_header {
         Some(true) => "yes",

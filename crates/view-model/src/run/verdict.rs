@@ -63,7 +63,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
             (capacity::capacity_headline(found), capacity::describe_bottleneck(found));
         return RunVerdict { headline, cause, suggests_near_reads: false };
     }
-    let shifted = describe_latency_shift(run);
+    let shifted = describe_latency_shift_after_event(run);
     // The final leader does not explain the latency before an event.
     let leader = || describe_latency_cause(run).filter(|_| shifted.is_none());
     let slow_node = run
@@ -98,7 +98,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
 }
 
 /// Describes the medians before and after the first event that changed them substantially.
-fn describe_latency_shift(run: &RunView) -> Option<String> {
+fn describe_latency_shift_after_event(run: &RunView) -> Option<String> {
     run.event_impacts.iter().find_map(|episode| {
         let ([before, _], [after, _]) = (episode.before?.cluster_us?, episode.after?.cluster_us?);
         (f64::from(before.max(after))

@@ -12,7 +12,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Headers, Performance};
 
 use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
-use fwit_plan::protocol::stream_splitter::{MessageOrPosition, StreamSplitter};
+use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
@@ -84,10 +84,12 @@ impl HttpBodyEventStream {
                 EVENT_OPENED => inbox.items.push_back(Ok(EventStreamItem::Open)),
                 EVENT_CHUNK => {
                     let clean = splitter.push_chunk(&text).into_iter().map(|part| match part {
-                        MessageOrPosition::Message(text) => {
+                        MessageOrResumePosition::Message(text) => {
                             Ok(EventStreamItem::Message(redactor.redact_owned(text), now))
                         }
-                        MessageOrPosition::Position(text) => Ok(EventStreamItem::Position(text)),
+                        MessageOrResumePosition::Position(text) => {
+                            Ok(EventStreamItem::Position(text))
+                        }
                     });
                     let capacity = MAX_QUEUED_ITEMS.saturating_sub(inbox.items.len());
                     let before = inbox.items.len();

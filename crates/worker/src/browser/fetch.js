@@ -47,7 +47,7 @@ function randomHex(bytes) {
   return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-export class RequestSender {
+export class JsFetchClient {
   // `done(slot, generation, status, bytes, extra)` is called once per request. Status 0 means no
   // response; `extra` is undefined for a plain response. Nodes may name the leader in the header
   // `hintHeader`, and the request in `idHeader`. With `traces`, each request begins a trace.

@@ -21,32 +21,32 @@ use fwit_plan::plan::ClusterConfig;
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {
     #[derive(Debug)]
-    type RequestSender;
+    type JsFetchClient;
     #[wasm_bindgen(constructor)]
     fn new(
         done: &JsValue,
         hint_header: Option<&str>,
         id_header: &str,
         traces: bool,
-    ) -> RequestSender;
+    ) -> JsFetchClient;
     #[allow(clippy::too_many_arguments, reason = "one call to JavaScript instead of nine")]
     #[wasm_bindgen(method)]
     fn send(
-        this: &RequestSender,
+        this: &JsFetchClient,
         slot: u32,
         generation: u32,
         url: &JsValue,
         method: u8,
         headers: Option<&Headers>,
         body: Option<&str>,
-        text_from: u16,
-        follow: bool,
-        keeps: bool,
+        min_status_needing_text: u16,
+        follow_redirects: bool,
+        allows_caching: bool,
     );
     #[wasm_bindgen(method)]
-    fn abort(this: &RequestSender, slot: u32);
+    fn abort(this: &JsFetchClient, slot: u32);
     #[wasm_bindgen(method)]
-    fn close(this: &RequestSender);
+    fn close(this: &JsFetchClient);
 }
 
 #[wasm_bindgen]
@@ -123,7 +123,7 @@ pub(super) struct FetchRequest<'a> {
 
 #[derive(Debug)]
 pub(super) struct FetchBridge {
-    sender: RequestSender,
+    sender: JsFetchClient,
     _on_response: ResponseCallback,
     slots: Rc<RefCell<RequestSlots>>,
     /// URLs as JavaScript strings. Most URLs are used again, and finding one here is faster than
@@ -180,7 +180,7 @@ impl FetchBridge {
             },
         );
         FetchBridge {
-            sender: RequestSender::new(
+            sender: JsFetchClient::new(
                 on_response.as_ref(),
                 cluster.protocol.leader_hint_header(),
                 cluster.protocol.request_id_header(),

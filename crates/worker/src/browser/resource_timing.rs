@@ -100,7 +100,8 @@ impl ResourceTimingCollector {
         state.may_be_cached |= query_parameter.is_some();
         state.next_ticket += 1;
         let ticket = state.next_ticket;
-        let (name, lost) = state.matcher.register_request(url, query_parameter, ticket, now_ms);
+        let (name, lost) =
+            state.matcher.register_request_under_unique_url(url, query_parameter, ticket, now_ms);
         state.finished.extend(lost.map(|lost| (lost, None)));
         state.in_flight.insert(ticket);
         TrackedRequest { state: self.state.clone(), name, ticket }

@@ -126,7 +126,8 @@ impl FetchTransportState {
         }
         let PreflightModel { cache, max_ages } = &mut *self.preflights.borrow_mut();
         let max_age = max_ages.get(base).copied().unwrap_or(DEFAULT_PREFLIGHT_AGE);
-        !allows_caching || cache.needs_preflight(url, Micros::from_millis(now_ms), max_age)
+        !allows_caching
+            || cache.record_request_and_check_miss(url, Micros::from_millis(now_ms), max_age)
     }
 
     /// Returns the headers that the browser does not set itself. It sets the content type of a text

@@ -56,7 +56,7 @@ pub(super) async fn calibrate_browser(
     let clock = BrowserClock::new(performance.clone());
     // Without the API key, which is not for the page's own server.
     let transport = FetchTransport::new(performance, &plan.cluster, None);
-    let (base, path) = find_calibration_url(port, &transport, &clock).await?;
+    let (base, path) = find_calibration_origin_and_path(port, &transport, &clock).await?;
     let request = ProtocolRequest::get(path.clone());
     let call = TransportRequest {
         address: 0,
@@ -128,7 +128,7 @@ pub(super) async fn calibrate_browser(
 
 /// Returns base and path of a small file on the page's own origin: `/null` if the server has it,
 /// otherwise the worker's own file.
-async fn find_calibration_url(
+async fn find_calibration_origin_and_path(
     port: &PagePort,
     transport: &FetchTransport,
     clock: &BrowserClock,

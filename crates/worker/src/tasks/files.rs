@@ -32,7 +32,7 @@ impl RunFileCache {
     }
 
     /// Extracts a part of a run as a new run.
-    pub fn extract_partial_run(
+    pub fn extract_selection_as_run(
         &self,
         key: &RunKey,
         json: Option<String>,

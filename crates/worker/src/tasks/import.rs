@@ -58,7 +58,10 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
     FromWorker::Imported { name, item }
 }
 
-pub(super) fn import_protocol(draft_json: &str, text: &str) -> Result<(String, String), String> {
+pub(super) fn import_protocol_into_draft_json(
+    draft_json: &str,
+    text: &str,
+) -> Result<(String, String), String> {
     let mut draft =
         fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
     let message = fwit_page_forms::protocol::import_protocol_into_draft(&mut draft, text)?;

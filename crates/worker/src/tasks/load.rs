@@ -84,7 +84,7 @@ async fn execute_plan(
             }
             if clock.now().since(last.get()) >= TICK_INTERVAL {
                 last.set(clock.now());
-                snapshots.send_snapshot(port, run);
+                snapshots.send_snapshot_and_enforce_thresholds(port, run);
             }
         });
         let ended = run_simulation_in_slices(&virtual_clock, &clock, work).await??;
@@ -134,7 +134,7 @@ async fn execute_plan(
                     &mut run.shared.disturbances.borrow_mut(),
                     run.shared.clock.now(),
                 );
-                snapshots.send_snapshot(port, run);
+                snapshots.send_snapshot_and_enforce_thresholds(port, run);
                 checkpoints.send_checkpoint_if_due(port, run);
             })
             .await?;
@@ -197,7 +197,11 @@ struct SnapshotSender {
 }
 
 impl SnapshotSender {
-    fn send_snapshot(&self, port: &PagePort, run: &LiveRun<WorkerTransport, WorkerClock>) {
+    fn send_snapshot_and_enforce_thresholds(
+        &self,
+        port: &PagePort,
+        run: &LiveRun<WorkerTransport, WorkerClock>,
+    ) {
         let live = RunReporter::new(run).live_snapshot(self.seconds_sent.get());
         self.seconds_sent.set(self.seconds_sent.get() + live.view.seconds.len());
         RunReporter::new(run).enforce_abort_thresholds(&live, &mut self.early_stop.borrow_mut());

@@ -195,7 +195,7 @@ fn handle_page_message(
         // Handled by the listener, which has the file.
         ToWorker::Import { .. } => {}
         ToWorker::CompareRuns { request, measure, runs } => {
-            comparisons.request_comparison(port, request, measure, runs);
+            comparisons.enqueue_comparison(port, request, measure, runs);
         }
         ToWorker::ProvideRun { request, index, json } => {
             comparisons.add_requested_run(port, request, index, &json);
@@ -263,7 +263,7 @@ fn handle_query(
         QueryRequest::ImportProtocol(ImportProtocol { draft_json, text }) => {
             port.send_reply::<ImportProtocol>(
                 query_id,
-                import::import_protocol(&draft_json, &text),
+                import::import_protocol_into_draft_json(&draft_json, &text),
             );
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
@@ -288,7 +288,7 @@ fn handle_query(
         QueryRequest::ExtractPartialRun(ExtractPartialRun { run, json, selection }) => {
             port.send_reply::<ExtractPartialRun>(
                 query_id,
-                files.extract_partial_run(&run, json, &selection).map(Box::new),
+                files.extract_selection_as_run(&run, json, &selection).map(Box::new),
             );
         }
         QueryRequest::RenameOperations(RenameOperations { run, json, pairs }) => {

@@ -11,7 +11,7 @@ use gloo_timers::future::TimeoutFuture;
 
 use super::PagePort;
 use fwit_analysis::run::intervals::{
-    ComparisonIntervals, ConfidenceIntervalJob, PerSecondLatencies,
+    ComparisonIntervals, ComparisonIntervalsJob, PerSecondLatencies,
 };
 use fwit_analysis::run::view::Measure;
 use fwit_run_file::format::RunFile;
@@ -47,12 +47,12 @@ struct PendingComparison {
 }
 
 impl ComparisonQueueState {
-    fn find_pending(&self, request: u32) -> Option<&PendingComparison> {
-        self.pending.iter().find(|w| w.request == request)
+    fn find_pending(&self, request_id: u32) -> Option<&PendingComparison> {
+        self.pending.iter().find(|w| w.request == request_id)
     }
 
-    fn find_pending_mut(&mut self, request: u32) -> Option<&mut PendingComparison> {
-        self.pending.iter_mut().find(|w| w.request == request)
+    fn find_pending_mut(&mut self, request_id: u32) -> Option<&mut PendingComparison> {
+        self.pending.iter_mut().find(|w| w.request == request_id)
     }
 }
 
@@ -80,15 +80,15 @@ impl RunComparisonQueue {
     }
 
     /// Cancels a comparison. If it is being computed, it stops at its next slice.
-    pub(super) fn cancel_comparison(&self, request: u32) {
-        self.inner.borrow_mut().pending.retain(|w| w.request != request);
+    pub(super) fn cancel_comparison(&self, request_id: u32) {
+        self.inner.borrow_mut().pending.retain(|w| w.request != request_id);
     }
 
     /// Accepts a comparison. It starts as soon as all its runs are there.
-    pub(super) fn request_comparison(
+    pub(super) fn enqueue_comparison(
         &self,
         port: &PagePort,
-        request: u32,
+        request_id: u32,
         measure: Measure,
         keys: Vec<RunKey>,
     ) {
@@ -98,52 +98,58 @@ impl RunComparisonQueue {
         let runs: Vec<Option<PerSecondLatenciesByMeasure>> = keys.iter().map(cached).collect();
         let missing = runs.iter().enumerate().filter(|(_, r)| r.is_none()).map(|(i, _)| i as u32);
         let missing: Vec<u32> = missing.collect();
-        inner.pending.retain(|w| w.request != request);
-        inner.pending.push(PendingComparison { request, measure, keys, runs });
+        inner.pending.retain(|w| w.request != request_id);
+        inner.pending.push(PendingComparison { request: request_id, measure, keys, runs });
         drop(inner);
         if missing.is_empty() {
-            self.start_comparison(port, request);
+            self.start_comparison(port, request_id);
         } else {
-            port.send_message(&FromWorker::RunsNeeded { request, indices: missing });
+            port.send_message(&FromWorker::RunsNeeded { request: request_id, indices: missing });
         }
     }
 
     /// Adds a run that was requested from the page.
-    pub(super) fn add_requested_run(&self, port: &PagePort, request: u32, index: u32, json: &str) {
+    pub(super) fn add_requested_run(
+        &self,
+        port: &PagePort,
+        request_id: u32,
+        index: u32,
+        json: &str,
+    ) {
         let key = self
             .inner
             .borrow()
-            .find_pending(request)
+            .find_pending(request_id)
             .and_then(|w| w.keys.get(index as usize).cloned());
         // The comparison was cancelled in the meantime.
         let Some(key) = key else { return };
         let seconds = match fwit_run_file::read_run_file(json.as_bytes()) {
             Ok(file) => self.cache_per_second_latencies(key, &file),
             Err(error) => {
-                self.cancel_comparison(request);
+                self.cancel_comparison(request_id);
                 let result = Err(error.to_string());
                 return port.send_message(&FromWorker::ComparisonResult {
-                    request,
+                    request: request_id,
                     result,
                     is_final: true,
                 });
             }
         };
         let is_complete =
-            self.inner.borrow_mut().find_pending_mut(request).is_some_and(|waiting| {
+            self.inner.borrow_mut().find_pending_mut(request_id).is_some_and(|waiting| {
                 if let Some(slot) = waiting.runs.get_mut(index as usize) {
                     *slot = Some(seconds);
                 }
                 waiting.runs.iter().all(Option::is_some)
             });
         if is_complete {
-            self.start_comparison(port, request);
+            self.start_comparison(port, request_id);
         }
     }
 
-    fn start_comparison(&self, port: &PagePort, request: u32) {
+    fn start_comparison(&self, port: &PagePort, request_id: u32) {
         let inner = self.inner.borrow();
-        let Some(waiting) = inner.find_pending(request) else { return };
+        let Some(waiting) = inner.find_pending(request_id) else { return };
         let which = usize::from(waiting.measure != Measure::Cluster);
         let runs = waiting
             .runs
@@ -151,15 +157,16 @@ impl RunComparisonQueue {
             .flatten()
             .filter_map(|seconds| seconds.get(which).cloned())
             .collect();
-        let job = ConfidenceIntervalJob::new(runs, waiting.measure);
+        let job = ComparisonIntervalsJob::new(runs, waiting.measure);
         drop(inner);
         let (queue, port) = (self.clone(), port.clone());
         wasm_bindgen_futures::spawn_local(async move {
-            if let Some(intervals) = queue.compute_intervals_in_slices(&port, request, job).await {
-                queue.cancel_comparison(request);
+            if let Some(intervals) = queue.compute_intervals_in_slices(&port, request_id, job).await
+            {
+                queue.cancel_comparison(request_id);
                 let result = Ok(Box::new(intervals));
                 port.send_message(&FromWorker::ComparisonResult {
-                    request,
+                    request: request_id,
                     result,
                     is_final: true,
                 });
@@ -171,8 +178,8 @@ impl RunComparisonQueue {
     async fn compute_intervals_in_slices(
         &self,
         port: &PagePort,
-        request: u32,
-        mut job: ConfidenceIntervalJob,
+        request_id: u32,
+        mut job: ComparisonIntervalsJob,
     ) -> Option<ComparisonIntervals> {
         let mut reported = false;
         let now = || port.scope.performance().map_or(0.0, |p| p.now());
@@ -182,7 +189,7 @@ impl RunComparisonQueue {
                 reported = true;
                 let result = Ok(Box::new(job.partial_results().clone()));
                 port.send_message(&FromWorker::ComparisonResult {
-                    request,
+                    request: request_id,
                     result,
                     is_final: false,
                 });
@@ -191,11 +198,11 @@ impl RunComparisonQueue {
                 continue;
             }
             port.send_message(&FromWorker::ComparisonProgress {
-                request,
+                request: request_id,
                 fraction_done: job.progress(),
             });
             TimeoutFuture::new(0).await;
-            self.inner.borrow().find_pending(request)?;
+            self.inner.borrow().find_pending(request_id)?;
             since = now();
         }
         Some(job.into_results())

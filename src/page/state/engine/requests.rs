@@ -143,7 +143,9 @@ impl EngineClient {
     /// once. No run or check can start in the meantime. Fails on a page served from another
     /// machine, because its host has not agreed to the load.
     pub fn calibrate(self, plan: &Plan, on_done: CalibrationCallback) {
-        if let Err(reason) = browser_overhead::check_calibration_allowed(&document::page_host()) {
+        if let Err(reason) =
+            browser_overhead::check_calibration_allowed(&document::page_host_and_port())
+        {
             return on_done(Err(reason));
         }
         if self.status.get_untracked().is_busy()

@@ -27,7 +27,9 @@ impl RunLibrary {
         let ids: Vec<&str> = cards.iter().map(|card| card.id.as_str()).collect();
         let is_deleted = |item: &LibraryItem| ids.contains(&item.id());
         let removed = match self.get_or_open_store().await {
-            Ok(store) => store.remove_runs(&ids).await.map_err(|error| error.to_string())?,
+            Ok(store) => {
+                store.remove_runs_for_undo(&ids).await.map_err(|error| error.to_string())?
+            }
             // Without a store, only items in memory can be deleted.
             Err(error) => {
                 let is_unsaved =

@@ -39,7 +39,7 @@ impl RunLibrary {
     }
 
     /// Keeps a recovered item, which would otherwise be deleted after 30 days.
-    pub async fn keep_permanently(self, id: &str) -> Result<(), LibraryEditError> {
+    pub async fn keep_recovered_item_permanently(self, id: &str) -> Result<(), LibraryEditError> {
         self.edit_name_or_labels(id, LibraryEdit::default()).await
     }
 
@@ -57,7 +57,7 @@ impl RunLibrary {
             if conflict.is_some() {
                 return None;
             }
-            let run = edit.apply_to_file(&before.run)?;
+            let run = edit.apply_to_run_json(&before.run)?;
             // A card from another version of fwit is rebuilt from the run later.
             let card = LibraryCard::from_json(&before.card).map_or_else(
                 || before.card.clone(),
@@ -80,7 +80,7 @@ impl RunLibrary {
             }
             (_, Some(item)) => {
                 let json =
-                    edit.apply_to_file(item.file_json()).ok_or(LibraryEditError::Nameless)?;
+                    edit.apply_to_run_json(item.file_json()).ok_or(LibraryEditError::Nameless)?;
                 let card = edit.apply_to_card(item.summary_card(), json.len());
                 let item = item.with_name_and_labels(json, card.name, card.labels);
                 self.inner.update_value(|inner| {
@@ -120,7 +120,7 @@ impl RunLibrary {
                 let names =
                     LibraryCard::from_json(&before.card).map(|old| LibraryEdit::from_card(&old));
                 let (run, card) = match names
-                    .and_then(|edit| Some((edit.apply_to_file(item.file_json())?, edit)))
+                    .and_then(|edit| Some((edit.apply_to_run_json(item.file_json())?, edit)))
                 {
                     Some((run, edit)) => {
                         let until = card.expires_at.clone();

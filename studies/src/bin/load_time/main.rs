@@ -47,7 +47,7 @@ fn main() -> Result<()> {
         let mut bytes = vec![0.0; pages.len()];
         for round in 1..=rounds {
             for (index, page) in pages.iter().enumerate() {
-                let (time, received) = measure_page_load(page, network)
+                let (time, received) = measure_load_ms_and_bytes(page, network)
                     .with_context(|| format!("cannot load {}", page.name))?;
                 eprintln!("  round {round} of {rounds}: {time:>6.0} ms  {}", page.name);
                 times[index].push(time);
@@ -78,7 +78,10 @@ fn main() -> Result<()> {
 
 /// Returns the milliseconds from navigation until the page can be used, and the number of bytes in
 /// the files that were complete by then.
-fn measure_page_load(page: &BenchmarkedPage, network: &NetworkProfile) -> Result<(f64, f64)> {
+fn measure_load_ms_and_bytes(
+    page: &BenchmarkedPage,
+    network: &NetworkProfile,
+) -> Result<(f64, f64)> {
     let browser = Browser::start()?;
     if let Some((bits, latency)) = network.limits {
         browser.send_devtools_command("Network.enable", &json!({}))?;

@@ -50,8 +50,8 @@ impl LatencySampler {
         Self { profile, rng: RandomStream::new(1, "pace", 0) }
     }
 
-    /// The response time of a request that arrives `since_first` after the first one.
-    pub(super) fn next_latency(&mut self, since_first: Duration) -> Duration {
+    /// The response time of a request that arrives `since_first_request` after the first one.
+    pub(super) fn next_latency(&mut self, since_first_request: Duration) -> Duration {
         match self.profile {
             LatencyProfile::Immediate => Duration::ZERO,
             LatencyProfile::Fixed(time) => time,
@@ -62,8 +62,12 @@ impl LatencySampler {
                 median.mul_f64((sigma * self.sample_standard_normal()).exp()).min(max)
             }
             LatencyProfile::Stall { usual, after, length } => {
-                let (respond_at, end) = (since_first + usual, after + length);
-                if respond_at > after && since_first < end { end - since_first } else { usual }
+                let (respond_at, end) = (since_first_request + usual, after + length);
+                if respond_at > after && since_first_request < end {
+                    end - since_first_request
+                } else {
+                    usual
+                }
             }
         }
     }

@@ -294,11 +294,7 @@ async fn handle_connection(
     }
 }
 
-async fn serve_http<S>(
-    state: &Arc<MockServerShared>,
-    stream: S,
-    multiplexed: bool,
-) -> io::Result<()>
+async fn serve_http<S>(state: &Arc<MockServerShared>, stream: S, use_http2: bool) -> io::Result<()>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -308,7 +304,7 @@ where
         async move { Ok::<_, Infallible>(state.handle_request(request).await) }
     });
     let stream = TokioIo::new(stream);
-    let served = if multiplexed {
+    let served = if use_http2 {
         http2::Builder::new(TokioExecutor::new()).serve_connection(stream, service).await
     } else {
         http1::Builder::new().serve_connection(stream, service).await

@@ -144,7 +144,7 @@ pub(super) fn visit_connection_check_states(walker: &mut StateWalker<'_>) -> Res
 }
 
 /// Invalid routes, the API key, colour schemes and notices.
-pub(super) fn visit_page_frame_states(walker: &mut StateWalker<'_>) -> Result<()> {
+pub(super) fn visit_app_shell_states(walker: &mut StateWalker<'_>) -> Result<()> {
     walker.load_with_empty_storage("#/nowhere/at?all=1")?;
     walker.capture_when_text("unknown-route", "There is nothing here")?;
     for theme in ["light", "dark"] {

@@ -32,7 +32,7 @@ const STATE_GROUPS: [StateGroup; 9] = [
     ("form", form::visit_preset_states),
     ("fields", form::visit_field_editing_states),
     ("check", form::visit_connection_check_states),
-    ("frame", form::visit_page_frame_states),
+    ("frame", form::visit_app_shell_states),
     ("live", runs::visit_live_view_states),
     ("library", runs::visit_library_states),
     ("result", results::visit_run_result_states),
@@ -186,8 +186,11 @@ impl<'a> StateWalker<'a> {
         let state =
             VisitedPageState { group, number, name, is_dynamic, replacements: &self.replacements };
         (self.visitor)(&self.browser, &state).with_context(|| format!("at `{group}/{name}`"))?;
-        let errors =
-            if self.browser.has_console() { self.browser.console_errors()? } else { Vec::new() };
+        let errors = if self.browser.can_read_console() {
+            self.browser.take_console_errors()?
+        } else {
+            Vec::new()
+        };
         let errors: Vec<_> =
             errors.iter().filter(|error| !is_expected_console_error(error)).collect();
         if !errors.is_empty() {
@@ -236,9 +239,9 @@ impl<'a> StateWalker<'a> {
     }
 
     /// Opens files in the library.
-    fn open_files(&self, files: &[String]) -> Result<()> {
+    fn import_files_into_library(&self, file_contents: &[String]) -> Result<()> {
         self.browser
-            .eval("for (const text of args[0]) await fwit.open(text);", &[json!(files)])
+            .eval("for (const text of args[0]) await fwit.open(text);", &[json!(file_contents)])
             .map(drop)
     }
 }

@@ -39,9 +39,9 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     let open = walker.simulated_run_json("open load", &open)?;
 
     walker.load_with_empty_storage("#/runs")?;
-    walker.open_files(&[sticky_run])?;
+    walker.import_files_into_library(&[sticky_run])?;
     walker.capture_when_text("one-camp", "By operation")?;
-    walker.open_files(&[non_sticky_run])?;
+    walker.import_files_into_library(&[non_sticky_run])?;
     walker.capture_when("two-camps", "states.says('not sticky') && states.says('By operation')")?;
     walker.run_user_script("click('All'); field('response').click();", &[])?;
     walker.capture_when("response", "states.field('response').checked")?;
@@ -76,12 +76,12 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.run_user_script("type('Name of the run', 'another name'); click('Rename');", &[])?;
     walker
         .capture_when("renamed", "document.querySelector('h1')?.textContent === 'another name'")?;
-    walker.open_files(&[errors])?;
+    walker.import_files_into_library(&[errors])?;
     walker.run_user_script("click('All');", &[])?;
     walker.run_user_script("for (const d of all('details')) d.open = true;", &[])?;
     walker.capture_when_text("errors-thresholds-read-back", "Correctness")?;
     let open_id = parse_file_id(&open)?;
-    walker.open_files(&[open])?;
+    walker.import_files_into_library(&[open])?;
     walker.capture_when(
         "open-load",
         "document.querySelector('h1')?.textContent === 'open load' && states.says('By operation')",
@@ -114,7 +114,7 @@ pub(super) fn visit_comparison_states(walker: &mut StateWalker<'_>) -> Result<()
     ];
     let ids: Vec<String> = files.iter().map(|text| parse_file_id(text)).collect::<Result<_>>()?;
     walker.load_with_empty_storage("#/runs")?;
-    walker.open_files(&files[..2])?;
+    walker.import_files_into_library(&files[..2])?;
     let is_ready = "states.all('.interval').length > 4 && !document.querySelector('.busy-line')";
     walker.navigate(&format!("#/compare/{},{}", ids[0], ids[1]))?;
     walker.capture_when("two-runs", is_ready)?;
@@ -123,7 +123,7 @@ pub(super) fn visit_comparison_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.capture_when("swapped", &swapped)?;
     walker.run_user_script("type('Label of run 1', 'off'); field('response').click();", &[])?;
     walker.capture_when("labels-and-response", &format!("states.says('off') && {is_ready}"))?;
-    walker.open_files(&files[2..])?;
+    walker.import_files_into_library(&files[2..])?;
     walker.navigate(&format!("#/compare/{}", ids.join(",")))?;
     walker
         .capture_when("three-runs", &format!("states.all('.side').length === 3 && {is_ready}"))?;
@@ -169,7 +169,7 @@ pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()
         "design": { "pairs": 8, "period_s": 10, "settle_s": 2 } });
     let done = walker.execute_with_fixed_metadata("experiment", &plan, "experiment-1")?;
     walker.load_with_empty_storage("#/runs")?;
-    walker.open_files(&[done])?;
+    walker.import_files_into_library(&[done])?;
     walker.capture_when_text("result", "period by period")?;
     walker.run_user_script("click('All');", &[])?;
     walker.run_user_script("for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', 'read p99');

@@ -95,7 +95,7 @@ pub(super) fn visit_library_states(walker: &mut StateWalker<'_>) -> Result<()> {
         walker.simulated_run_json("ten clients", &json!({ "load": { "entities": 10 } }))?,
     ];
     walker.load_with_empty_storage("#/runs")?;
-    walker.open_files(&files)?;
+    walker.import_files_into_library(&files)?;
     walker.navigate("#/runs")?;
     walker.capture_when("three-runs", "states.all('main tbody tr').length === 3")?;
     walker

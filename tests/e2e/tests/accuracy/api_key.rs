@@ -236,5 +236,5 @@ fn page_asks_before_sending_key_to_untrusted_leader() {
     browser
         .wait_for(&format!("{field}?.value === {:?}", fixture.untrusted_origin()), RUN_TIMEOUT)
         .unwrap();
-    assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }

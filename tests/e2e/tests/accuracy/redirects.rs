@@ -19,13 +19,13 @@ fn server_with_latency_ms(ms: u64) -> MockServer {
 }
 
 /// A leader with a response time of 40 ms, and two followers that redirect after 5 ms.
-pub struct MockCluster {
+pub struct RedirectingMockCluster {
     pub leader: MockServer,
     followers: [MockServer; 2],
 }
 
-impl MockCluster {
-    pub fn start() -> MockCluster {
+impl RedirectingMockCluster {
+    pub fn start() -> RedirectingMockCluster {
         let leader = server_with_latency_ms(40);
         let url = leader.url("127.0.0.1");
         let followers = [server_with_latency_ms(5), server_with_latency_ms(5)];
@@ -36,7 +36,7 @@ impl MockCluster {
                 behaviour.redirect = RedirectMode::To(url.clone());
             });
         }
-        MockCluster { leader, followers }
+        RedirectingMockCluster { leader, followers }
     }
 
     pub fn servers(&self) -> [&MockServer; 3] {
@@ -75,7 +75,7 @@ fn run_small_load(nodes: &[&MockServer]) -> RunView {
         start_run(&browser, &non_sticky_write_plan(nodes, load));
         let view = wait_for_run(&browser).2;
         // The browser logs each failure. Clear the log for the next test.
-        browser.console_errors().unwrap();
+        browser.take_console_errors().unwrap();
         if view.total.issued >= 30 || seconds > 60.0 {
             return view;
         }

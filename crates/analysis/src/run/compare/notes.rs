@@ -105,7 +105,7 @@ pub(super) fn build_comparison_notes(
             native.join(", ")
         ));
     }
-    notes.extend(legacy_failover_note(runs, headers));
+    notes.extend(legacy_no_failover_note(runs, headers));
     let lengths = headers.iter().map(|h| h.measured_s);
     let (shortest, longest) =
         lengths.fold((f64::INFINITY, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
@@ -130,7 +130,7 @@ pub(super) fn build_comparison_notes(
 }
 
 /// A note for runs of earlier versions, whose clients stayed on a node that could not be reached.
-fn legacy_failover_note(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Option<String> {
+fn legacy_no_failover_note(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Option<String> {
     let failed = |run: &&RunView| {
         run.total.outcome_count(RequestOutcome::Network)
             + run.total.outcome_count(RequestOutcome::Timeout)

@@ -127,7 +127,7 @@ fn describe_run_difference(c: &RunComparison, run: usize) -> Option<String> {
         })
         .collect();
     (!parts.is_empty()).then(|| {
-        let adds = describe_browser_overhead(c, run).unwrap_or_default();
+        let adds = describe_browser_vs_native_overhead(c, run).unwrap_or_default();
         let parts = parts.join(", ");
         format!("{} against {}, with 95 % intervals: {parts}.{adds}", other.label, first.label)
     })
@@ -135,7 +135,7 @@ fn describe_run_difference(c: &RunComparison, run: usize) -> Option<String> {
 
 /// How much time the browser adds to a request, if one of two runs with the same plan was sent
 /// without a browser.
-fn describe_browser_overhead(c: &RunComparison, run: usize) -> Option<String> {
+fn describe_browser_vs_native_overhead(c: &RunComparison, run: usize) -> Option<String> {
     let native = c.runs.first()?.native;
     if native == c.runs.get(run)?.native || !c.plan_differences.is_empty() {
         return None;

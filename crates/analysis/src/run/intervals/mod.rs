@@ -89,8 +89,8 @@ fn is_in_measured_window(file: &RunFile, t_s: u32) -> bool {
 }
 
 /// The intervals of a single run, from its own seconds: for all operations, latency at the cluster,
-/// and the percentiles of a summary. `None` if there are too few seconds. `times` are the latencies
-/// at the cluster in each second of the file.
+/// and the percentiles of a summary. `None` if there are too few seconds. `latencies_per_second`
+/// are the latencies at the cluster in each second of the file.
 pub(super) fn single_run_intervals(
     file: &RunFile,
     latencies_per_second: &[SparseHistogram],
@@ -108,7 +108,7 @@ const SUMMARY_QUANTILES: [f64; 3] = [0.5, 0.95, 0.99];
 
 /// A comparison in progress: first all operations together, then each one; within each, run by run.
 #[derive(Debug)]
-pub struct ConfidenceIntervalJob {
+pub struct ComparisonIntervalsJob {
     runs: Vec<Rc<PerSecondLatencies>>,
     /// The scopes in order; `None` means all operations.
     ops: Vec<Option<String>>,
@@ -118,9 +118,9 @@ pub struct ConfidenceIntervalJob {
     results: ComparisonIntervals,
 }
 
-impl ConfidenceIntervalJob {
+impl ComparisonIntervalsJob {
     /// Prepares the comparison of these runs with the first one.
-    pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> ConfidenceIntervalJob {
+    pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> ComparisonIntervalsJob {
         let measure = if measure == Measure::Cluster { measure } else { Measure::Response };
         let mut ops: Vec<Option<String>> = vec![None];
         for (op, _) in runs.iter().flat_map(|r| &r.ops) {
@@ -134,7 +134,13 @@ impl ConfidenceIntervalJob {
             scopes: Vec::new(),
             problems: Vec::new(),
         };
-        ConfidenceIntervalJob { runs, ops, scope_index: 0, finished_runs: Vec::new(), results: out }
+        ComparisonIntervalsJob {
+            runs,
+            ops,
+            scope_index: 0,
+            finished_runs: Vec::new(),
+            results: out,
+        }
     }
 
     /// Processes one more run. Returns true while there is more to do.

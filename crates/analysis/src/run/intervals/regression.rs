@@ -11,7 +11,7 @@ use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::{Micros, parse_decimal};
 use fwit_stats::sections::{
-    MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_values,
+    MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_percentiles_or_rates,
 };
 
 use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
@@ -133,7 +133,7 @@ impl RunWithView<'_> {
 }
 
 /// Why a run can't serve as a baseline; `None` if it can.
-pub fn baseline_rejection_reason(run: RunWithView<'_>) -> Option<String> {
+pub fn unusable_as_baseline_reason(run: RunWithView<'_>) -> Option<String> {
     let seconds = PerSecondLatencies::from_run(run.file, Measure::Cluster);
     if seconds.len() < MIN_SECONDS_FOR_INTERVAL {
         return Some(format!("rules need {MIN_SECONDS_FOR_INTERVAL} s of measured time"));
@@ -317,7 +317,7 @@ fn change_from_baseline(
         let cells = seconds.histograms_per_second(op);
         let found = RunEstimates::new(&cells, &percentile.map_or(Vec::new(), |p| vec![p]));
         let problem = || missing_interval_message(label, seconds.len(), found.as_ref());
-        let values = section_values(&cells, percentile).ok_or_else(|| {
+        let values = section_percentiles_or_rates(&cells, percentile).ok_or_else(|| {
             problem().unwrap_or_else(|| {
                 format!(
                     "{label} has too few answers of {name} above this percentile in a sixth of its \

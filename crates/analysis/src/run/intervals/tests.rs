@@ -23,7 +23,7 @@ fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLa
 
 fn compute_intervals(runs: Vec<PerSecondLatencies>) -> ComparisonIntervals {
     let mut job =
-        ConfidenceIntervalJob::new(runs.into_iter().map(Rc::new).collect(), Measure::Cluster);
+        ComparisonIntervalsJob::new(runs.into_iter().map(Rc::new).collect(), Measure::Cluster);
     let mut last = 0.0;
     while job.process_next_run() {
         assert!(job.progress() >= last && job.progress() <= 1.0);

@@ -2,7 +2,7 @@
 //! tests.
 
 use super::view::{
-    ExplanatoryLabel, GroupingEvidence, LatencyGroup, LatencyGroupsView, OperationGrouping,
+    GroupingEvidence, LatencyByRequestLabel, LatencyGroup, LatencyGroupsView, OperationGrouping,
 };
 use super::{LatencyGroupInput, MIN_CLIENTS_FOR_GROUPS, MIN_SAMPLES_PER_CLIENT};
 use fwit_quantities::units::format_three_significant_digits;
@@ -12,7 +12,7 @@ use fwit_stats::latency_groups::clients::{ClientClustering, DataAccessKind};
 const MIN_NOTABLE_RATIO: f64 = 1.1;
 
 /// Milliseconds with three digits, without the unit.
-fn format_ms(us: f64) -> String {
+fn format_ms_without_unit(us: f64) -> String {
     format_three_significant_digits(us / 1_000.0)
 }
 
@@ -56,7 +56,7 @@ pub(super) fn build_grouping_evidence(
     let noise = found.heterogeneity;
     let number = |v: f64| v.is_finite().then_some(v);
     let mut description = match noise {
-        Some(h) if h.is_significant() => format!(
+        Some(h) if h.is_significant_and_large() => format!(
             "The means of {operations} differ by more than chance (Cochran’s Q {}, {}, I² {})",
             format_three_significant_digits(h.q),
             format_p_value(h.p),
@@ -76,7 +76,7 @@ pub(super) fn build_grouping_evidence(
     let fit = match found.latency_groups.len() {
         3.. => format!("; three groups explain {} of it", format_percent(found.gvf3)),
         2 => format!("; two groups explain {} of it", format_percent(found.gvf2)),
-        _ if noise.is_some_and(|h| !h.is_significant()) => String::new(),
+        _ if noise.is_some_and(|h| !h.is_significant_and_large()) => String::new(),
         _ => format!(
             ", but in no groups: the best cut in two explains {} of it (90 % are needed, 3 \
              clients and 5 % in each, 1.25 times apart)",
@@ -100,9 +100,12 @@ pub(super) fn build_grouping_evidence(
 }
 
 /// `the node asked explains 93 % (n2 1.20 ms, n1 2.50 ms)`.
-fn describe_label_effect(label: &ExplanatoryLabel) -> String {
-    let groups: Vec<String> =
-        label.groups.iter().map(|g| format!("{} {} ms", g.name, format_ms(g.p50_us))).collect();
+fn describe_label_effect(label: &LatencyByRequestLabel) -> String {
+    let groups: Vec<String> = label
+        .groups
+        .iter()
+        .map(|g| format!("{} {} ms", g.name, format_ms_without_unit(g.p50_us)))
+        .collect();
     format!(
         "{} explains {} of the variation ({})",
         explanatory_label_text(label),
@@ -111,7 +114,7 @@ fn describe_label_effect(label: &ExplanatoryLabel) -> String {
     )
 }
 
-fn explanatory_label_text(label: &ExplanatoryLabel) -> &'static str {
+fn explanatory_label_text(label: &LatencyByRequestLabel) -> &'static str {
     match label.name.as_str() {
         "role" => "the role of the node asked",
         "redirect" => "whether it was redirected",
@@ -125,9 +128,9 @@ pub(super) fn describe_operation_grouping(r: &OperationGrouping, min_samples: u6
         Some(h) => format!(
             "Two groups: {} around {} ms, {} around {} ms",
             format_percent(h.below),
-            format_ms(h.medians_us[0]),
+            format_ms_without_unit(h.medians_us[0]),
             format_percent(1.0 - h.below),
-            format_ms(h.medians_us[1])
+            format_ms_without_unit(h.medians_us[1])
         ),
         None if r.count < min_samples => {
             format!(
@@ -138,7 +141,9 @@ pub(super) fn describe_operation_grouping(r: &OperationGrouping, min_samples: u6
         None => "One group".into(),
     };
     match r.labels.first() {
-        Some(best) if best.is_explanatory() => out += &format!("; {}", describe_label_effect(best)),
+        Some(best) if best.explains_latency_groups() => {
+            out += &format!("; {}", describe_label_effect(best));
+        }
         Some(_) if r.bimodal_split.is_some() => {
             out += "; neither node nor role nor redirect explains them";
         }
@@ -191,14 +196,18 @@ fn describe_relative_speed(verb: &str, mean: Option<f64>, other: Option<f64>) ->
     let (mean, other) = (mean.filter(|v| *v > 0.0)?, other.filter(|v| *v > 0.0)?);
     let ratio = (other / mean).max(mean / other);
     if ratio < MIN_NOTABLE_RATIO {
-        return Some(format!("{verb} as fast ({} ms and {})", format_ms(mean), format_ms(other)));
+        return Some(format!(
+            "{verb} as fast ({} ms and {})",
+            format_ms_without_unit(mean),
+            format_ms_without_unit(other)
+        ));
     }
     let word = if mean < other { "faster" } else { "slower" };
     let times = if ratio < 9.95 { format!("{ratio:.1}") } else { format!("{ratio:.0}") };
     Some(format!(
         "{verb} {times} times {word} ({} ms instead of {})",
-        format_ms(mean),
-        format_ms(other)
+        format_ms_without_unit(mean),
+        format_ms_without_unit(other)
     ))
 }
 
@@ -214,7 +223,7 @@ pub(super) fn fill_headline_and_details(
     let labelled: Vec<&OperationGrouping> = view
         .requests
         .iter()
-        .filter(|r| r.labels.first().is_some_and(ExplanatoryLabel::is_explanatory))
+        .filter(|r| r.labels.first().is_some_and(LatencyByRequestLabel::explains_latency_groups))
         .collect();
     let names = |requests: &[&OperationGrouping]| {
         join_with_and(&requests.iter().map(|r| r.op.clone()).collect::<Vec<_>>())
@@ -254,8 +263,9 @@ pub(super) fn fill_headline_and_details(
         ));
     }
     details.extend(describe_explanatory_labels(&labelled));
-    let unexplained =
-        grouped.iter().any(|r| !r.labels.first().is_some_and(ExplanatoryLabel::is_explanatory));
+    let unexplained = grouped
+        .iter()
+        .any(|r| !r.labels.first().is_some_and(LatencyByRequestLabel::explains_latency_groups));
     if let Some(share) = input.new_connection_share.filter(|_| unexplained) {
         details.push(if share < 0.05 {
             format!(
@@ -301,7 +311,9 @@ fn describe_group_differences(view: &LatencyGroupsView, by: Option<DataAccessKin
             let each: Option<Vec<String>> = view
                 .groups
                 .iter()
-                .map(|c| mean_of(c).map(|us| format!("{} {} ms", c.name, format_ms(us))))
+                .map(|c| {
+                    mean_of(c).map(|us| format!("{} {} ms", c.name, format_ms_without_unit(us)))
+                })
                 .collect();
             each.map(|each| format!("{kind_label}: {}.", each.join(", ")))
         };
@@ -365,7 +377,7 @@ fn describe_speed_by_operation(
 fn describe_explanatory_labels(labelled: &[&OperationGrouping]) -> Vec<String> {
     let mut out = Vec::new();
     for name in ["role", "node", "redirect"] {
-        let explained: Vec<(&str, &ExplanatoryLabel)> = labelled
+        let explained: Vec<(&str, &LatencyByRequestLabel)> = labelled
             .iter()
             .filter_map(|r| Some((r.op.as_str(), r.labels.first().filter(|l| l.name == name)?)))
             .collect();

@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 pub use self::view::{
-    BimodalSplit, ExplanatoryLabel, GroupMean, GroupingEvidence, LabelValueLatency, LatencyGroup,
-    LatencyGroupsView, OperationGrouping,
+    BimodalSplit, GroupMeanLatency, GroupingEvidence, LabelValueLatency, LatencyByRequestLabel,
+    LatencyGroup, LatencyGroupsView, OperationGrouping,
 };
 use super::view::Measure;
 use fwit_plan::protocol::OperationKind;
@@ -206,7 +206,7 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
         requests: input
             .requests
             .iter()
-            .map(|r| analyze_operation_latencies(r, input.clock_resolution_us))
+            .map(|r| find_groups_within_operation(r, input.clock_resolution_us))
             .collect(),
         ..LatencyGroupsView::default()
     };
@@ -267,7 +267,7 @@ fn groups_from_profile(
                 .ops
                 .iter()
                 .map(|m| {
-                    m.map(|m| GroupMean {
+                    m.map(|m| GroupMeanLatency {
                         count: m.count,
                         mean_us: fwit_run_file::histogram_codec::round_to_three_decimals(m.mean_us),
                     })
@@ -281,7 +281,7 @@ fn groups_from_profile(
     p.latency_groups.iter().map(group).collect()
 }
 
-fn analyze_operation_latencies(
+fn find_groups_within_operation(
     r: &OperationLatencies,
     clock_resolution_us: f64,
 ) -> OperationGrouping {
@@ -292,11 +292,11 @@ fn analyze_operation_latencies(
             medians_us: [found.medians.0, found.medians.1],
             dip_p: found.dip.map(|d| d.p),
         });
-    let mut labels: Vec<ExplanatoryLabel> = r
+    let mut labels: Vec<LatencyByRequestLabel> = r
         .labels
         .iter()
         .filter_map(label_effect)
-        .map(|e| ExplanatoryLabel {
+        .map(|e| LatencyByRequestLabel {
             name: e.label,
             eta_squared: e.eta_squared,
             groups: e

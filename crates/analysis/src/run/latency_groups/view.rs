@@ -55,7 +55,7 @@ pub struct LatencyGroup {
     /// `leader` or `follower`, if all its nodes have the same role.
     pub role: Option<String>,
     /// Each operation's count and mean; `None` if it has no successful requests.
-    pub ops: Vec<Option<GroupMean>>,
+    pub ops: Vec<Option<GroupMeanLatency>>,
     /// Mean latency of reads, with the same mix of operations for all groups.
     pub read_us: Option<f64>,
     /// Mean latency of writes, with the same mix of operations for all groups.
@@ -64,7 +64,7 @@ pub struct LatencyGroup {
 
 /// A mean over a group.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct GroupMean {
+pub struct GroupMeanLatency {
     /// Successful requests.
     pub count: u64,
     /// Mean service time, µs.
@@ -110,7 +110,7 @@ pub struct OperationGrouping {
     #[serde(rename = "hills")]
     pub bimodal_split: Option<BimodalSplit>,
     /// Known labels, the one that explains most first.
-    pub labels: Vec<ExplanatoryLabel>,
+    pub labels: Vec<LatencyByRequestLabel>,
     /// The same as text.
     #[serde(rename = "words")]
     pub description: String,
@@ -132,7 +132,7 @@ pub struct BimodalSplit {
 
 /// How much of the latency variation a known label explains.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct ExplanatoryLabel {
+pub struct LatencyByRequestLabel {
     /// `node`, `role`, `redirect`.
     pub name: String,
     /// The share of the variation of ln(latency) that it explains.
@@ -141,11 +141,11 @@ pub struct ExplanatoryLabel {
     pub groups: Vec<LabelValueLatency>,
 }
 
-impl ExplanatoryLabel {
+impl LatencyByRequestLabel {
     /// Whether the label explains the latency groups. It must explain at least half of the
     /// variation, and have two groups, each with at least 5 % of the samples, whose medians differ
     /// by a factor of 1.25 or more.
-    pub fn is_explanatory(&self) -> bool {
+    pub fn explains_latency_groups(&self) -> bool {
         let all: u64 = self.groups.iter().map(|g| g.count).sum();
         let large =
             || self.groups.iter().filter(|g| g.count.saturating_mul(20) >= all).map(|g| g.p50_us);

@@ -72,7 +72,7 @@ pub enum LinkError {
 
 impl RunView {
     /// Whether the run has all data that fwit records. Runs from other tools and from links do not.
-    pub fn has_all_data(&self) -> bool {
+    pub fn is_complete_fwit_recording(&self) -> bool {
         self.file.source.is_none() && self.file.left_out.is_empty()
     }
 }

@@ -9,8 +9,12 @@ pub(super) fn to_thousandths(value: f64) -> u64 {
 }
 
 /// Converts a sum in millionths, over the parts' windows, to a mean over the whole window.
-pub(super) fn time_weighted_mean(sum: u64, measured_s: f64) -> f64 {
-    if measured_s > 0.0 { round_to_three_decimals(sum as f64 / 1e6 / measured_s) } else { 0.0 }
+pub(super) fn time_weighted_mean(sum_millionths: u64, measured_s: f64) -> f64 {
+    if measured_s > 0.0 {
+        round_to_three_decimals(sum_millionths as f64 / 1e6 / measured_s)
+    } else {
+        0.0
+    }
 }
 
 /// Converts a time to µs since the run's start.

@@ -50,7 +50,7 @@ pub(super) fn common_environment(browsers: &[BrowserResult]) -> BTreeMap<String,
 }
 
 /// Hints on the browsers' starts and clocks, and on browsers whose writes were not checked.
-/// `unchecked` is `None` if the plan asks for no checks.
+/// `unverified_parts` is `None` if the plan asks for no checks.
 pub(super) fn add_sync_and_verification_hints(
     health: &mut GeneratorHealth,
     browsers: &[BrowserResult],

@@ -61,7 +61,7 @@ pub struct RunMerger {
 impl RunMerger {
     /// Prepares merging the run of a plan that was split between this number of browsers.
     pub fn new(plan: &Plan, browsers: u32) -> Result<RunMerger, MergeError> {
-        let plan = plan.clone().with_generated_name();
+        let plan = plan.clone().with_generated_name_if_unnamed();
         let parts: Vec<PlanFile> =
             split_plan(&plan, browsers)?.parts.iter().map(to_plan_file).collect();
         Ok(RunMerger {
@@ -135,7 +135,7 @@ impl RunMerger {
             damaged(RunFileError::Corrupt { location: index.into(), message: reason.into() })
         };
         let run = &part.run;
-        let started = timestamp::parse_rfc3339(&run.started_at);
+        let started = timestamp::parse_rfc3339_to_epoch_us(&run.started_at);
         let started = started.ok_or_else(|| broken("started_at", "it is no time"))?;
         let ahead_us = (part.clock.ahead_s * 1e6) as i64;
         let start_us = started.saturating_sub(ahead_us);
@@ -205,7 +205,7 @@ impl RunMerger {
             clock_within_s: round_to_three_decimals(clock.uncertainty_s),
             measured_s,
             issued: sum(|c| c.counts.issued),
-            completed: sum(NodeCountsRecord::completed_count),
+            completed: sum(NodeCountsRecord::successes_for_rate),
             errors: sum(|c| c.counts.errors()),
             in_flight: run.concurrency.effective,
             waiting: run.concurrency.waiting,

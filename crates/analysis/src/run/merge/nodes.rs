@@ -43,7 +43,7 @@ impl MergedNodes {
                 self.0.push(MergedNode::new(file.name.clone(), file.url.clone(), true));
             }
             if let Some(node) = self.0.get_mut(index) {
-                node.add_report(file, (polls, Reverse(part)), run.window.measured_s);
+                node.merge_node_record(file, (polls, Reverse(part)), run.window.measured_s);
             }
         }
     }
@@ -85,7 +85,7 @@ impl MergedNode {
         MergedNode { file, in_flight: 0, http_versions: BTreeSet::new(), leads_rank: None }
     }
 
-    fn add_report(&mut self, more: &NodeRecord, rank: LeaderReportRank, measured_s: f64) {
+    fn merge_node_record(&mut self, more: &NodeRecord, rank: LeaderReportRank, measured_s: f64) {
         let file = &mut self.file;
         for address in &more.addresses {
             if !file.addresses.contains(address) {

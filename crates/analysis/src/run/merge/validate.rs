@@ -27,9 +27,10 @@ pub(super) fn validate_part(
 ) -> Result<SharedPartProperties, MergeError> {
     let mismatch = |reason| MergeError::Mismatch { browser: part.name.clone(), reason };
     let run = &part.run;
-    if let Some((field, found, expected)) =
-        first_plan_difference(&normalize_plan(&run.plan), &normalize_plan(plan))
-    {
+    if let Some((field, found, expected)) = first_plan_difference(
+        &without_browser_specific_fields(&run.plan),
+        &without_browser_specific_fields(plan),
+    ) {
         return Err(mismatch(format!("its plan has {found} as {field}, not {expected}")));
     }
     for node in &plan.cluster.nodes {
@@ -64,7 +65,7 @@ pub(super) fn validate_part(
 
 /// A plan without the fields that may differ: its name, which the page sets, and the addresses that
 /// each browser found.
-fn normalize_plan(plan: &PlanFile) -> PlanFile {
+fn without_browser_specific_fields(plan: &PlanFile) -> PlanFile {
     let mut plan = plan.clone();
     plan.name.clear();
     plan.cluster.trusted_origins.clear();

@@ -75,7 +75,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             let before = self.unsent_request_count();
             for s in from_s + 1..=to_s {
                 shared.clock.sleep_until(second(s)).await;
-                if self.most_requests_failed(s - 1) {
+                if self.half_or_more_requests_failed(s - 1) {
                     return;
                 }
             }
@@ -108,7 +108,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     }
 
     /// Whether at least half of a second's requests failed.
-    fn most_requests_failed(&self, second: u64) -> bool {
+    fn half_or_more_requests_failed(&self, second: u64) -> bool {
         let recorder = self.shared.recorder.borrow();
         let Some(second) = recorder.second_tallies().get(second as usize) else { return false };
         let failed: f64 = second.ops.iter().map(|op| f64::from(op.errors)).sum();

@@ -6,7 +6,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::draft::{classify_failure, url_origin};
-use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339};
+use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339_to_epoch_us};
 
 /// The operations of fwit-t, as `(start of the column title, name, kind)`.
 pub const OPERATIONS: [(&str, &str, OperationKind); 9] = [
@@ -78,7 +78,7 @@ pub enum OutputLine<'a> {
 
 /// Classifies a line. It must be trimmed and free of colour codes.
 pub fn classify_line(line: &str) -> OutputLine<'_> {
-    if let Some(at) = parse_log_timestamp(line) {
+    if let Some(at) = parse_log_time_epoch_us(line) {
         return OutputLine::Log(at);
     }
     if let Some(failed) = parse_failure_line(line) {
@@ -191,10 +191,10 @@ fn is_shell_prompt(line: &str) -> bool {
     shell || line.ends_with(['$', '%', '✗']) && line.len() < 200
 }
 
-fn parse_log_timestamp(line: &str) -> Option<i64> {
+fn parse_log_time_epoch_us(line: &str) -> Option<i64> {
     let json = line.starts_with(['{', '"']);
     let at = line.find("\"time\":\"").filter(|at| json && *at < 3)?;
-    parse_rfc3339(line.get(at + 8..)?.split_once('"')?.0)
+    parse_rfc3339_to_epoch_us(line.get(at + 8..)?.split_once('"')?.0)
 }
 
 /// The client that a log line belongs to, and the host that it connects to.
@@ -212,7 +212,7 @@ pub fn parse_client_and_host(line: &str) -> Option<(&str, &str)> {
 fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
     let (at, rest) = line.strip_prefix('[')?.split_once("] Entity '")?;
     let (client, text) = rest.split_once("':")?;
-    Some(OutputLine::Failed(parse_rfc3339(at), client, text.trim()))
+    Some(OutputLine::Failed(parse_rfc3339_to_epoch_us(at), client, text.trim()))
 }
 
 /// The operation that an error message refers to, as an index into [`OPERATIONS`].
@@ -273,7 +273,7 @@ pub fn redact_urls(text: &str) -> String {
 
 /// A cell: the number of calls, and their mean in µs if it has one. `None`: the cell is
 /// incomplete.
-pub fn parse_count_and_mean_cell(text: &str) -> Option<(u64, Option<f64>)> {
+pub fn parse_count_and_mean_us(text: &str) -> Option<(u64, Option<f64>)> {
     let number = |n: &str| n.trim().parse().ok().filter(|n| *n <= MAX_CELL_COUNT);
     let Some((count, mean)) = text.split_once('(') else {
         return Some((number(text)?, None));
@@ -370,15 +370,12 @@ mod tests {
 
     #[test]
     fn rejects_incomplete_cells() {
-        assert_eq!(
-            parse_count_and_mean_cell("294   (270.966655ms)"),
-            Some((294, Some(270_966.655)))
-        );
-        assert_eq!(parse_count_and_mean_cell("0 (n/a)"), Some((0, None)));
-        assert_eq!(parse_count_and_mean_cell("12"), Some((12, None)));
+        assert_eq!(parse_count_and_mean_us("294   (270.966655ms)"), Some((294, Some(270_966.655))));
+        assert_eq!(parse_count_and_mean_us("0 (n/a)"), Some((0, None)));
+        assert_eq!(parse_count_and_mean_us("12"), Some((12, None)));
         let wrong = ["", "x", "-1 (1ms)", "5 (n/a)", "294 (270.96", "3 (1e9h)", "99999999999 (1s)"];
         for text in wrong {
-            assert_eq!(parse_count_and_mean_cell(text), None, "{text}");
+            assert_eq!(parse_count_and_mean_us(text), None, "{text}");
         }
     }
 

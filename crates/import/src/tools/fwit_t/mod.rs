@@ -16,7 +16,7 @@ mod lines;
 mod run;
 
 use self::lines::{
-    OutputLine, TableColumn, classify_line, default_columns, parse_count_and_mean_cell,
+    OutputLine, TableColumn, classify_line, default_columns, parse_count_and_mean_us,
     parse_table_header, redact_urls, strip_ansi_codes,
 };
 use self::run::{FwitTRun, MAX_SUBSCRIBERS, MAX_SUM, OutputSection, RowTotals, extend_time_range};
@@ -85,7 +85,7 @@ struct OutputParser {
 
 impl OutputParser {
     /// Ends the run, and begins a new one at this stage.
-    fn start_new_run(&mut self, stage: OutputSection) {
+    fn start_new_run(&mut self, section: OutputSection) {
         if self.run.stage > OutputSection::Nothing {
             let mut run = std::mem::take(&mut self.run);
             if run.stage >= OutputSection::Started {
@@ -93,20 +93,20 @@ impl OutputParser {
                 self.finished_runs.push(run.draft);
             }
         }
-        self.run.stage = stage;
+        self.run.stage = section;
         self.run.draft.name = self.heading.take().unwrap_or_default();
         self.closed = false;
     }
 
     /// Advances to a section of the output. Starts a new run if the current one has already reached
     /// that section.
-    fn enter_stage(&mut self, stage: OutputSection) {
-        let again = stage == OutputSection::Setup && self.run.stage == OutputSection::Setup;
-        if self.run.stage == OutputSection::Nothing || (self.run.stage >= stage && !again) {
-            self.start_new_run(stage);
+    fn enter_section_or_start_run(&mut self, section: OutputSection) {
+        let again = section == OutputSection::Setup && self.run.stage == OutputSection::Setup;
+        if self.run.stage == OutputSection::Nothing || (self.run.stage >= section && !again) {
+            self.start_new_run(section);
         }
-        self.run.stage = stage;
-        self.run.in_table = stage == OutputSection::Summary;
+        self.run.stage = section;
+        self.run.in_table = section == OutputSection::Summary;
     }
 
     fn parse_line(&mut self, line: &str, line_number: u64, is_terminated: bool) {
@@ -118,23 +118,25 @@ impl OutputParser {
                 self.run.apply_command_line(command);
             }
             OutputLine::Setup(cluster) => {
-                self.enter_stage(OutputSection::Setup);
+                self.enter_section_or_start_run(OutputSection::Setup);
                 self.run.set_environment_entry("Cluster", cluster);
             }
             OutputLine::Started { planned_us, clients, chaos } => {
-                self.enter_stage(OutputSection::Started);
+                self.enter_section_or_start_run(OutputSection::Started);
                 self.run.planned_us = planned_us.or(self.run.planned_us);
                 self.run.draft.clients_planned = clients.or(self.run.draft.clients_planned);
                 let chaos = chaos.map(|on| if on { "deletes entities" } else { "off" });
                 self.run.set_environment_entry("Chaos", chaos);
             }
             OutputLine::Stopped => self.run.stopped = true,
-            OutputLine::SummaryTitle => self.enter_stage(OutputSection::Summary),
-            OutputLine::SubscribersTitle => self.enter_stage(OutputSection::Subscribers),
-            OutputLine::ErrorsTitle => self.enter_stage(OutputSection::Errors),
+            OutputLine::SummaryTitle => self.enter_section_or_start_run(OutputSection::Summary),
+            OutputLine::SubscribersTitle => {
+                self.enter_section_or_start_run(OutputSection::Subscribers);
+            }
+            OutputLine::ErrorsTitle => self.enter_section_or_start_run(OutputSection::Errors),
             OutputLine::EventsReceived(id, client, events) => {
                 if self.run.stage < OutputSection::Subscribers {
-                    self.enter_stage(OutputSection::Subscribers);
+                    self.enter_section_or_start_run(OutputSection::Subscribers);
                 }
                 if let Some(subscriber) = self.run.subscriber_entry(id) {
                     (subscriber.0, subscriber.1) = (client.to_string(), Some(events.min(MAX_SUM)));
@@ -149,7 +151,7 @@ impl OutputParser {
             }
             OutputLine::Failed(at_us, client, text) => {
                 if self.run.stage < OutputSection::Errors {
-                    self.enter_stage(OutputSection::Errors);
+                    self.enter_section_or_start_run(OutputSection::Errors);
                 }
                 self.run.add_listed_failure(at_us, client, text);
             }
@@ -199,7 +201,7 @@ impl OutputParser {
         let cells: Vec<&str> = text.trim_matches('|').split('|').map(str::trim).collect();
         if let Some(columns) = parse_table_header(&cells) {
             if !self.run.in_table || self.run.columns.is_some() {
-                self.enter_stage(OutputSection::Summary);
+                self.enter_section_or_start_run(OutputSection::Summary);
             }
             self.run.columns = Some(columns);
             return;
@@ -210,9 +212,9 @@ impl OutputParser {
             for (column, text) in columns.iter().zip(cells) {
                 match column {
                     TableColumn::Op(op) => {
-                        sums.ops.get_mut(*op)?.add_calls(parse_count_and_mean_cell(text)?);
+                        sums.ops.get_mut(*op)?.add_calls(parse_count_and_mean_us(text)?);
                     }
-                    TableColumn::Failures => sums.failures = parse_count_and_mean_cell(text)?.0,
+                    TableColumn::Failures => sums.failures = parse_count_and_mean_us(text)?.0,
                     TableColumn::Unknown => {}
                 }
             }
@@ -229,7 +231,7 @@ impl OutputParser {
             if parse_cells(&columns).is_none() || !means || name.is_empty() {
                 return;
             }
-            self.enter_stage(OutputSection::Summary);
+            self.enter_section_or_start_run(OutputSection::Summary);
         }
         let run = &mut self.run;
         if cells.iter().all(|c| c.chars().all(|c| matches!(c, '-' | ':' | '='))) {

@@ -246,13 +246,13 @@ impl FwitTRun {
             .unwrap_or(("", UNKNOWN_OPERATION, OperationKind::Write));
         let op_node = self.draft.op_node_index(op, kind, "");
         self.draft.add_requests(op_node, outcome, 1);
-        self.draft.add_errors(op_node, outcome, text, 1, at.map(|at| (at, at)));
+        self.draft.add_error_details(op_node, outcome, text, 1, at.map(|at| (at, at)));
     }
 
     /// Fills the draft with what was read.
     pub fn fill_draft(&mut self) {
-        let end = self.resolve_start_and_duration();
-        let aborted = self.resolve_deferred_failures(end);
+        let end = self.set_timing_and_get_end();
+        let aborted = self.resolve_deferred_and_count_aborted(end);
         let sums = self.totals.clone().unwrap_or_else(|| self.rows.clone());
         let mut all = OperationCallTotals::default();
         for (sum, (_, op, kind)) in sums.ops.iter().zip(OPERATIONS).filter(|(sum, _)| sum.count > 0)
@@ -271,7 +271,7 @@ impl FwitTRun {
     }
 
     /// Sets the start and the duration. Returns the planned end.
-    fn resolve_start_and_duration(&mut self) -> Option<i64> {
+    fn set_timing_and_get_end(&mut self) -> Option<i64> {
         let planned = self.planned_us.filter(|us| (1.0..3.2e13).contains(us));
         // Without subscribers, the first log line after the start may be from the end of the run.
         let late = |after: i64, before: i64| {
@@ -311,7 +311,7 @@ impl FwitTRun {
     }
 
     /// Counts the deferred failures. Returns how many of them the end of the run caused.
-    fn resolve_deferred_failures(&mut self, end: Option<i64>) -> u64 {
+    fn resolve_deferred_and_count_aborted(&mut self, end: Option<i64>) -> u64 {
         let mut count = 0;
         for DeferredFailure { at_us: at, client, text } in
             std::mem::take(&mut self.deferred_failures)
@@ -344,7 +344,7 @@ impl FwitTRun {
             let op_node = self.draft.op_node_index(UNKNOWN_OPERATION, OperationKind::Write, "");
             let text = "failed; the text does not say how";
             self.draft.add_requests(op_node, RequestOutcome::Network, unlisted);
-            self.draft.add_errors(op_node, RequestOutcome::Network, text, unlisted, None);
+            self.draft.add_error_details(op_node, RequestOutcome::Network, text, unlisted, None);
         }
         unlisted
     }

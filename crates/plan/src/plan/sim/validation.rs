@@ -153,12 +153,14 @@ mod tests {
     use super::super::super::{Plan, ValidationProblem};
     use super::*;
 
-    fn parse_sim_plan(sim: &str) -> Result<Plan, Vec<ValidationProblem>> {
-        serialization::parse_plan(&format!(r#"{{"cluster":{{"dialect":"sim"{sim}}}}}"#))
+    fn parse_sim_plan(extra_cluster_json: &str) -> Result<Plan, Vec<ValidationProblem>> {
+        serialization::parse_plan(&format!(
+            r#"{{"cluster":{{"dialect":"sim"{extra_cluster_json}}}}}"#
+        ))
     }
 
-    fn invalid_field_paths(sim: &str) -> Vec<String> {
-        parse_sim_plan(sim).unwrap_err().into_iter().map(|p| p.field).collect()
+    fn invalid_field_paths(extra_cluster_json: &str) -> Vec<String> {
+        parse_sim_plan(extra_cluster_json).unwrap_err().into_iter().map(|p| p.field).collect()
     }
 
     #[test]

@@ -6,7 +6,7 @@ use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::shell::is_curl_program;
 use super::shell::{self, ShellCommand};
 use super::urls::{
-    expand_url_globs, is_id_or_key_name, is_key_container_name, looks_like_url,
+    expand_globs_and_mark_placeholders, is_id_or_key_name, is_key_container_name, looks_like_url,
     mark_postman_variables, split_before_path, split_origin_and_path, strip_credentials,
 };
 use super::{
@@ -403,7 +403,7 @@ impl CurlOptions {
             .map(|url| expand_loop_variables_in_host(&mark_postman_variables(url), variables));
         let urls: Vec<String> = match self.no_globs {
             true => urls.collect(),
-            false => urls.flat_map(|url| expand_url_globs(&url)).collect(),
+            false => urls.flat_map(|url| expand_globs_and_mark_placeholders(&url)).collect(),
         };
         for url in &urls {
             let (url, has_user) = strip_credentials(url);

@@ -225,7 +225,7 @@ fn build_protocol(
             version_at: None,
         });
     }
-    if let Some(key) = find_hard_coded_key(&operations) {
+    if let Some(key) = find_hard_coded_item_key(&operations) {
         let text = format!(
             "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
              that requests use different ones."
@@ -259,7 +259,7 @@ fn build_protocol(
 
 /// The apparent hard-coded key, if no operation has a key placeholder: the last segment of a path
 /// that ends in a number, or that several methods use.
-fn find_hard_coded_key(operations: &[OperationSpec]) -> Option<&str> {
+fn find_hard_coded_item_key(operations: &[OperationSpec]) -> Option<&str> {
     if operations.iter().any(|operation| operation.pool != KeyPool::None) {
         return None;
     }

@@ -74,7 +74,11 @@ pub(super) fn keep_main_service_requests(
         raw.origin.is_empty()
             || looks_like_same_cluster(&raw.origin, origin)
             || paths.iter().any(|path| {
-                are_sibling_paths(path, &raw.path, origin_host(&raw.origin) == origin_host(origin))
+                are_paths_in_same_folder(
+                    path,
+                    &raw.path,
+                    origin_host(&raw.origin) == origin_host(origin),
+                )
             })
     })
 }
@@ -86,10 +90,10 @@ fn keep_best_ranked_service(
     belongs_to_service: impl Fn(&ImportedRequest, &str, &[String]) -> bool,
 ) -> Vec<ImportedRequest> {
     unify_origin_aliases(&mut requests);
-    let counts = count_requests_by_origin(&requests);
+    let counts = relevant_and_total_per_origin(&requests);
     // On a tie, prefer the origin in the local network, then the first.
     let rank = |(origin, count): &(String, (usize, usize))| {
-        (preference(origin), count.0, is_local_origin(origin), count.1)
+        (preference(origin), count.0, is_local_or_private_origin(origin), count.1)
     };
     let best_rank = counts.iter().map(rank).max().unwrap_or_default();
     let Some(main_origin) = counts.iter().find(|entry| rank(entry) == best_rank) else {
@@ -100,7 +104,7 @@ fn keep_best_ranked_service(
     let paths: Vec<String> = same_origin.map(|raw| strip_query(&raw.path).to_string()).collect();
     let (kept_requests, others): (Vec<ImportedRequest>, Vec<ImportedRequest>) =
         requests.into_iter().partition(|raw| belongs_to_service(raw, &main_origin, &paths));
-    for (origin, (_, count)) in count_requests_by_origin(&others) {
+    for (origin, (_, count)) in relevant_and_total_per_origin(&others) {
         let requests = if count == 1 { "1 request" } else { &format!("{count} requests") };
         notes
             .push(format!("Left out: {requests} to {origin}, another service than {main_origin}."));
@@ -127,7 +131,7 @@ fn unify_origin_aliases(requests: &mut [ImportedRequest]) {
 
 /// For each origin, its requests that are not for a login or a download, and all its requests.
 /// Requests without an origin are not counted.
-fn count_requests_by_origin(requests: &[ImportedRequest]) -> Vec<(String, (usize, usize))> {
+fn relevant_and_total_per_origin(requests: &[ImportedRequest]) -> Vec<(String, (usize, usize))> {
     let mut counts: Vec<(String, (usize, usize))> = Vec::new();
     for raw in requests.iter().filter(|raw| !raw.origin.is_empty()) {
         let last = super::last_path_segment(&raw.path);
@@ -142,7 +146,7 @@ fn count_requests_by_origin(requests: &[ImportedRequest]) -> Vec<(String, (usize
 }
 
 /// Whether an address is of this machine or of a private network.
-fn is_local_origin(origin: &str) -> bool {
+fn is_local_or_private_origin(origin: &str) -> bool {
     let host = origin_host(origin);
     match host.parse::<std::net::Ipv4Addr>() {
         Ok(address) => address.is_loopback() || address.is_private(),
@@ -173,7 +177,7 @@ fn host_name_pattern(host: &str) -> String {
 
 /// Whether two paths are the same, or in the same folder. Many services have folders such as
 /// `/api/v1`, so these are compared on the same host only.
-fn are_sibling_paths(a: &str, b: &str, same_host: bool) -> bool {
+fn are_paths_in_same_folder(a: &str, b: &str, same_host: bool) -> bool {
     let (a, b) = (strip_query(a), strip_query(b));
     let [folder_a, folder_b] =
         [a, b].map(|path| path.rsplit_once('/').map_or("", |(folder, _)| folder));

@@ -193,7 +193,7 @@ fn percent_encode_url(text: &str) -> String {
 /// Expands `{a,b}`, `{1..3}` and `[1-3]` as curl and shells do. Another tool's placeholder, such as
 /// `{}`, `{id}` or `<id>`, becomes a named variable marker. A list that is too long becomes an
 /// unnamed one.
-pub(super) fn expand_url_globs(url: &str) -> Vec<String> {
+pub(super) fn expand_globs_and_mark_placeholders(url: &str) -> Vec<String> {
     let mut urls = vec![String::new()];
     let mut rest = url;
     while let Some(at) = rest.find(['{', '[', '<']) {

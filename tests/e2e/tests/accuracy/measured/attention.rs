@@ -72,7 +72,7 @@ fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     browser.eval(block, &[]).unwrap();
     let blocked = rate_ratio(from, counts());
 
-    let run = browser.new_tab().unwrap();
+    let run = browser.open_tab_returning_previous().unwrap();
     let from = counts();
     // A fixed sleep is intended: the test is about staying hidden for this time.
     std::thread::sleep(tab_hidden_duration());

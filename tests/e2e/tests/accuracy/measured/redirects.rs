@@ -6,7 +6,7 @@ use fwit_e2e::reference_loop::{self, ReferenceLoopConfig};
 use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
 
-use super::super::redirects::{MockCluster, non_sticky_write_plan};
+use super::super::redirects::{RedirectingMockCluster, non_sticky_write_plan};
 use super::super::{
     ROUND_MEASURED, ROUND_WARMUP, RunWithServerRecords, assert_client_overhead_comparable, mean,
     open_page, percentile, standard_error,
@@ -53,8 +53,8 @@ fn compare_redirects_with_reference_loop(
     browser: &Browser,
     options: &Value,
     rounds: usize,
-) -> MockCluster {
-    let (page, cluster) = (PageServer::serve().unwrap(), MockCluster::start());
+) -> RedirectingMockCluster {
+    let (page, cluster) = (PageServer::serve().unwrap(), RedirectingMockCluster::start());
     open_page(browser, &page);
     let loop_config = ReferenceLoopConfig {
         base_urls: vec![cluster.leader.url("127.0.0.1")],
@@ -117,8 +117,8 @@ fn compare_redirects_with_reference_loop(
     println!("service p50 at the leader, engine over loop: {ratio:.3} ± {error:.3}");
     assert!((ratio - 1.0).abs() <= 0.05 + 2.0 * error, "{ratio}");
     assert_client_overhead_comparable(&[engine, bare.iter().map(|b| b.1).collect()]);
-    if browser.has_console() {
-        assert_eq!(browser.console_errors().unwrap(), Vec::<String>::new());
+    if browser.can_read_console() {
+        assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     }
     cluster
 }

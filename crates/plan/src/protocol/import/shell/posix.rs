@@ -430,11 +430,11 @@ impl<'t> PosixParser<'t> {
     /// Reads the rest of `$'…'`. Its escapes are for bytes and for characters.
     fn read_ansi_c_quoted(&mut self) -> Result<(), String> {
         let mut bytes = Vec::new();
-        let mut high = None;
+        let mut high_surrogate = None;
         loop {
             let c = match self.chars.next() {
                 Some('\'') => break,
-                Some('\\') => self.read_ansi_c_escape(&mut bytes, &mut high),
+                Some('\\') => self.read_ansi_c_escape(&mut bytes, &mut high_surrogate),
                 Some(c) => Some(c),
                 None => return Err(unclosed_quote_message("$'")),
             };
@@ -451,8 +451,12 @@ impl<'t> PosixParser<'t> {
     }
 
     /// Reads an escape. Returns its character, or adds its byte to `bytes`. Browsers write a
-    /// character above U+FFFF as two escapes; `high` is the first of them.
-    fn read_ansi_c_escape(&mut self, bytes: &mut Vec<u8>, high: &mut Option<u32>) -> Option<char> {
+    /// character above U+FFFF as two escapes; `high_surrogate` is the first of them.
+    fn read_ansi_c_escape(
+        &mut self,
+        bytes: &mut Vec<u8>,
+        high_surrogate: &mut Option<u32>,
+    ) -> Option<char> {
         let letter = self.chars.next()?;
         let mut digits = |radix: u32, max_digits: usize| {
             let mut code = None;
@@ -487,9 +491,9 @@ impl<'t> PosixParser<'t> {
             }
             'u' | 'U' => {
                 let code = digits(16, if letter == 'u' { 4 } else { 8 })?;
-                match (high.take(), code) {
+                match (high_surrogate.take(), code) {
                     (_, 0xd800..=0xdbff) => {
-                        *high = Some(code);
+                        *high_surrogate = Some(code);
                         return None;
                     }
                     (Some(first), 0xdc00..=0xdfff) => {
