@@ -209,18 +209,21 @@ impl RunFile {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct WindowFile")]
 pub struct WindowDurations {
     pub warmup_s: f64,
     pub measured_s: f64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct OperationFile")]
 pub struct OperationRecord {
     pub name: String,
     pub kind: OperationKind,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct NodeFile")]
 pub struct NodeRecord {
     pub name: String,
     pub url: String,
@@ -251,6 +254,7 @@ pub struct NodeRecord {
 
 /// `issued` is the sum of the rest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct CountsFile")]
 pub struct OutcomeCounts {
     pub issued: u64,
     pub ok: u64,
@@ -336,6 +340,7 @@ impl OutcomeCounts {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct NodeCountsFile")]
 pub struct NodeCountsRecord {
     pub op: String,
     pub node: String,
@@ -355,6 +360,7 @@ pub struct NodeCountsRecord {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct LatencyFile")]
 pub struct LatencyRecord {
     pub op: String,
     /// The node of the first hop.
@@ -388,6 +394,7 @@ impl NodeCountsRecord {
 /// Censored latencies: timeouts, requests aborted by Stop, and requests that never got a
 /// connection.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct CensoredFile")]
 pub struct CensoredLatencyRecord {
     pub op: String,
     /// The node of the first hop.
@@ -401,6 +408,7 @@ pub struct CensoredLatencyRecord {
 
 /// Sums over successful requests, in microseconds. The five parts add up to the response times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct PartsFile")]
 pub struct LatencyBreakdownRecord {
     pub op: String,
     /// The node of the first hop.
@@ -411,6 +419,7 @@ pub struct LatencyBreakdownRecord {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct SeriesFile")]
 pub struct TimeSeriesRecord {
     /// Always 1.
     pub interval_s: u32,
@@ -418,6 +427,7 @@ pub struct TimeSeriesRecord {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct SecondFile")]
 pub struct PerSecondRecord {
     /// Since the start, warm-up included.
     pub t_s: u32,
@@ -491,6 +501,7 @@ impl NodeSecondStats {
 
 /// One second of an operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct SecondOp")]
 pub struct OperationSecondStats {
     #[serde(rename = "answers")]
     pub successes: u32,
@@ -585,6 +596,7 @@ fn is_zero(n: &u32) -> bool {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct ClientFile")]
 pub struct ClientRecord {
     pub name: String,
     pub home: String,
@@ -597,6 +609,7 @@ pub struct ClientRecord {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct ClientOpFile")]
 pub struct ClientOperationStats {
     pub count: u64,
     /// Latency at the cluster: redirects and service.
@@ -605,6 +618,7 @@ pub struct ClientOperationStats {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct ConcurrencyFile")]
 pub struct ConcurrencyStats {
     #[serde(rename = "entities")]
     pub clients: u32,

@@ -150,6 +150,7 @@ fn check_format_and_version(bytes: &[u8]) -> Result<(), RunFileError> {
 
 /// Fields that all of fwit's files have.
 #[derive(Deserialize)]
+#[serde(expecting = "struct Head")]
 struct FormatHeader {
     format: Option<Value>,
     version: Option<Value>,

@@ -72,6 +72,7 @@ impl WarningKind {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct Warning")]
 pub struct RunWarning {
     pub kind: WarningKind,
     pub level: WarningLevel,

@@ -116,6 +116,7 @@ impl ExperimentFile {
 /// One of `arms`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct VariantFile")]
 pub struct VariantSpec {
     pub name: String,
     /// Path in the plan file, to this variant's value.
@@ -126,6 +127,7 @@ pub struct VariantSpec {
 /// `design`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct DesignFile")]
 pub struct ExperimentDesign {
     pub pairs: u32,
     pub period_s: f64,
@@ -159,6 +161,7 @@ impl Default for ExperimentDesign {
 /// `margins`: for each metric, the smallest ratio that matters, minus 1.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct MarginsFile")]
 pub struct MetricMargins {
     pub throughput: f64,
     pub p50: f64,
@@ -175,6 +178,7 @@ impl Default for MetricMargins {
 /// One of `periods`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct PeriodFile")]
 pub struct PeriodRecord {
     /// Index of the pair, from 0.
     pub pair: u32,
@@ -263,6 +267,7 @@ impl ReportedVerdict {
 
 /// The comparison of one metric between two variants.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct MetricFile")]
 pub struct MetricComparison {
     /// Stable identifier for scripts: `throughput`, `read.p50`, `op.get.p99`. For a benchmark
     /// metric, it is the name. Absent in older files.
@@ -336,6 +341,7 @@ pub struct MetricComparison {
 
 /// B minus A, in the metric's unit.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct Difference")]
 pub struct AbsoluteDifference {
     pub mean: f64,
     /// Its 95 % confidence interval; null below 6 pairs.
@@ -368,6 +374,7 @@ fn default_true() -> bool {
 
 /// B against A at one percentile.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct ShiftFile")]
 pub struct VariantPercentileRatio {
     /// The percentile as a share.
     pub p: f64,
@@ -386,6 +393,7 @@ pub struct VariantPercentileRatio {
 
 /// One variant compared with the first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct ComparisonFile")]
 pub struct VariantComparison {
     /// The first variant's name.
     pub a: String,
@@ -433,6 +441,7 @@ fn default_seed() -> u64 {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct Benchmark")]
 pub struct BenchmarkResults {
     #[serde(rename = "numbers")]
     pub metrics: Vec<BenchmarkMetric>,
@@ -442,6 +451,7 @@ pub struct BenchmarkResults {
 
 /// A metric that the command reports.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct Number")]
 pub struct BenchmarkMetric {
     pub name: String,
     pub unit: MetricUnit,
@@ -467,6 +477,7 @@ pub enum BenchmarkMetricKind {
 
 /// One call of the command.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(expecting = "struct Measurement")]
 pub struct BenchmarkPeriod {
     pub pair: u32,
     #[serde(rename = "arm")]

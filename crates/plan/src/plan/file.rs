@@ -85,6 +85,7 @@ impl Default for PlanFile {
 /// `cluster` of a plan file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct ClusterFile")]
 pub struct ClusterSection {
     #[serde(rename = "dialect")]
     pub protocol: String,
@@ -108,6 +109,7 @@ pub struct ClusterSection {
 /// An entry of `cluster.nodes`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct NodeFile")]
 pub struct NodeEntry {
     #[serde(default)]
     pub name: String,
@@ -120,6 +122,7 @@ pub struct NodeEntry {
 /// `load` of a plan file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct LoadFile")]
 pub struct LoadSection {
     /// `closed` or `open`.
     pub model: String,
@@ -150,6 +153,7 @@ pub struct LoadSection {
 /// An entry of `load.stages`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct StageFile")]
 pub struct StageEntry {
     pub duration_s: f64,
     /// Closed model: number of clients at the end of the stage.
@@ -186,6 +190,7 @@ impl Default for LoadSection {
 /// Keys and values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct Keys")]
 pub struct KeyValueConfig {
     /// Number of distinct keys: `stress-key-0` and up.
     pub space: u32,

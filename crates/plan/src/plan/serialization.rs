@@ -49,6 +49,7 @@ pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
 
 /// The fields that every file of fwit has.
 #[derive(Deserialize)]
+#[serde(expecting = "struct Head")]
 struct FormatHeader {
     format: Option<serde_json::Value>,
     version: Option<serde_json::Value>,

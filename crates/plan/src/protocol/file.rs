@@ -65,6 +65,7 @@ pub struct ProtocolFile {
 /// Prometheus's own process collector.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct VitalsFile")]
 pub struct ServerMetricsSpec {
     /// Path and query.
     pub path: String,
@@ -85,6 +86,7 @@ pub struct ServerMetricsSpec {
 /// A fault that can be injected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct FaultFile")]
 pub struct FaultSpec {
     pub name: String,
     /// The request goes to the current leader.
@@ -103,6 +105,7 @@ pub struct FaultSpec {
 /// How the API key is sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct AuthFile")]
 pub struct AuthSpec {
     /// Name of the header.
     pub header: String,
@@ -116,6 +119,7 @@ pub struct AuthSpec {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct OperationFile")]
 pub struct OperationSpec {
     pub name: String,
     pub kind: OperationKind,
@@ -152,6 +156,7 @@ pub enum KeySelectionSpec {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct RequestFile")]
 pub struct RequestSpec {
     pub method: HttpMethod,
     /// Path and query.
@@ -169,6 +174,7 @@ pub struct RequestSpec {
 /// Assigns its class to the responses that match it. The first matching rule is used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct RuleFile")]
 pub struct ResponseRuleSpec {
     /// `200`, `2xx`, `500-503`, several with commas; left out for all statuses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -183,6 +189,7 @@ pub struct ResponseRuleSpec {
 /// A condition on a body: on its whole text, or on the value at a pointer in its JSON.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct ConditionFile")]
 pub struct BodyConditionSpec {
     /// A JSON pointer (RFC 6901).
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -207,6 +214,7 @@ pub struct BodyConditionSpec {
 /// Where a value is in a response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct ExtractFile")]
 pub struct ValueExtractorSpec {
     /// A JSON pointer; empty for the body's whole text.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -229,6 +237,7 @@ pub enum ValueEncoding {
 /// Where a response has the leader's address. Exactly one field is set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct HintFile")]
 pub struct LeaderHintSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
@@ -239,6 +248,7 @@ pub struct LeaderHintSpec {
 /// How a node reports the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct LeaderFile")]
 pub struct LeaderDiscoverySpec {
     /// The request for a node's status.
     pub request: RequestSpec,
@@ -271,6 +281,7 @@ pub struct LeaderDiscoverySpec {
 /// How to subscribe to events.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct EventsFile")]
 pub struct EventStreamSpec {
     pub stream: EventStreamKind,
     /// Path and query; `${key}` is the topic.
@@ -292,6 +303,7 @@ pub struct EventStreamSpec {
 /// `${version}` the one after it, if positions are whole numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct ResumeFile")]
 pub struct StreamResumeSpec {
     /// A pointer to the positions of the events in a message. Left out if the stream has them
     /// outside its messages: server-sent events in their `id`, long polling in `position_header`.

@@ -179,6 +179,7 @@ pub struct ProtocolResponse<'a> {
 
 /// The content of an event: `{"run": …, "publisher": …, "seq": …, "sent_us": …}`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(expecting = "struct Published")]
 pub struct PublishedEvent {
     /// The run's id.
     pub run: String,

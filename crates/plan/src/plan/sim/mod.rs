@@ -120,6 +120,7 @@ impl Default for SimNode {
 /// distributed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct Delay")]
 pub struct SimRoundTrip {
     pub mean_ms: f64,
     /// Largest difference from the mean, ms. It must not exceed the mean.
@@ -129,6 +130,7 @@ pub struct SimRoundTrip {
 /// A service time. `mean_ms` is the mean for every shape.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct Service")]
 pub struct ServiceTime {
     /// The distribution.
     pub shape: DistributionShape,
@@ -175,6 +177,7 @@ pub enum DistributionShape {
 /// A round trip between two nodes that differs from [`SimCluster::between`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct Link")]
 pub struct SimNodeLink {
     /// Name of one node.
     pub from: String,
@@ -209,6 +212,7 @@ pub enum FollowerWriteMode {
 /// A node that crashes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct Outage")]
 pub struct SimOutage {
     /// The node's name.
     pub node: String,
@@ -222,6 +226,7 @@ pub struct SimOutage {
 /// A token bucket for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[serde(expecting = "struct RateLimit")]
 pub struct SimRateLimit {
     /// Accepted requests per second.
     pub per_s: f64,
@@ -232,6 +237,7 @@ pub struct SimRateLimit {
 /// How an event gets from the leader to a subscriber.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct Events")]
 pub struct SimEventDelivery {
     /// Delay in addition to those of the network.
     pub delay: SimRoundTrip,
@@ -245,6 +251,7 @@ pub struct SimEventDelivery {
 /// where x changes once per second: `x = persistence * x + sigma * normal`.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[serde(expecting = "struct Drift")]
 pub struct ServiceTimeDrift {
     /// Factor per minute; 1 for no change.
     pub per_minute: f64,
