@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::Result;
 use fwit_builder::{
-    PageBuildProfile, WASM_TARGET, bindgen_build_command, bundle_compiled_page,
+    PageBuildProfile, WASM_TARGET, bundle_compiled_page, compile_bindgen_tool_command,
     is_wasm_target_installed, page_cargo_command,
 };
 
@@ -72,6 +72,6 @@ pub fn cluster_build_command() -> Command {
 pub fn page_and_bindgen_build_commands(profile: PageBuildProfile) -> Result<[Command; 2]> {
     Ok([
         page_compile_command(profile)?,
-        bindgen_build_command(&workspace::root_dir()?, &page_target_dir()?, profile),
+        compile_bindgen_tool_command(&workspace::root_dir()?, &page_target_dir()?, profile),
     ])
 }

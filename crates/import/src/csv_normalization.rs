@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::io::{BufRead, Read};
 
 use crate::csv_cells::{THOUSANDS_SEPARATORS, is_same_column_name, strip_thousands_separators};
-use crate::csv_rows::{RecordByteBudget, RecordLimitedReader};
+use crate::csv_rows::{RecordBudgetHandle, RecordLimitedReader};
 use crate::input::{ChunkReader, ChunkSource, HEAD_BYTES};
 use crate::overrides::{ImportOverrides, ValueInterpretation};
 use crate::tools::{self, Importer};
@@ -433,7 +433,7 @@ fn normalize_boolean(text: &str) -> Option<&'static str> {
 /// Converts a table, row by row, to the format that its tool writes.
 pub(crate) struct CsvNormalizer<R: BufRead> {
     rows: csv::Reader<RecordLimitedReader<R>>,
-    budget: RecordByteBudget,
+    budget: RecordBudgetHandle,
     style: CsvStyle,
     /// Masks of the text columns and of the integer columns.
     column_masks: Option<[Vec<bool>; 2]>,

@@ -24,9 +24,9 @@ pub struct RecordLimitedReader<R> {
 
 /// The number of bytes that a [`RecordLimitedReader`] may still read for the current record.
 #[derive(Clone, Debug)]
-pub struct RecordByteBudget(Rc<Cell<usize>>);
+pub struct RecordBudgetHandle(Rc<Cell<usize>>);
 
-impl RecordByteBudget {
+impl RecordBudgetHandle {
     /// Resets the budget for the next record.
     pub fn reset(&self) {
         self.0.set(MAX_RECORD_BYTES);
@@ -35,11 +35,11 @@ impl RecordByteBudget {
 
 impl<R: BufRead> RecordLimitedReader<R> {
     /// Returns the reader and a handle to its budget.
-    pub fn new(inner: R) -> (RecordLimitedReader<R>, RecordByteBudget) {
+    pub fn new(inner: R) -> (RecordLimitedReader<R>, RecordBudgetHandle) {
         let remaining = Rc::new(Cell::new(MAX_RECORD_BYTES));
         (
             RecordLimitedReader { inner, remaining: Rc::clone(&remaining) },
-            RecordByteBudget(remaining),
+            RecordBudgetHandle(remaining),
         )
     }
 }
@@ -88,7 +88,7 @@ pub fn record_too_long_error(record: &str) -> ImportError {
 #[derive(Debug)]
 pub struct CsvRowReader<R: BufRead> {
     csv: csv::Reader<RecordLimitedReader<R>>,
-    budget: RecordByteBudget,
+    budget: RecordBudgetHandle,
     row: csv::ByteRecord,
 }
 

@@ -5,16 +5,16 @@ use fwit_engine::cluster::addresses::{
 };
 use fwit_plan::plan::{LoadModel, NodeConfig, Plan};
 
-use super::extra_addresses::{ExtraAddressState, ExtraAddressStates, urls_to_lines};
+use super::extra_addresses::{AddressSearchOutcome, AddressSearchOutcomes, urls_to_lines};
 
 /// Results of the search for extra addresses, one sentence each: first what was found, then where
 /// nothing was.
-pub fn describe_address_search(plan: &Plan, states: &ExtraAddressStates) -> Vec<String> {
+pub fn describe_address_search(plan: &Plan, states: &AddressSearchOutcomes) -> Vec<String> {
     // Nodes with the same result share a sentence.
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for node in &plan.cluster.nodes {
         let message = match states.get(&node.url) {
-            Some(ExtraAddressState::Found(text))
+            Some(AddressSearchOutcome::Found(text))
                 if *text == urls_to_lines(&node.extra_addresses) =>
             {
                 let count = node.extra_addresses.len();
@@ -23,7 +23,7 @@ pub fn describe_address_search(plan: &Plan, states: &ExtraAddressStates) -> Vec<
                     count as u32 * CONNECTIONS_PER_ORIGIN
                 )
             }
-            Some(ExtraAddressState::NotFound(reason)) if node.extra_addresses.len() < 2 => {
+            Some(AddressSearchOutcome::NotFound(reason)) if node.extra_addresses.len() < 2 => {
                 not_found_message_template(reason)
             }
             _ => continue,
@@ -85,7 +85,7 @@ const MORE_CONNECTIONS_ADVICE: &str = "Other addresses of the same node give mor
 /// cluster.
 pub fn summarize_connection_count(
     plan: &Plan,
-    states: &ExtraAddressStates,
+    states: &AddressSearchOutcomes,
 ) -> Option<ConnectionCountSummary> {
     if plan.cluster.sim.is_some() {
         return None;
@@ -122,7 +122,7 @@ pub fn summarize_connection_count(
     let clients = max_clients_per_node(plan);
     let is_short = |(node, count): &(&NodeConfig, &u32)| {
         let multiplexed = states.get(&node.url)
-            == Some(&ExtraAddressState::NotFound(ExtraAddressError::Multiplexed));
+            == Some(&AddressSearchOutcome::NotFound(ExtraAddressError::Multiplexed));
         CONNECTIONS_PER_ORIGIN * **count < clients && !multiplexed
     };
     let short: Vec<_> = nodes.iter().zip(&counts).filter(is_short).collect();
@@ -142,7 +142,7 @@ pub fn summarize_connection_count(
             let known = states.get(&node.url);
             let no_name = matches!(
                 known,
-                Some(ExtraAddressState::NotFound(
+                Some(AddressSearchOutcome::NotFound(
                     ExtraAddressError::AliasUnreachable(_) | ExtraAddressError::DifferentServer(_)
                 ))
             );
@@ -185,7 +185,10 @@ mod tests {
             (0..count).map(|i| url.with_host(&host(i))).collect();
     }
 
-    fn same_state_for_all_nodes(plan: &Plan, state: &ExtraAddressState) -> ExtraAddressStates {
+    fn same_state_for_all_nodes(
+        plan: &Plan,
+        state: &AddressSearchOutcome,
+    ) -> AddressSearchOutcomes {
         plan.cluster.nodes.iter().map(|n| (n.url.clone(), state.clone())).collect()
     }
 
@@ -195,8 +198,8 @@ mod tests {
         (0..3).for_each(|i| set_extra_addresses(&mut plan, i, 9));
         let addresses =
             plan.cluster.nodes.iter().map(|n| (n.url.clone(), urls_to_lines(&n.extra_addresses)));
-        let found: ExtraAddressStates =
-            addresses.map(|(url, text)| (url, ExtraAddressState::Found(text))).collect();
+        let found: AddressSearchOutcomes =
+            addresses.map(|(url, text)| (url, AddressSearchOutcome::Found(text))).collect();
         let all = "9 addresses found for n1, n2 and n3: 54 connections each.";
         assert_eq!(describe_address_search(&plan, &found), [all]);
         // Extra addresses that the user has changed are not mentioned.
@@ -208,7 +211,7 @@ mod tests {
             ["9 addresses found for n1: 54 connections."]
         );
         assert_eq!(
-            describe_address_search(&plan, &ExtraAddressStates::new()),
+            describe_address_search(&plan, &AddressSearchOutcomes::new()),
             Vec::<String>::new()
         );
     }
@@ -232,7 +235,7 @@ mod tests {
                 true,
             ),
         ] {
-            let states = same_state_for_all_nodes(&two, &ExtraAddressState::NotFound(reason));
+            let states = same_state_for_all_nodes(&two, &AddressSearchOutcome::NotFound(reason));
             let messages = describe_address_search(&two, &states);
             assert!(messages.len() == 1 && messages[0].starts_with(expected), "{messages:?}");
             let advice = summarize_connection_count(&two, &states).unwrap().advice;
@@ -243,7 +246,7 @@ mod tests {
             &one,
             &same_state_for_all_nodes(
                 &one,
-                &ExtraAddressState::NotFound(ExtraAddressError::NodeUnreachable),
+                &AddressSearchOutcome::NotFound(ExtraAddressError::NodeUnreachable),
             ),
         );
         assert!(messages[0].starts_with("n1 does not answer"), "{messages:?}");
@@ -252,11 +255,11 @@ mod tests {
     #[test]
     fn summarizes_connection_count_and_shortage() {
         let mut plan = plan_with_nodes(3);
-        let summary = |plan: &Plan, states: &ExtraAddressStates| {
+        let summary = |plan: &Plan, states: &AddressSearchOutcomes| {
             let line = summarize_connection_count(plan, states).unwrap();
             (line.text, line.is_insufficient, line.advice.is_some())
         };
-        let none = ExtraAddressStates::new();
+        let none = AddressSearchOutcomes::new();
         let text = "This plan opens up to 18 connections: 1 address × 6 at each of 3 nodes; the \
                     browser's limit is 256. At n1, n2 and n3: 6 connections for 50 clients, so \
                     up to 44 wait at any time.";
@@ -282,7 +285,7 @@ mod tests {
                 &plan,
                 &same_state_for_all_nodes(
                     &plan,
-                    &ExtraAddressState::NotFound(ExtraAddressError::Multiplexed)
+                    &AddressSearchOutcome::NotFound(ExtraAddressError::Multiplexed)
                 )
             )
             .1

@@ -21,7 +21,7 @@ pub const DEFAULT_LOOPBACK_ADDRESS_COUNT: usize = 9;
 
 /// What is known about a node's extra addresses, in addition to the form.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ExtraAddressState {
+pub enum AddressSearchOutcome {
     /// The page found these extra addresses, and wrote them into the form.
     Found(String),
     /// The page searched, and found none.
@@ -31,7 +31,7 @@ pub enum ExtraAddressState {
 }
 
 /// The state of each node's extra addresses, by the node's own address.
-pub type ExtraAddressStates = BTreeMap<BaseUrl, ExtraAddressState>;
+pub type AddressSearchOutcomes = BTreeMap<BaseUrl, AddressSearchOutcome>;
 
 /// What started a search for extra addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ pub enum AddressSearchTrigger {
 /// A plan with the addresses to probe in a search, for the nodes that may get extra addresses.
 pub fn probe_plan_for_eligible_nodes(
     plan: &Plan,
-    states: &ExtraAddressStates,
+    states: &AddressSearchOutcomes,
     trigger: AddressSearchTrigger,
 ) -> Option<Plan> {
     address_probe_plan(plan, |node| may_get_extra_addresses(plan, node, states, trigger))
@@ -56,14 +56,14 @@ pub fn probe_plan_for_eligible_nodes(
 fn may_get_extra_addresses(
     plan: &Plan,
     node: &NodeConfig,
-    states: &ExtraAddressStates,
+    states: &AddressSearchOutcomes,
     trigger: AddressSearchTrigger,
 ) -> bool {
     let state = states.get(&node.url);
     match trigger {
         AddressSearchTrigger::AddressEntered => node.extra_addresses.is_empty() && state.is_none(),
         AddressSearchTrigger::BeforeRun => {
-            node.extra_addresses.is_empty() && state != Some(&ExtraAddressState::ChosenByUser)
+            node.extra_addresses.is_empty() && state != Some(&AddressSearchOutcome::ChosenByUser)
         }
         AddressSearchTrigger::UserRequest => {
             let generated =
@@ -76,7 +76,7 @@ fn may_get_extra_addresses(
 /// Writes the extra addresses that were found into the form, and records which nodes have none.
 pub fn apply_search_results(
     draft: &mut PlanDraft,
-    states: &mut ExtraAddressStates,
+    states: &mut AddressSearchOutcomes,
     trigger: AddressSearchTrigger,
     checks: &[NodeConnectionCheck],
 ) {
@@ -91,9 +91,9 @@ pub fn apply_search_results(
         let state = match extra_addresses {
             Ok(extra_addresses) => {
                 node_draft.extra_addresses = urls_to_lines(&extra_addresses);
-                ExtraAddressState::Found(node_draft.extra_addresses.clone())
+                AddressSearchOutcome::Found(node_draft.extra_addresses.clone())
             }
-            Err(reason) => ExtraAddressState::NotFound(reason),
+            Err(reason) => AddressSearchOutcome::NotFound(reason),
         };
         states.insert(url, state);
     }
@@ -101,13 +101,16 @@ pub fn apply_search_results(
 
 /// Adjusts the number of extra addresses found by the page to what the plan needs. Returns whether
 /// any changed.
-pub fn adjust_found_address_count(draft: &mut PlanDraft, states: &mut ExtraAddressStates) -> bool {
+pub fn adjust_found_address_count(
+    draft: &mut PlanDraft,
+    states: &mut AddressSearchOutcomes,
+) -> bool {
     let Some(plan) = real_cluster_plan(draft) else { return false };
     let count = addresses_needed_per_node(&plan);
     let mut changed = false;
     for (node, node_draft) in plan.cluster.nodes.iter().zip(&mut draft.nodes) {
         if states.get(&node.url)
-            != Some(&ExtraAddressState::Found(node_draft.extra_addresses.clone()))
+            != Some(&AddressSearchOutcome::Found(node_draft.extra_addresses.clone()))
             || node.extra_addresses.len() == count
         {
             continue;
@@ -117,7 +120,7 @@ pub fn adjust_found_address_count(draft: &mut PlanDraft, states: &mut ExtraAddre
             node_draft.extra_addresses = urls_to_lines(&candidate_addresses(&plan, node, count));
             states.insert(
                 node.url.clone(),
-                ExtraAddressState::Found(node_draft.extra_addresses.clone()),
+                AddressSearchOutcome::Found(node_draft.extra_addresses.clone()),
             );
         } else {
             node_draft.extra_addresses.clear();
@@ -129,7 +132,7 @@ pub fn adjust_found_address_count(draft: &mut PlanDraft, states: &mut ExtraAddre
 
 /// Leaves one address for every node. For a node on this machine, that address is written into the
 /// form, so that the page does not search for others, now or when the plan is used again.
-pub fn remove_extra_addresses(draft: &mut PlanDraft, states: &mut ExtraAddressStates) {
+pub fn remove_extra_addresses(draft: &mut PlanDraft, states: &mut AddressSearchOutcomes) {
     for node in &mut draft.nodes {
         let url = BaseUrl::parse(&node.url).ok();
         if let Some(url) = &url {
@@ -155,8 +158,8 @@ pub fn set_node_address(node: &mut NodeDraft, text: &str) {
 }
 
 /// Records that the user has chosen the extra addresses of these nodes.
-pub fn mark_chosen_by_user(states: &mut ExtraAddressStates, nodes: &[NodeConfig]) {
-    states.extend(nodes.iter().map(|n| (n.url.clone(), ExtraAddressState::ChosenByUser)));
+pub fn mark_chosen_by_user(states: &mut AddressSearchOutcomes, nodes: &[NodeConfig]) {
+    states.extend(nodes.iter().map(|n| (n.url.clone(), AddressSearchOutcome::ChosenByUser)));
 }
 
 /// The draft's plan, if it has the same nodes. `None` for a simulated cluster.
@@ -241,7 +244,7 @@ mod tests {
 
     fn run_mock_search(
         draft: &mut PlanDraft,
-        states: &mut ExtraAddressStates,
+        states: &mut AddressSearchOutcomes,
         trigger: AddressSearchTrigger,
         aliases_respond: bool,
     ) -> bool {
@@ -263,7 +266,7 @@ mod tests {
 
     #[test]
     fn found_addresses_fill_the_form_and_track_client_count() {
-        let (mut draft, mut states) = (quick_preset_draft(), ExtraAddressStates::new());
+        let (mut draft, mut states) = (quick_preset_draft(), AddressSearchOutcomes::new());
         draft.nodes[1].extra_addresses = "http://127.0.0.1:7102\nhttp://a.localhost:7102".into();
         assert!(run_mock_search(
             &mut draft,
@@ -303,7 +306,7 @@ mod tests {
 
     #[test]
     fn user_choice_prevents_automatic_search() {
-        let (mut draft, mut states) = (quick_preset_draft(), ExtraAddressStates::new());
+        let (mut draft, mut states) = (quick_preset_draft(), AddressSearchOutcomes::new());
         run_mock_search(&mut draft, &mut states, AddressSearchTrigger::AddressEntered, true);
         draft.nodes[2].url = "http://10.0.0.1:1".into();
         remove_extra_addresses(&mut draft, &mut states);
@@ -315,7 +318,7 @@ mod tests {
         let mut again = PlanDraft::from_plan(&draft.to_plan().unwrap());
         assert!(!run_mock_search(
             &mut again,
-            &mut ExtraAddressStates::new(),
+            &mut AddressSearchOutcomes::new(),
             AddressSearchTrigger::BeforeRun,
             true
         ));
@@ -329,7 +332,7 @@ mod tests {
 
     #[test]
     fn failed_search_is_retried_before_a_run() {
-        let (mut draft, mut states) = (quick_preset_draft(), ExtraAddressStates::new());
+        let (mut draft, mut states) = (quick_preset_draft(), AddressSearchOutcomes::new());
         assert!(run_mock_search(
             &mut draft,
             &mut states,

@@ -10,7 +10,7 @@ use super::notices::NoticeQueue;
 use crate::browser::{document, prefs};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_page_forms::extra_addresses::{
-    self, AddressSearchTrigger, ExtraAddressState, ExtraAddressStates,
+    self, AddressSearchOutcome, AddressSearchOutcomes, AddressSearchTrigger,
 };
 use fwit_page_forms::node_list::{NodeProbeResults, with_nodes_from_text};
 use fwit_page_forms::protocol::default_custom_protocol_json;
@@ -35,7 +35,7 @@ pub struct PlanFormState {
     /// A key for the row of each node, in the order of the draft's nodes.
     pub row_keys: RwSignal<Vec<u32>>,
     /// What is known about the nodes' extra addresses beyond the draft.
-    pub address_cache: RwSignal<ExtraAddressStates>,
+    pub address_cache: RwSignal<AddressSearchOutcomes>,
     /// The nodes' responses to status probes.
     pub node_statuses: RwSignal<NodeProbeResults>,
     /// The API key. It is stored only here.
@@ -87,7 +87,7 @@ impl PlanFormState {
         PlanFormState {
             draft,
             row_keys: RwSignal::new(rows),
-            address_cache: RwSignal::new(ExtraAddressStates::new()),
+            address_cache: RwSignal::new(AddressSearchOutcomes::new()),
             node_statuses: RwSignal::new(NodeProbeResults::default()),
             api_key: RwSignal::new(String::new()),
             validation: FormValidation::new("f", problems),
@@ -120,7 +120,7 @@ impl PlanFormState {
     /// Selects the protocol, and adapts the mix to it.
     pub fn select_protocol(self, protocol: &str) {
         // Results obtained with another protocol are not valid for this one.
-        self.address_cache.update(ExtraAddressStates::clear);
+        self.address_cache.update(AddressSearchOutcomes::clear);
         self.edit_draft(|d| {
             d.protocol = protocol.to_string();
             if protocol == CUSTOM_PROTOCOL && d.custom.trim().is_empty() {
@@ -189,7 +189,7 @@ impl PlanFormState {
             if self.draft.with_untracked(PlanDraft::is_simulated) {
                 self.restore_own_cluster();
             }
-            self.address_cache.update(ExtraAddressStates::clear);
+            self.address_cache.update(AddressSearchOutcomes::clear);
             self.replace_draft_and_reset_rows(draft_with_nodes(
                 self.draft.get_untracked(),
                 &prefill.nodes,
@@ -258,14 +258,17 @@ impl PlanFormState {
     pub fn mark_addresses_user_edited(self, node_url: &str) {
         if let Ok(url) = BaseUrl::parse(node_url) {
             self.address_cache.update(|cache| {
-                cache.insert(url, ExtraAddressState::ChosenByUser);
+                cache.insert(url, AddressSearchOutcome::ChosenByUser);
             });
         }
     }
 
     /// Applies `change` to the draft and the address cache. Writes only the signals whose values
     /// changed.
-    fn update_extra_addresses(self, change: impl FnOnce(&mut PlanDraft, &mut ExtraAddressStates)) {
+    fn update_extra_addresses(
+        self,
+        change: impl FnOnce(&mut PlanDraft, &mut AddressSearchOutcomes),
+    ) {
         let mut draft = self.draft.get_untracked();
         let mut cache = self.address_cache.get_untracked();
         change(&mut draft, &mut cache);

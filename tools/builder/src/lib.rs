@@ -30,7 +30,7 @@ pub use hosted::{
 };
 pub use manual::write_manual_files;
 pub use wasm_build::{
-    PageBuildProfile, WASM_TARGET, bindgen_build_command, is_wasm_target_installed,
+    PageBuildProfile, WASM_TARGET, compile_bindgen_tool_command, is_wasm_target_installed,
     page_cargo_command,
 };
 

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_builder::{
-    DEFAULT_PATH_SEGMENT, PageBuildProfile, bindgen_build_command, bundle_compiled_page,
+    DEFAULT_PATH_SEGMENT, PageBuildProfile, bundle_compiled_page, compile_bindgen_tool_command,
     page_cargo_command, write_hosted_page, write_manual_files,
 };
 
@@ -28,7 +28,7 @@ fn main() -> Result<()> {
         .context("cannot run cargo")?;
     // Build it concurrently, because linking the page uses only one core. `bundle_compiled_page`
     // reports a failure.
-    let _ = bindgen_build_command(&root, &target, PageBuildProfile::Page).status();
+    let _ = compile_bindgen_tool_command(&root, &target, PageBuildProfile::Page).status();
     let status = page.wait()?;
     ensure!(status.success(), "the page does not build: {status}");
     let built = target.join("built");

@@ -75,7 +75,11 @@ pub fn page_cargo_command(
 
 /// Returns the command that compiles `fwit-bindgen`, which [`generate_bindings`] runs. It uses a
 /// separate target folder, so that it can compile at the same time as the page.
-pub fn bindgen_build_command(root: &Path, target: &Path, profile: PageBuildProfile) -> Command {
+pub fn compile_bindgen_tool_command(
+    root: &Path,
+    target: &Path,
+    profile: PageBuildProfile,
+) -> Command {
     let mut command = cargo_command(root);
     command.args(["build", "--locked", "--package", "fwit-bindgen", "--target-dir"]);
     command.arg(target.join(BINDGEN_TARGET_DIR));
@@ -114,7 +118,7 @@ pub fn generate_bindings(
         ensure!(status.success(), "{command:?} failed: {status}");
         Ok(())
     };
-    run(bindgen_build_command(root, target, profile).arg("--quiet"))?;
+    run(compile_bindgen_tool_command(root, target, profile).arg("--quiet"))?;
     let bindgen =
         target.join(BINDGEN_TARGET_DIR).join("debug/fwit-bindgen").with_extension(EXE_EXTENSION);
     let split = (profile == PageBuildProfile::Page && package == "fwit-page").then_some("split");
