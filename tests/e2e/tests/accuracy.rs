@@ -371,7 +371,7 @@ impl RunWithServerRecords {
     /// Checks that all measured requests were counted, none failed, and the server recorded as many
     /// requests as the run reports, so that none was lost or sent twice.
     fn assert_all_requests_counted(&self) {
-        assert_eq!(self.view.total.errors(), 0, "{:?}", self.view.errors);
+        assert_eq!(self.view.total.errors(), 0, "{:?}", self.view.file.errors);
         // Service times belong to requests issued in the window, response times to requests that
         // became due in it. The two counts may differ by the requests that were waiting when the
         // window began or ended.
@@ -380,7 +380,7 @@ impl RunWithServerRecords {
         }
         let (total, waiting) = (&self.view.total, u64::from(self.file.concurrency.clients));
         assert!(total.response.count.abs_diff(total.successes()) <= waiting, "{total:?}");
-        let sources = self.view.time_sources;
+        let sources = self.view.file.time_sources;
         assert_eq!(sources.wire + sources.page_clock, self.view.total.successes());
         let counts = || self.file.totals.values().chain(self.file.warmup_totals.values());
         let issued: u64 = counts().map(|c| c.issued).sum();

@@ -134,8 +134,8 @@ fn arrivals_at_a_full_queue_are_dropped_counted_and_reported() {
     // connection that was busy with a status request is not included, hence the tolerance.
     assert!((500..=520).contains(&(due - dropped - issued)), "{}", due - dropped - issued);
     assert!(
-        view.health.timing_warnings.iter().any(|s| s.contains("were dropped")),
+        view.file.health.timing_warnings.iter().any(|s| s.contains("were dropped")),
         "{:?}",
-        view.health.timing_warnings
+        view.file.health.timing_warnings
     );
 }

@@ -12,7 +12,7 @@ fn run_plan_in_page(page: &PageServer, plan: &Value) -> RunView {
     let browser = open_library(page);
     start_run(&browser, plan);
     let (_, _, view) = wait_for_run(&browser);
-    println!("{:?}\n{:?}\n{:?}", view.timeline, view.leadership, view.event_impacts);
+    println!("{:?}\n{:?}\n{:?}", view.file.timeline, view.file.leadership, view.event_impacts);
     view
 }
 
@@ -33,7 +33,8 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
             "chaos": ["at 5s: pause leader for 3s", "at 14s: crash leader", "at 20s: remove a client"],
         }),
     );
-    let descriptions: Vec<&str> = view.timeline.iter().map(|e| e.description.as_str()).collect();
+    let descriptions: Vec<&str> =
+        view.file.timeline.iter().map(|e| e.description.as_str()).collect();
     assert_eq!(descriptions[0], format!("pause {before} for 3.00 s"));
     assert!(
         descriptions[1].starts_with("crash n")
@@ -41,19 +42,19 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
             && descriptions[2] == "a client removed",
         "{descriptions:?}"
     );
-    let pause = &view.timeline[0];
+    let pause = &view.file.timeline[0];
     assert!(
         pause.until_s - pause.at_s >= 3.0 && pause.kind == TimelineEventKind::Fault,
         "{pause:?}"
     );
-    let leadership = view.leadership.as_ref().unwrap();
+    let leadership = view.file.leadership.as_ref().unwrap();
     let elections = leadership.elections();
     assert!(elections.len() >= 2, "{elections:?}");
     assert!(elections.iter().all(|e| e.term.is_some()));
     // While the leader was paused, no write was acknowledged until another node became the leader.
     assert!(leadership.gaps.iter().any(|g| g.from_s < 6.0 && g.until_s > 5.0), "{leadership:?}");
     // The paused node is back, and the crashed one was restarted.
-    let verification = view.verification.as_ref().unwrap();
+    let verification = view.file.verification.as_ref().unwrap();
     assert_eq!(
         (verification.missing, verification.outdated, verification.counters.low),
         (0, 0, 0),
@@ -74,7 +75,8 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
     // The current leader's own metrics have the time of its election. That time must be within the
     // gap without acknowledged writes, and not after the page noticed the new leader.
     let browser = Browser::from_pool().unwrap();
-    let start = browser.eval("return Date.parse(args[0]);", &[json!(view.started_at)]).unwrap();
+    let start =
+        browser.eval("return Date.parse(args[0]);", &[json!(view.file.started_at)]).unwrap();
     let start = start.as_f64().unwrap() / 1e3;
     let since = |node| cluster.fetch_metrics(node).unwrap()["fwit_raft_leading_since_seconds"];
     let since = cluster.nodes().iter().map(since).fold(0.0, f64::max) - start;
@@ -110,12 +112,16 @@ fn etcds_leader_is_moved_by_the_plan() {
     );
     let after = etcd.leader_index().unwrap();
     assert_ne!(before, after);
-    assert_eq!(view.timeline.len(), 1);
-    assert!(view.timeline[0].description.starts_with("move-leader "), "{:?}", view.timeline);
-    assert!(!view.timeline[0].description.contains(':'), "{:?}", view.timeline);
-    let elections = view.leadership.as_ref().unwrap().elections();
+    assert_eq!(view.file.timeline.len(), 1);
+    assert!(
+        view.file.timeline[0].description.starts_with("move-leader "),
+        "{:?}",
+        view.file.timeline
+    );
+    assert!(!view.file.timeline[0].description.contains(':'), "{:?}", view.file.timeline);
+    let elections = view.file.leadership.as_ref().unwrap().elections();
     assert_eq!(elections.len(), 1, "{elections:?}");
-    let verification = view.verification.as_ref().unwrap();
+    let verification = view.file.verification.as_ref().unwrap();
     assert_eq!(verification.lost_write_count(), 0, "{verification:?}");
-    assert!(view.subscribers.list.iter().all(|s| s.lost == 0), "{:?}", view.subscribers);
+    assert!(view.file.subscribers.list.iter().all(|s| s.lost == 0), "{:?}", view.file.subscribers);
 }

@@ -71,7 +71,7 @@ fn exit_code_reflects_the_outcome() {
         assert!(!text.contains('\u{1b}'), "no colours in a pipe: {text}");
         let saved = fs::read(folder.join("run.fwit.json")).unwrap();
         let (file, view) = fwit_analysis::run::read_run_with_view(&saved).unwrap();
-        assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+        assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
         assert_counts_match_cluster(&file, &before, &cluster.request_counts_by_op());
     }
 
@@ -169,7 +169,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     assert_eq!(child.wait().unwrap().code(), Some(130));
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
     let (_, view) = fwit_analysis::run::read_run_with_view(&saved).unwrap();
-    assert_eq!((view.ended, view.browsers.len()), (RunEndReason::Stopped, 2));
+    assert_eq!((view.file.ended, view.file.browsers.len()), (RunEndReason::Stopped, 2));
     let over = "document.body.innerText.includes('fwit no longer sends updates')";
     browser.wait_for(over, RUN_TIMEOUT).unwrap();
     cluster.stop().unwrap();

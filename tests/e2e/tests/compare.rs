@@ -15,7 +15,7 @@ fn simulate_one_minute_run(browser: &Browser, name: &str, clients: u32) -> Strin
     let load = json!({ "entities": clients, "warmup_s": 2, "duration_s": 60 });
     merge_plan_changes(&mut plan, json!({ "name": name, "load": load }));
     start_run(browser, &plan);
-    wait_for_run(browser).2.run.id
+    wait_for_run(browser).2.file.id
 }
 
 #[test]

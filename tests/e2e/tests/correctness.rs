@@ -135,8 +135,8 @@ fn run_against_store(store: FaultyStore, clients: u32, keys: &Value) -> (FaultyS
     start_run(&browser, &plan);
     let (_, _, view) = wait_for_run(&browser);
     // The page shows the verdict of the same checks.
-    browser.open(&page.url(&format!("#/run/{}", view.id))).unwrap();
-    let verdict = json!(fwit_view_model::run::checks::summarize_checks(&view.checks));
+    browser.open(&page.url(&format!("#/run/{}", view.file.id))).unwrap();
+    let verdict = json!(fwit_view_model::run::checks::summarize_checks(&view.file.checks));
     let is_shown = format!("document.querySelector('.result')?.innerText.includes({verdict})");
     browser.wait_for(&is_shown, RUN_TIMEOUT).unwrap();
     let store = std::mem::take(&mut *store.lock().unwrap());
@@ -144,14 +144,14 @@ fn run_against_store(store: FaultyStore, clients: u32, keys: &Value) -> (FaultyS
 }
 
 fn expect_complete_verification(view: &RunView) -> &VerificationResult {
-    let verification = view.verification.as_ref().unwrap();
+    let verification = view.file.verification.as_ref().unwrap();
     println!(
         "{} requests; {:?}",
         view.total.issued,
         VerificationResult { findings: Vec::new(), ..verification.clone() }
     );
     assert_eq!((verification.unchecked, verification.foreign), (0, 0), "{verification:?}");
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     verification
 }
 
@@ -191,7 +191,7 @@ fn lost_acknowledged_writes_are_counted_exactly() {
     assert_eq!(verification.counters.lost, server.lost_increments);
     assert!(verification.missing > 0 && verification.counters.lost > 0, "{} writes", server.writes);
     assert_eq!(
-        fwit_analysis::checks::overall_status(&view.checks),
+        fwit_analysis::checks::overall_status(&view.file.checks),
         fwit_analysis::checks::CheckStatus::Failed
     );
     let samples = verification.findings.iter().filter(|f| f.kind == ViolationKind::Missing);
@@ -292,9 +292,9 @@ fn run_against_faulty_publisher(drop_every: u64, double_every: u64) -> (Publishe
     start_run(&browser, &plan);
     let (_, _, view) = wait_for_run(&browser);
     let server = std::mem::take(&mut *server.lock().unwrap());
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
-    assert_eq!(view.subscribers.published, server.published);
-    println!("{} published; {:?}", server.published, view.subscribers.list);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
+    assert_eq!(view.file.subscribers.published, server.published);
+    println!("{} published; {:?}", server.published, view.file.subscribers.list);
     (server, view)
 }
 
@@ -302,13 +302,13 @@ fn run_against_faulty_publisher(drop_every: u64, double_every: u64) -> (Publishe
 fn events_that_are_dropped_or_doubled_are_counted_exactly() {
     let (server, view) = run_against_faulty_publisher(10, 14);
     assert!(server.dropped > 2 && server.doubled > 2, "{}", server.published);
-    for subscriber in &view.subscribers.list {
+    for subscriber in &view.file.subscribers.list {
         assert_eq!((subscriber.lost, subscriber.duplicates), (server.dropped, server.doubled));
         assert_eq!((subscriber.missed, subscriber.disconnects), (0, 0));
         assert_eq!(subscriber.received + subscriber.lost, server.published);
     }
     let (server, view) = run_against_faulty_publisher(0, 0);
-    for subscriber in &view.subscribers.list {
+    for subscriber in &view.file.subscribers.list {
         assert_eq!((subscriber.lost, subscriber.duplicates, subscriber.reordered), (0, 0, 0));
         assert_eq!(subscriber.received, server.published);
     }

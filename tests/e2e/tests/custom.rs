@@ -95,7 +95,7 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
         assert!(successes > 0, "{op}");
         assert!((successes..=successes + aborted).contains(&server_counts[method]), "{op}");
     }
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     // PUT and DELETE need CORS preflights.
     assert!(server_counts["OPTIONS"] > 0);
     // The plan includes the protocol.

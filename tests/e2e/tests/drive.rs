@@ -91,7 +91,7 @@ fn assert_merged_run_consistent(
 ) -> RunView {
     assert_counts_match_cluster(&outcome.file, before, &cluster.request_counts_by_op());
     let view = summary::build_run_view(&outcome.file);
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     let browser_runs: Vec<RunFile> = outcome
         .browsers
         .iter()
@@ -333,7 +333,7 @@ fn assert_run_survives_killed_browser(
         "{:?}",
         view.headlines
     );
-    assert!(view.window.measured_s > cut[0], "the others went on");
+    assert!(view.file.window.measured_s > cut[0], "the others went on");
     for (op, counts) in outcome.file.totals.iter().chain(&outcome.file.warmup_totals) {
         assert!(counts.outcomes_sum_to_issued(), "{op}: {counts:?}");
     }

@@ -101,7 +101,7 @@ fn nodes_that_die_and_come_back_lose_no_acknowledged_write() {
         inject_random_faults(&cluster, data, &mut restarted_nodes, &mut rng, &mut fault_counts);
         let (_, file, view) = wait_for_run(&browser);
         let verification = file.verification.clone().expect("the keys were read back");
-        let events = &view.subscribers;
+        let events = &view.file.subscribers;
         let lost: u64 = events.list.iter().map(|s| s.lost).sum();
         let received: u64 = events.list.iter().map(|s| s.received).sum();
         println!(

@@ -44,17 +44,17 @@ fn the_key_stays_at_the_gateway_and_a_redirect_names_the_leader() {
         view.total.redirected,
         view.total.preflights,
         view.total.errors(),
-        view.errors
+        view.file.errors
     );
     assert!(view.total.successes() > 0 && view.total.redirected > 0);
-    assert_eq!((view.total.preflights, view.total.errors()), (0, 0), "{:?}", view.errors);
+    assert_eq!((view.total.preflights, view.total.errors()), (0, 0), "{:?}", view.file.errors);
     // No other nodes were found, and no node was asked for the leader repeatedly …
-    assert_eq!(view.nodes.len(), 3);
+    assert_eq!(view.file.nodes.len(), 3);
     // … except for one poll per second, and the server metrics.
-    let polls = view.leadership.as_ref().unwrap().polls;
-    let readings = view.vitals.as_ref().map_or(0, |v| v.t_s.len() as u64);
-    let all: u64 = view.nodes.iter().map(|n| n.status_requests).sum();
-    let vitals = view.vitals.as_ref().unwrap();
+    let polls = view.file.leadership.as_ref().unwrap().polls;
+    let readings = view.file.vitals.as_ref().map_or(0, |v| v.t_s.len() as u64);
+    let all: u64 = view.file.nodes.iter().map(|n| n.status_requests).sum();
+    let vitals = view.file.vitals.as_ref().unwrap();
     for node in &vitals.nodes {
         let memory = node.memory_bytes.iter().flatten().filter(|bytes| **bytes > 0.0).count();
         assert!(memory > 1 && node.tasks.iter().flatten().count() > 1, "{node:?}");
@@ -94,8 +94,8 @@ fn etcd_is_timed_through_the_gateway_which_alone_has_the_token() {
         &non_sticky_plan("etcd through the gateway", "etcd", &read_nodes_from_form(&browser)),
     );
     let (text, _, view) = wait_for_run(&browser);
-    println!("{} requests, {} timed on the wire", view.total.issued, view.time_sources.wire);
-    assert_eq!((view.total.errors(), view.total.preflights), (0, 0), "{:?}", view.errors);
-    assert!(view.time_sources.wire * 10 > view.total.successes() * 9);
+    println!("{} requests, {} timed on the wire", view.total.issued, view.file.time_sources.wire);
+    assert_eq!((view.total.errors(), view.total.preflights), (0, 0), "{:?}", view.file.errors);
+    assert!(view.file.time_sources.wire * 10 > view.total.successes() * 9);
     assert!(!text.contains(&token));
 }

@@ -80,8 +80,8 @@ fn counts_match_the_cluster_with_and_without_stickiness() {
         let (text, file, view) = wait_for_run(&browser);
         let after = cluster.request_counts_by_op();
         assert_counts_match_cluster(&file, &before, &after);
-        assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
-        assert!((view.window.measured_s - 5.0).abs() < 0.5 && view.clients.len() == 50);
+        assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
+        assert!((view.file.window.measured_s - 5.0).abs() < 0.5 && view.clients.len() == 50);
 
         // Times are from Resource Timing, except for the last request of a client, whose entry may
         // come too late. Service time and wait add up to the response time.
@@ -138,7 +138,7 @@ fn counts_match_the_cluster_with_and_without_stickiness() {
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let id = browser.eval("return fwit.open(args[0]);", &[json!(text)]).unwrap();
-    assert_eq!(id, json!(view.id));
+    assert_eq!(id, json!(view.file.id));
     let page_text = browser
         .wait_for(
             "document.querySelector('main')?.innerText.includes('sticky') && \
@@ -223,7 +223,7 @@ fn a_stopped_run_is_a_valid_run() {
     browser.eval("fwit.stop();", &[]).unwrap();
     let (_, file, view) = wait_for_run(&browser);
     assert_eq!(file.ended, fwit_analysis::run::view::RunEndReason::Stopped);
-    assert!(view.total.successes() > 0 && view.window.measured_s < 600.0);
+    assert!(view.total.successes() > 0 && view.file.window.measured_s < 600.0);
     for measure in [Measure::Cluster, Measure::Service, Measure::Response] {
         assert_eq!(view.total.latency(measure).count, view.total.successes());
     }
@@ -282,18 +282,18 @@ fn run_continues_after_the_leader_is_killed() {
     assert!(
         file.clients.iter().all(|e| e.sticky_node.as_deref().unwrap_or(&e.home) == leader),
         "{:?}",
-        view.nodes
+        view.file.nodes
     );
     // Errors have the correct class.
     assert!(view.total.errors() > 0);
-    for e in &view.errors {
+    for e in &view.file.errors {
         use fwit_quantities::sample::RequestOutcome::{Network, NotLeader, Unavailable};
         // While there is no leader, a node may still redirect to the old one.
         assert!(matches!(e.outcome, Network | NotLeader | Unavailable), "{e:?}");
     }
     // No acknowledged write was lost: each blob's key was requested, and none is missing. If the
     // machine is so busy that another election happens in the meantime, some keys are not checked.
-    let check = view.run.verification.unwrap();
+    let check = view.file.verification.unwrap();
     assert_eq!(check.missing, 0, "{check:?}");
     let read_back = check.present + check.unchecked;
     assert!(check.present > 0 && read_back >= file.totals["blob_set"].ok, "{check:?}");

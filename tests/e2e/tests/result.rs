@@ -30,7 +30,7 @@ fn selection_and_all_exports_match_native_output() {
     plan.load.duration = Micros::from_secs(60.0);
     start_run(&browser, &serde_json::from_str(&serialization::plan_to_json(&plan)).unwrap());
     let (_, file, view) = wait_for_run(&browser);
-    browser.eval(&format!("location.hash = '#/run/{}';", view.id), &[]).unwrap();
+    browser.eval(&format!("location.hash = '#/run/{}';", view.file.id), &[]).unwrap();
     browser.wait_for("document.querySelector('.selection .chip')", RUN_TIMEOUT).unwrap();
 
     // When the focused button disappears, the focus stays in the view.

@@ -148,8 +148,8 @@ fn run_with_one_subscriber(page: &PageServer, url: &str, events: &Value) -> (Sub
     });
     start_run(&browser, &plan);
     let (_, _, view) = wait_for_run(&browser);
-    println!("{:?}", view.subscribers);
-    (view.subscribers.list[0].clone(), view.subscribers.published)
+    println!("{:?}", view.file.subscribers);
+    (view.file.subscribers.list[0].clone(), view.file.subscribers.published)
 }
 
 #[test]

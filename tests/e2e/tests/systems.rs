@@ -76,11 +76,11 @@ fn counts_match_etcd_metrics() {
         assert!(own.iter().any(|c| c.ok > 0), "{op}: {own:?}");
     }
     let errors = view.total.errors();
-    assert_eq!(errors, 0, "{:?}", view.errors);
-    for subscriber in &view.subscribers.list {
+    assert_eq!(errors, 0, "{:?}", view.file.errors);
+    for subscriber in &view.file.subscribers.list {
         assert!(subscriber.received > 0 && subscriber.lost == 0, "{subscriber:?}");
     }
-    assert!(view.subscribers.published > 0);
+    assert!(view.file.subscribers.published > 0);
 }
 
 #[test]
@@ -114,9 +114,9 @@ fn etcd_without_its_leader_loses_no_acknowledged_write() {
     );
     assert_eq!((verification.missing, verification.outdated), (0, 0), "{verification:?}");
     assert!(verification.linearizable.as_ref().is_none_or(|l| l.broken == 0), "{verification:?}");
-    println!("{:?}", view.subscribers);
+    println!("{:?}", view.file.subscribers);
     // Every watch resumed from the revision at which it was interrupted.
-    let events = &view.subscribers;
+    let events = &view.file.subscribers;
     assert!(events.published > 0);
     assert!(events.list.iter().all(|s| s.received > 0 && s.lost == 0), "{events:?}");
     assert!(events.list.iter().any(|s| s.disconnects > 0), "{events:?}");
@@ -150,7 +150,7 @@ fn redis_readonly_replies_and_failover_are_followed() {
     let redirected = view.total.redirected;
     println!(
         "{ok} writes done, {rejected} refused, {redirected} sent on by READONLY; {:?}",
-        view.errors
+        view.file.errors
     );
     // Two of three nodes are always replicas. Writes sent to them are redirected to the master.
     assert!(ok > 0 && redirected > 0);

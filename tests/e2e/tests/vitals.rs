@@ -54,7 +54,7 @@ fn server_metrics_match_procfs() {
     let (_, _, view) = wait_for_run(&browser);
     finished.store(true, Ordering::Relaxed);
     let seen = watch.join().unwrap();
-    let vitals = view.vitals.as_ref().unwrap();
+    let vitals = view.file.vitals.as_ref().unwrap();
     assert_eq!(vitals.nodes.len(), 3);
     for (node, seen) in vitals.nodes.iter().zip(&seen) {
         let memory: Vec<f64> = node.memory_bytes.iter().flatten().copied().collect();

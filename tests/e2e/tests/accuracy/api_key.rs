@@ -139,7 +139,7 @@ fn script_sends_key_to_unlisted_leader_only_if_origin_is_trusted() {
     let trusting = json!({ "apiKey": API_KEY, "trustedOrigins": [format!("{}/", fixture.untrusted_origin())] });
     start_run_with_options(&browser, &fixture.plan_json(), &trusting);
     let (text, file, view) = wait_for_run(&browser);
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     assert!(fixture.untrusted.request_counts().with_key as u64 > view.total.successes());
     assert_eq!(file.plan.cluster.trusted_origins, [fixture.untrusted_origin()]);
     assert!(!text.contains(API_KEY), "the key is in no file");
@@ -168,10 +168,10 @@ fn run_with_untrusted_leader_elected(is_url_in_status: bool) -> (KeyLeakFixture,
     let view = wait_for_run(&browser).2;
     fixture.assert_key_not_leaked();
     let failed = view.total.outcome_count(RequestOutcome::NotLeader);
-    assert!(view.total.successes() > 0 && failed > 5, "{:?}", view.errors);
-    let texts = view.errors.iter().filter(|e| e.outcome == RequestOutcome::NotLeader);
+    assert!(view.total.successes() > 0 && failed > 5, "{:?}", view.file.errors);
+    let texts = view.file.errors.iter().filter(|e| e.outcome == RequestOutcome::NotLeader);
     texts.for_each(|e| fixture.assert_untrusted_leader_message(&e.text));
-    let warning = &view.health.timing_warnings[0];
+    let warning = &view.file.health.timing_warnings[0];
     let expected = format!("at {}, which the plan does not name", fixture.untrusted_origin());
     assert!(warning.contains(&expected), "{warning}");
     assert!(warning.contains(&format!("({failed} requests failed as not leader)")), "{warning}");

@@ -97,25 +97,25 @@ fn unfollowable_redirects_are_reported_as_not_leader() {
     ];
     for (is_leader, redirect, expected_text) in cases {
         server.update_behaviour(|behaviour| {
-            (behaviour.is_leader, behaviour.redirect) = (is_leader, redirect.clone())
+            (behaviour.is_leader, behaviour.redirect) = (is_leader, redirect.clone());
         });
         let view = run_small_load(&[&server]);
         let total = &view.total;
-        println!("{redirect:?}: {:?}", view.errors.first().map(|e| &e.text));
+        println!("{redirect:?}: {:?}", view.file.errors.first().map(|e| &e.text));
         assert!(
             total.issued > 10 && total.outcome_count(RequestOutcome::NotLeader) > 10,
             "{total:?}"
         );
         assert!(
-            view.errors.iter().all(|e| e.outcome == RequestOutcome::NotLeader),
+            view.file.errors.iter().all(|e| e.outcome == RequestOutcome::NotLeader),
             "{:?}",
-            view.errors
+            view.file.errors
         );
-        assert!(view.errors[0].text.contains(expected_text), "{:?}", view.errors);
+        assert!(view.file.errors[0].text.contains(expected_text), "{:?}", view.file.errors);
         // A load request causes at most six hops. Requests that look for the leader are counted
         // separately.
         let hits = server.request_records().0.len() as u64;
-        let status_requests = view.nodes[0].status_requests;
+        let status_requests = view.file.nodes[0].status_requests;
         assert!(hits <= 6 * (total.issued + 10) + status_requests, "{hits} hits, {}", total.issued);
     }
 }
@@ -126,7 +126,7 @@ fn redirect_without_cors_headers_is_a_network_error() {
     let redirect = RedirectMode::ToWithoutCors(other.url("127.0.0.1"));
     server.update_behaviour(|behaviour| behaviour.redirect = redirect);
     let view = run_small_load(&[&server]);
-    assert!(view.total.outcome_count(RequestOutcome::Network) > 10, "{:?}", view.errors);
+    assert!(view.total.outcome_count(RequestOutcome::Network) > 10, "{:?}", view.file.errors);
     assert_eq!(other.request_counts().requests, 0, "nobody was sent there");
 }
 
@@ -142,9 +142,12 @@ fn discovered_leader_keeps_its_base_path() {
     });
     let view = run_small_load(&[&follower]);
     let total = &view.total;
-    assert!(total.successes() > 20 && total.errors() == 0, "{:?}", view.errors);
+    assert!(total.successes() > 20 && total.errors() == 0, "{:?}", view.file.errors);
     assert_eq!(total.outcome_count(RequestOutcome::NotFound), 0);
-    assert_eq!(view.nodes.last().map(|n| (n.url.as_str(), n.discovered)), Some((&*base, true)));
+    assert_eq!(
+        view.file.nodes.last().map(|n| (n.url.as_str(), n.discovered)),
+        Some((&*base, true))
+    );
 }
 
 /// The connection check follows a redirect once and reports its target, or that the browser can't

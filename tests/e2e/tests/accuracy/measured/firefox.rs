@@ -16,8 +16,8 @@ fn engine_matches_reference_loop_in_firefox() {
     comparison.last_run.assert_latency_parts_add_up();
     assert_eq!(comparison.server.peak_concurrency(), 6);
     assert!(
-        comparison.last_run.view.time_sources.label().starts_with("wire"),
+        comparison.last_run.view.file.time_sources.label().starts_with("wire"),
         "{:?}",
-        comparison.last_run.view.time_sources
+        comparison.last_run.view.file.time_sources
     );
 }

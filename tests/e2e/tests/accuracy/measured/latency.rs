@@ -20,7 +20,7 @@ fn service_time_is_accurate_without_timing_headers() {
     };
     let browser = Browser::from_pool().unwrap();
     let recorded = compare_with_reference_loop(&browser, options, 0, 6, json!({})).last_run;
-    assert_eq!(recorded.view.time_sources.label(), "page clock");
+    assert_eq!(recorded.view.file.time_sources.label(), "page clock");
     assert_eq!(recorded.file.nodes[0].timing_header, Some(false));
     assert!(
         (recorded.file.concurrency.effective / 6.0 - 1.0).abs() < 0.05,
@@ -53,9 +53,9 @@ fn bimodal_latency_is_preserved_and_excludes_connection_wait() {
     );
     assert_eq!(recorded.file.nodes[0].http_version, "HTTP/1.1");
     assert!(
-        recorded.view.time_sources.label().starts_with("wire"),
+        recorded.view.file.time_sources.label().starts_with("wire"),
         "{:?}",
-        recorded.view.time_sources
+        recorded.view.file.time_sources
     );
     // Compare the fraction of slow requests, and the median of each mode, between the server and
     // each client.

@@ -47,7 +47,7 @@ fn measure_preflights(max_age: Option<u32>, seconds: u32, changes: Value) -> Pre
     merge_plan_changes(&mut plan, changes);
     start_run_with_options(&browser, &plan, &json!({ "apiKey": "planted-key" }));
     let (_, _, view) = wait_for_run(&browser);
-    assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+    assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
     // The forecast depends on the number of requests. Use the response time that gives the same
     // number as this run, with 12 clients, a think time of 70 ms and six connections.
     let gap_s = f64::from(seconds) / view.total.issued as f64;
@@ -166,7 +166,8 @@ fn cached_responses_cause_a_warning() {
     let cached = |options: Value| {
         start_run_with_options(&browser, &plan, &options);
         let (_, _, view) = wait_for_run(&browser);
-        view.health
+        view.file
+            .health
             .timing_warnings
             .iter()
             .any(|warning| warning.contains("came out of the browser's cache"))

@@ -78,7 +78,7 @@ fn compare_redirects_with_reference_loop(
                     options,
                 );
                 let (_, file, view) = wait_for_run(browser);
-                assert_eq!(view.total.errors(), 0, "{:?}", view.errors);
+                assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
                 assert!(view.total.redirected * 2 > view.total.successes(), "{:?}", view.total);
                 assert_latency_parts_add_up(&view);
                 // No request waited outside of the engine's queue: the browser did not exceed six
@@ -90,7 +90,7 @@ fn compare_redirects_with_reference_loop(
                 // … and the servers recorded at least as many requests as the run reports.
                 let at: Vec<u64> =
                     cluster.servers().iter().map(|s| s.request_records().0.len() as u64).collect();
-                let hops: Vec<u64> = view.nodes.iter().map(|n| n.hops).collect();
+                let hops: Vec<u64> = view.file.nodes.iter().map(|n| n.hops).collect();
                 println!("hops measured {hops:?}, at the servers in all {at:?}");
                 assert!(hops.iter().zip(&at).all(|(hops, at)| hops <= at));
                 let parts = view.total.parts.unwrap();
