@@ -90,10 +90,13 @@ fn alphanumeric_only(text: &str) -> String {
 fn first_screen_matches_in_page_html_markdown_and_terminal() {
     let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
     let folder = tempfile::tempdir().unwrap();
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates");
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let run = folder.path().join("run.json");
     fs::write(&run, serde_json::to_string(&simulated::sample_run_file(20.0)).unwrap()).unwrap();
-    let others = ["import/tests/fixtures/jmeter/mix.csv.jtl", "builder/runs/sticky-or-not.json.gz"];
+    let others = [
+        "crates/import/tests/fixtures/jmeter/mix.csv.jtl",
+        "tools/builder/runs/sticky-or-not.json.gz",
+    ];
     for path in [run].into_iter().chain(others.map(|file| root.join(file))) {
         browser.open("about:blank").unwrap();
         browser.open(&page.url("#/runs")).unwrap();
