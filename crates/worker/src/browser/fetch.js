@@ -1,5 +1,5 @@
-// Sends a request in one call from wasm, and returns its response in one callback. Passing promises,
-// closures and strings one by one would cost a tenth of the requests that a page can send.
+// Sends a request in one call from wasm, and returns its response in one callback. For the reasons,
+// see "gloo-net and the load" in docs/dev/architecture.md.
 const METHODS = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD"];
 
 // Reading stops at a body longer than this. The engine has the same limit.
