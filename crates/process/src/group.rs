@@ -27,7 +27,7 @@ pub fn use_new_process_group(command: &mut Command) -> &mut Command {
 
 /// Signals all processes of a group. A group that has already exited is ignored. Does nothing on
 /// systems other than Unix.
-#[cfg_attr(not(unix), allow(unused_variables))]
+#[cfg_attr(not(unix), allow(unused_variables, reason = "only Unix has process groups"))]
 pub fn signal_process_group(group_id: u32, signal: GroupSignal) {
     #[cfg(unix)]
     if let Some(group) = i32::try_from(group_id).ok().and_then(rustix::process::Pid::from_raw) {

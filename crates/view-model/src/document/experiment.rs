@@ -11,7 +11,7 @@ use super::{
     number_column, plan_json_block, text_block, text_column,
 };
 use crate::experiment::{
-    self as percentile_visibility, format_metric_value, format_p_value, format_ratio_change,
+    self as experiment_text, format_metric_value, format_p_value, format_ratio_change,
     format_ratio_interval,
 };
 use crate::number_format::{format_count_with_noun, format_percent};
@@ -101,12 +101,10 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
     let style = if problem.is_some() { TextStyle::Lead } else { TextStyle::Verdict };
     blocks.extend(problem.map(|line| Block::Text(TextStyle::Verdict, line)));
     for c in &view.comparisons {
-        blocks.push(Block::Text(
-            style,
-            percentile_visibility::recommendation_or_headline(view, c).into(),
-        ));
+        blocks
+            .push(Block::Text(style, experiment_text::recommendation_or_headline(view, c).into()));
         blocks.extend(
-            percentile_visibility::describe_variant_mean_latencies(view, c)
+            experiment_text::describe_variant_mean_latencies(view, c)
                 .map(|(_, mix)| Block::Text(TextStyle::Lead, mix)),
         );
         blocks.extend(combined_note_block(ColorTone::Warn, &c.warnings));
@@ -159,7 +157,7 @@ fn primary_effect_blocks(c: &VariantComparison) -> Vec<Block> {
             c.primaries
                 .iter()
                 .filter(|m| !m.verdict.is_difference())
-                .filter_map(percentile_visibility::more_pairs_hint)
+                .filter_map(experiment_text::more_pairs_hint)
                 .map(hint_block),
         )
         .collect()
@@ -176,10 +174,7 @@ fn format_metric_interval(m: &MetricComparison) -> String {
 fn verdict_cell(m: &MetricComparison) -> TableCell {
     TableCell {
         tooltip: Some(m.text.clone()),
-        ..TableCell::with_tone(
-            percentile_visibility::verdict_label(m),
-            percentile_visibility::verdict_tone(m),
-        )
+        ..TableCell::with_tone(experiment_text::verdict_label(m), experiment_text::verdict_tone(m))
     }
 }
 
@@ -190,10 +185,8 @@ pub fn period_charts_block(view: &ExperimentView) -> Block {
         view.comparisons.iter().flat_map(|c| &c.primaries).filter(|m| m.verdict.is_difference());
     let largest = significant.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()));
     let option = |(i, (name, _)): (usize, &(String, _))| {
-        let charts = view
-            .comparisons
-            .iter()
-            .map(|c| percentile_visibility::paired_periods_chart(view, c, i));
+        let charts =
+            view.comparisons.iter().map(|c| experiment_text::paired_periods_chart(view, c, i));
         (name.clone(), vec![charts_block(280.0, ChartSync::None, charts.collect())])
     };
     let options = view.metrics.iter().enumerate().map(option);
@@ -227,7 +220,7 @@ fn statistics_table(
             format_metric_change(m),
             format_metric_interval(m),
             p,
-            with_method(percentile_visibility::format_e_value(m.e), statistical_methods::E_VALUES),
+            with_method(experiment_text::format_e_value(m.e), statistical_methods::E_VALUES),
             with_method(
                 format!("±{} ({equivalence})", format_percent(m.margin)),
                 statistical_methods::TOST
@@ -259,17 +252,14 @@ fn primary_test_blocks(c: &VariantComparison) -> Vec<Block> {
             420.0,
             ChartSync::None,
             vec![
-                percentile_visibility::confidence_interval_chart(c),
-                percentile_visibility::shift_function_chart(c),
+                experiment_text::confidence_interval_chart(c),
+                experiment_text::shift_function_chart(c),
             ],
         ),
         hint_block(if c.shift.is_empty() {
             String::new()
         } else {
-            format!(
-                "In the shift function, {}",
-                percentile_visibility::describe_confidence_bands(c)
-            )
+            format!("In the shift function, {}", experiment_text::describe_confidence_bands(c))
         }),
     ]
 }
@@ -327,7 +317,7 @@ fn percentile_charts_block(view: &ExperimentView) -> Block {
                 curve.group.clone(),
                 vec![chart_block(
                     340.0,
-                    percentile_visibility::variant_percentile_chart(view, &curve.group),
+                    experiment_text::variant_percentile_chart(view, &curve.group),
                 )],
             ));
         }
