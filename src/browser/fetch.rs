@@ -17,7 +17,7 @@ pub async fn fetch_text(url: &str, max_bytes: usize) -> Result<String, String> {
     }
     let text =
         JsFuture::from(blob.text()).await.map_err(|error| super::describe_js_error(&error))?;
-    text.as_string().ok_or_else(|| "That is no text.".into())
+    text.as_string().ok_or_else(|| "The response is not text.".into())
 }
 
 /// Fetches a file. The request has no cookies and no API key. The browser keeps large files on
@@ -36,14 +36,14 @@ async fn fetch_with_cache_mode(url: &str, cache: RequestCache) -> Result<Blob, S
         )
     })?;
     if !response.ok() {
-        return Err(format!("Its server answered {}.", response.status()));
+        return Err(format!("Its server responded with {}.", response.status()));
     }
     // gloo-net would copy the body into memory, where a large file may not fit.
     let blob = Response::from(response).blob().map_err(|error| super::describe_js_error(&error))?;
-    let blob = JsFuture::from(blob)
-        .await
-        .map_err(|error| format!("It broke off: {}.", super::describe_js_error(&error)))?;
-    blob.dyn_into().map_err(|_| "That is no file.".into())
+    let blob = JsFuture::from(blob).await.map_err(|error| {
+        format!("The download was interrupted: {}.", super::describe_js_error(&error))
+    })?;
+    blob.dyn_into().map_err(|_| "That is not a file.".into())
 }
 
 /// Returns whether a server responds at this URL, even if the page may not read the response.

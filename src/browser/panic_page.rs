@@ -25,9 +25,10 @@ fn show_panic_message(message: &str) -> Option<()> {
     let panel = element("section", "")?;
     panel.set_class_name("panic");
     panel.set_attribute("role", "alert").ok()?;
-    panel.append_child(&*element("h2", "fwit broke down")?).ok()?;
-    let advice = "This is a mistake in fwit, not in your cluster. Runs that were saved are still \
-                  there: reload the page to go on. A report with the text below helps to mend it.";
+    panel.append_child(&*element("h2", "fwit crashed")?).ok()?;
+    let advice = "This is a bug in fwit, not in your cluster. Runs that were saved are still \
+                  there: reload the page to continue. A bug report with the text below helps to \
+                  fix it.";
     panel.append_child(&*element("p", advice)?).ok()?;
     panel.append_child(&*element("pre", message)?).ok()?;
     body.prepend_with_node_1(&panel).ok()

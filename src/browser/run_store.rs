@@ -40,8 +40,8 @@ pub enum RunStoreError {
     )]
     NewerSchema,
     #[error(
-        "The browser has no room left for this run: save it as a file, then delete old runs from \
-         the library."
+        "The browser has no storage space left for this run: save it as a file, then delete old \
+         runs from the library."
     )]
     QuotaExceeded,
     /// Anything else.

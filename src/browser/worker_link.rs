@@ -147,7 +147,7 @@ impl WorkerLink {
             let response =
                 receiver.await.unwrap_or_else(|_| Err("The worker was ended.".into()))?;
             Q::unwrap_reply(response)
-                .unwrap_or_else(|| Err("The worker answered another question.".into()))
+                .unwrap_or_else(|| Err("The worker sent an unexpected response.".into()))
         }
     }
 
@@ -257,5 +257,5 @@ impl WorkerLinkInner {
 
 fn error_event_message(event: &Event) -> String {
     let text = event.dyn_ref::<ErrorEvent>().map(ErrorEvent::message).unwrap_or_default();
-    if text.is_empty() { "its program could not be loaded (worker_loader.js)".into() } else { text }
+    if text.is_empty() { "its script could not be loaded (worker_loader.js)".into() } else { text }
 }

@@ -56,7 +56,7 @@ async fn fetch_and_compile() -> Result<JsValue, JsValue> {
             other => other.to_string(),
         })?;
     if !response.ok() {
-        return Err(format!("{WASM_FILE}: the host answered {}", response.status()).into());
+        return Err(format!("{WASM_FILE}: the host responded with {}", response.status()).into());
     }
     // Browsers compile during the download only if the host sends this type.
     let is_streamable =

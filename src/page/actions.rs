@@ -379,7 +379,7 @@ impl PageActions {
         leptos::task::spawn_local(async move {
             if self.notices.ok_or_show_error(clipboard::copy_text(&link).await).is_some() {
                 self.notices
-                    .show_success("The plan's link is on the clipboard. It holds no API key.");
+                    .show_success("The plan's link is on the clipboard. It contains no API key.");
             }
         });
     }

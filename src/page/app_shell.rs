@@ -122,7 +122,7 @@ fn current_view_title() -> Memo<String> {
     let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
     Memo::new(move |_| match route.get() {
         Route::Plan(_) => "New run".to_string(),
-        Route::Live | Route::Watch => "Run under way".to_string(),
+        Route::Live | Route::Watch => "Run in progress".to_string(),
         Route::Library(_) => "Runs".to_string(),
         Route::Result(id) | Route::Experiment(Some(id)) => library
             .cards

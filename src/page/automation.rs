@@ -361,7 +361,7 @@ fn find_extra_addresses(engine: EngineClient, plan: &JsValue, options: &JsValue)
             Err(error) => return Promise::reject(&error),
         };
     if engine.status.with_untracked(EngineStatus::is_busy) {
-        let message = "A run is under way: it would measure the search for addresses as well.";
+        let message = "A run is in progress: it would measure the search for addresses as well.";
         return Promise::reject(&js_error_from_messages(&[message.into()]));
     }
     Promise::new(&mut move |resolve, _| {

@@ -64,7 +64,7 @@ impl LiveViewState {
 fn NoRunMessage() -> impl IntoView {
     view! {
         <section class="empty">
-            <h1>"No run is under way"</h1>
+            <h1>"No run is in progress"</h1>
             <p>"Plan one, start it, and watch it here."</p>
             <p>
                 <a class="button button-main" href="#/">"Plan a run"</a>
@@ -100,7 +100,7 @@ fn RunFailedMessage(messages: Vec<String>) -> impl IntoView {
     };
     view! {
         <section class="empty">
-            <h1>"The run did not start, or broke off"</h1>
+            <h1>"The run did not start, or was interrupted"</h1>
             {render_error_list(messages)}
             <p>
                 <a class="button button-main" href="#/" on:click=check>"Check connections"</a>
@@ -120,7 +120,7 @@ pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
                 <div class="note note-warn" role="alert">
                     <p>
                         {format!(
-                            "fwit's worker has not answered for {s} s: the browser may have \
+                            "fwit's worker has not responded for {s} s: the browser may have \
                              stopped it. What was kept until then is not lost.",
                         )}
                     </p>

@@ -211,7 +211,7 @@ fn RunNoteForm(engine: EngineClient) -> impl IntoView {
                 />
                 <button type="submit" class="button">
                     <Icon name="pen" />
-                    "Note it"
+                    "Add marker"
                 </button>
             </div>
         </form>

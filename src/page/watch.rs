@@ -128,7 +128,10 @@ fn watched_run_blocks(watched: &RemoteProgressWithHistory) -> Vec<Block> {
         tone: ColorTone::Plain,
     };
     let tiles = vec![
-        MetricTile { note: format!("{answers} answers"), ..tile("Throughput", rate, "/s") },
+        MetricTile {
+            note: format!("{answers} successful requests"),
+            ..tile("Throughput", rate, "/s")
+        },
         tile("p50 latency", p50, "ms"),
         tile("p99 latency", p99, "ms"),
         tile("Errors", errors, ""),

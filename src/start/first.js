@@ -4,7 +4,7 @@ const diagnoseFile = async ({ href, src, integrity }) => {
   const name = new URL(href).pathname.split("/").pop();
   try {
     const response = await fetch(href);
-    if (!response.ok) return `${name}: the host answered ${response.status}`;
+    if (!response.ok) return `${name}: the host responded with ${response.status}`;
     await response.arrayBuffer();
   } catch (error) {
     return `${name}: ${error.message}`;

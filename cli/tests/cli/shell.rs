@@ -133,7 +133,10 @@ fn baseline_rule_fails_only_a_worse_run() {
     assert!(summary.contains("### slower") && summary.contains("**failed**"), "{summary}");
 
     let (code, out, _) = run_fwit(dir, &["compare", "before.fwit.json", "slower.fwit.json"]);
-    assert!(code == Some(0) && out.contains("95 % interval") && out.contains("get p50"), "{out}");
+    assert!(
+        code == Some(0) && out.contains("95 % confidence interval") && out.contains("get p50"),
+        "{out}"
+    );
     let json = run_fwit(dir, &["compare", "before.fwit.json", "slower.fwit.json", "--json"]).1;
     let json: Value = serde_json::from_str(&json).unwrap();
     assert_eq!(json["runs"].as_array().unwrap().len(), 2);
@@ -180,7 +183,7 @@ fn files_of_other_tools_are_shown_within_80_columns_and_without_colours() {
     for (file, expected) in [
         ("k6/points.json", "k6"),
         ("jmeter/mix.csv.jtl", "JMeter"),
-        ("oha/get.json", "1500 answers"),
+        ("oha/get.json", "1500 successful requests"),
         ("wrk/latency.txt", "wrk"),
         ("locust/run_stats.csv", "Locust"),
         ("hdrhistogram/ms.hgrm", "HdrHistogram"),

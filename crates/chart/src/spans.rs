@@ -80,7 +80,7 @@ impl TimelineChart {
     fn format_time_range(span: &SpanChartBar) -> String {
         match span.to {
             Some(to) => format!("{} to {}", format_run_time(span.from), format_run_time(to)),
-            None => format!("from {}, no answer", format_run_time(span.from)),
+            None => format!("from {}, no response", format_run_time(span.from)),
         }
     }
 
@@ -275,7 +275,7 @@ mod tests {
         let (chart, mut view) = (sample_chart(), Viewport::default());
         let frame = chart.draw(&view, ChartSize::new(900.0, 180.0), &estimate_text_width).frame;
         view.cursor = chart.step_cursor(&view, &frame, CursorStep::Down);
-        assert!(chart.readout(&view, &frame).screen_reader_text().contains("no answer"));
+        assert!(chart.readout(&view, &frame).screen_reader_text().contains("no response"));
         view.cursor = chart.step_cursor(&view, &frame, CursorStep::Down);
         assert_eq!(chart.readout(&view, &frame).position_label, "client 4");
         assert_eq!(chart.data_table().rows(0, 9).count(), 2);

@@ -130,7 +130,7 @@ impl ExportFormat {
             | ExportFormat::OpenMetrics => None,
             ExportFormat::SecondsCsv if run.seconds.is_empty() => Some(match &run.file.source {
                 Some(source) => {
-                    format!("{}'s {} does not say when what happened.", source.tool, source.form)
+                    format!("{}'s {} has no timestamps.", source.tool, source.form)
                 }
                 None => "The run has no whole second.".into(),
             }),
@@ -138,10 +138,10 @@ impl ExportFormat {
             ExportFormat::HdrPercentiles | ExportFormat::HdrLog if run.histograms.is_empty() => {
                 Some(match &run.file.source {
                     Some(source) if counted => format!(
-                        "{}'s {} has no distribution of latencies, only figures of it.",
+                        "{}'s {} has no latency distribution, only summary statistics.",
                         source.tool, source.form
                     ),
-                    _ => "Nothing was answered: there is no latency.".into(),
+                    _ => "No request succeeded, so there are no latencies.".into(),
                 })
             }
             ExportFormat::HdrPercentiles | ExportFormat::HdrLog => None,

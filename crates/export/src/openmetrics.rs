@@ -21,7 +21,7 @@ pub const METRIC_FAMILIES: [[&str; 4]; 16] = [
     ["fwit_warmup_seconds", "gauge", "", "Length of the warm-up."],
     ["fwit_requests", "counter", "op, node, outcome", "Requests in the measured window."],
     ["fwit_requests_redirected", "counter", "op, node", "Requests that were redirected."],
-    ["fwit_latency_seconds", "histogram", "op, node, measure", "Latencies of answers."],
+    ["fwit_latency_seconds", "histogram", "op, node, measure", "Latencies of successful requests."],
     ["fwit_latency_max_seconds", "gauge", "op, node, measure", "The longest latency."],
     [
         "fwit_latency_given_up",
@@ -38,7 +38,7 @@ pub const METRIC_FAMILIES: [[&str; 4]; 16] = [
     ["fwit_requests_in_flight", "gauge", "", "Mean number of requests in flight."],
     ["fwit_requests_waiting", "gauge", "", "Mean number of requests that wait for a connection."],
     ["fwit_health", "stateset", "fwit_health", "Whether fwit trusts its numbers."],
-    ["fwit_threshold_passed", "gauge", "threshold", "1 if the threshold holds."],
+    ["fwit_threshold_passed", "gauge", "threshold", "1 if the threshold is met."],
     ["fwit_events", "counter", "node, event", "Received, lost, duplicate and reordered events."],
     ["fwit_node_memory_max_bytes", "gauge", "node", "Most resident memory that a node reported."],
     ["fwit_benchmark", "gauge", "number", "Latest numbers of `ab --load`; times in seconds."],

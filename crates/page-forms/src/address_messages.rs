@@ -49,8 +49,8 @@ pub fn describe_address_search(plan: &Plan, states: &AddressSearchOutcomes) -> V
 fn not_found_message_template(reason: &ExtraAddressError) -> String {
     match reason {
         ExtraAddressError::NodeUnreachable => {
-            "{} {does} not answer as a node yet: “Check connections” says why. \
-                                It is asked again at the start."
+            "{} {does} not respond as a node yet: “Check connections” says why. It is asked again \
+             at the start."
                 .into()
         }
         ExtraAddressError::NeedsKey => {
@@ -221,7 +221,7 @@ mod tests {
         let name = || BaseUrl::parse("http://l1.localhost:7101").unwrap();
         let two = plan_with_nodes(2);
         for (reason, expected, has_advice) in [
-            (ExtraAddressError::NodeUnreachable, "n1 and n2 do not answer", false),
+            (ExtraAddressError::NodeUnreachable, "n1 and n2 do not respond", false),
             (ExtraAddressError::NeedsKey, "n1 and n2 want an API key", false),
             (ExtraAddressError::Multiplexed, "n1 and n2 speak HTTP/2", false),
             (
@@ -249,7 +249,7 @@ mod tests {
                 &AddressSearchOutcome::NotFound(ExtraAddressError::NodeUnreachable),
             ),
         );
-        assert!(messages[0].starts_with("n1 does not answer"), "{messages:?}");
+        assert!(messages[0].starts_with("n1 does not respond"), "{messages:?}");
     }
 
     #[test]

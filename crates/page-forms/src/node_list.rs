@@ -133,19 +133,20 @@ fn status_row_for_probe(probe: &NodeProbe, min_rtt_us: Option<u64>) -> NodeStatu
             NodeStatusRow {
                 role: if facts.role.as_deref() == Some("leader") { "leader" } else { "" },
                 requests: far
-                    .map(|times| format!("{times} times further than the nearest node"))
+                    .map(|times| format!("RTT {times} times that of the nearest node"))
                     .unwrap_or_default(),
-                ..line(ColorTone::Plain, &format!("{} away", Micros(us)), "")
+                ..line(ColorTone::Plain, &format!("RTT {}", Micros(us)), "")
             }
         }
         _ if !facts.readable && facts.waited_us.is_some() => line(
             ColorTone::Bad,
-            "no answer",
+            "no response",
             "It hangs or is very slow, or a firewall drops the request.",
         ),
         _ if facts.reachable && !facts.readable && !facts.hidden_redirect => {
-            let advice = "It answers, but the browser hides the answer. Let it answer OPTIONS with 204 and \
-                          add these headers to every answer, or use `fwit gateway`:";
+            let advice = "It responds, but the browser hides the response. Make it respond to \
+                          OPTIONS with 204 and add these headers to every response, or use `fwit \
+                          gateway`:";
             NodeStatusRow {
                 config_snippet: REQUIRED_CORS_HEADERS,
                 ..line(ColorTone::Bad, "CORS is missing", advice)
@@ -234,12 +235,12 @@ mod tests {
             ..dead()
         };
         for (facts, with_key, state) in [
-            (AddressProbeResult { protocol_fits: true, ..responding(200) }, false, "405 ms away"),
+            (AddressProbeResult { protocol_fits: true, ..responding(200) }, false, "RTT 405 ms"),
             (responding(401), false, "needs an API key"),
             (responding(401), true, "refuses this API key"),
             (responding(200), false, "another protocol"),
             (AddressProbeResult { reachable: true, ..dead() }, false, "CORS is missing"),
-            (AddressProbeResult { waited_us: Some(1), ..dead() }, false, "no answer"),
+            (AddressProbeResult { waited_us: Some(1), ..dead() }, false, "no response"),
             (dead(), false, "not reachable"),
         ] {
             let sequence = probes.begin_probe(&url);

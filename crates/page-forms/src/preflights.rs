@@ -45,11 +45,11 @@ pub fn describe_preflight_forecast(
         .collect();
     let cache_clause = if assumptions.max_age == DEFAULT_PREFLIGHT_AGE && !was_connection_checked {
         format!(
-            "if the browser keeps each permission for {DEFAULT_PREFLIGHT_AGE} (“Check connections” \
+            "if the browser caches each preflight for {DEFAULT_PREFLIGHT_AGE} (“Check connections” \
              reads the nodes’ own value)"
         )
     } else {
-        format!("with each permission kept for {}", assumptions.max_age)
+        format!("with each preflight cached for {}", assumptions.max_age)
     };
     let mut text = format!(
         "The browser will send extra requests (CORS preflights), because {}. Share of requests \
@@ -111,7 +111,7 @@ mod tests {
         assert!(text.contains("get 30.0") && text.contains("set 0.40"), "{text}");
         assert!(
             text.contains("a gateway that adds the API key")
-                && text.contains("with each permission kept for")
+                && text.contains("with each preflight cached for")
         );
         let text = describe_preflight_forecast(
             &[operation_forecast("set", 4, false)],

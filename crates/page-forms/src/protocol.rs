@@ -21,7 +21,8 @@ pub fn protocol_options() -> Vec<(&'static str, String)> {
 /// Notes on the selected protocol.
 pub fn describe_protocol(name: &str) -> String {
     if name == CUSTOM_PROTOCOL {
-        return "A description of requests and answers, kept with the plan, its runs and its links."
+        return "A description of requests and responses, kept with the plan, its runs and its \
+                links."
             .into();
     }
     let Some(protocol) = built_in_protocol(name) else { return String::new() };

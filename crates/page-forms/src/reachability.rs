@@ -165,7 +165,7 @@ pub fn predict_browser_reachability(
             Some(BrowserPermissionState::Prompt) => {
                 report.notes.push(format!(
                     "The browser will ask whether this page may reach {label} ({all}). It asks \
-                     before the load starts, so your answer does not affect the results."
+                     before the load starts, so your choice does not affect the results."
                 ));
                 report.probe_before_start.push((*first).clone());
             }

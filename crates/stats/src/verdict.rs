@@ -294,15 +294,21 @@ fn describe_verdict(
 ) -> String {
     let (name, margin) = (&metric.name, format_percent(metric.margin));
     let range = interval.map_or_else(
-        || "no 95 % interval yet".to_owned(),
-        |i| format!("95 % interval {}", format_ratio_range(libm::exp(i.low), libm::exp(i.high))),
+        || "no 95 % confidence interval yet".to_owned(),
+        |i| {
+            format!(
+                "95 % confidence interval {}",
+                format_ratio_range(libm::exp(i.low), libm::exp(i.high))
+            )
+        },
     );
     let change = describe_change(metric.better, comparison.estimate, variants);
     match verdict {
         MarginVerdict::LargerThanMargin => format!("{name}: {change} ({range})"),
         MarginVerdict::MarginUndecided => {
             format!(
-                "{name}: {change} ({range}); whether by more than your margin of {margin} is open"
+                "{name}: {change} ({range}); whether by more than your margin of {margin} is \
+                 inconclusive"
             )
         }
         MarginVerdict::SmallerThanMargin => {

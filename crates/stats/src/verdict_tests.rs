@@ -45,23 +45,31 @@ fn produces_each_verdict_and_its_text() {
     let j = evaluate(0.10, 0.02);
     assert_eq!(j.verdict, MarginVerdict::LargerThanMargin);
     assert!(
-        j.text.starts_with("read p50: sticky is 10.5 % slower than random (95 % interval +"),
+        j.text.starts_with(
+            "read p50: sticky is 10.5 % slower than random (95 % confidence interval +"
+        ),
         "{}",
         j.text
     );
     let j = evaluate(-0.10, 0.02);
     assert!(j.text.starts_with("read p50: sticky is 9.5"), "{}", j.text);
-    assert!(j.text.contains("faster than random (95 % interval −"), "{}", j.text);
+    assert!(j.text.contains("faster than random (95 % confidence interval −"), "{}", j.text);
     let j = evaluate(0.05, 0.03);
     assert_eq!(j.verdict, MarginVerdict::MarginUndecided);
-    assert!(j.text.ends_with("; whether by more than your margin of 5 % is open"), "{}", j.text);
+    assert!(
+        j.text.ends_with("; whether by more than your margin of 5 % is inconclusive"),
+        "{}",
+        j.text
+    );
     let j = evaluate(0.02, 0.01);
     assert_eq!(j.verdict, MarginVerdict::SmallerThanMargin);
     assert!(j.text.ends_with("; that is less than your margin of 5 %"), "{}", j.text);
     let j = evaluate(0.0, 0.02);
     assert_eq!(j.verdict, MarginVerdict::Equivalent);
     assert!(
-        j.text.starts_with("read p50: no relevant difference (within \u{b1}5 %; 95 % interval"),
+        j.text.starts_with(
+            "read p50: no relevant difference (within \u{b1}5 %; 95 % confidence interval"
+        ),
         "{}",
         j.text
     );
@@ -136,7 +144,7 @@ fn too_few_pairs_are_inconclusive() {
         (MarginVerdict::Inconclusive, None)
     );
     assert!(
-        one_pair.text.contains("no 95 % interval yet")
+        one_pair.text.contains("no 95 % confidence interval yet")
             && one_pair.text.ends_with("more pairs are needed")
     );
     let five_pairs = evaluate_single_metric(
@@ -165,7 +173,7 @@ fn sequential_design_uses_only_e_values() {
     let without =
         evaluate_single_metric(&m, &far, InferenceDesign { random_order: false, ..sequential });
     assert_eq!((without.verdict, without.log_e), (MarginVerdict::Inconclusive, None));
-    assert!(without.text.contains("no 95 % interval yet"));
+    assert!(without.text.contains("no 95 % confidence interval yet"));
     let few = evaluate_single_metric(&m, &evenly_spread_comparison(0.3, 0.02, 6), sequential);
     assert_eq!(few.verdict, MarginVerdict::Inconclusive);
     let same: Vec<f64> = (0..20).map(|i| 0.002 * f64::from(i * 7 % 5 - 2)).collect();

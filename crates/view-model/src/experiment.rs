@@ -145,7 +145,7 @@ pub fn confidence_interval_chart(c: &VariantComparison) -> Result<OptionalChart,
     if rows.is_empty() {
         return Ok(None);
     }
-    let title = format!("{} against {}, with 95 % intervals", c.b, c.a);
+    let title = format!("{} against {}, with 95 % confidence intervals", c.b, c.a);
     let chart = ConfidenceIntervalChart::new(
         &title,
         ChartAxis::linear("change", AxisQuantity::Change),
@@ -197,7 +197,7 @@ fn has_simultaneous_bands(c: &VariantComparison) -> bool {
 /// Explains the bands in [`shift_function_chart`].
 pub fn describe_confidence_bands(c: &VariantComparison) -> &'static str {
     if has_simultaneous_bands(c) {
-        "the bands hold for all percentiles together."
+        "the bands are valid for all percentiles together."
     } else {
         "each band is valid for its own percentile only. Bands for all percentiles at once need 9 \
          pairs."
@@ -220,7 +220,7 @@ pub fn paired_periods_chart(
             _ => continue,
         };
         let value = p.values.get(metric_index).copied().flatten();
-        let none = || value.is_none().then(|| "too few answers for it".to_string());
+        let none = || value.is_none().then(|| "too few successful requests".to_string());
         periods.push(PeriodPoint {
             variant,
             // A repeated pair is drawn as a separate pair.
@@ -276,7 +276,7 @@ pub fn variant_percentile_chart(
     }
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     Ok(Some(Arc::new(PercentileChart::new(
-        &format!("Latency by percentile, centre of the periods, {operation_group}"),
+        &format!("Latency by percentile, typical period, {operation_group}"),
         axis,
         curves,
     )?)))

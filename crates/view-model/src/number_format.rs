@@ -72,7 +72,7 @@ pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> Form
     let (p, value) = (percentile.quantile(), summary.at_us[percentile]);
     let name = percentile_name(p);
     if !summary.has_percentile(percentile) {
-        let caveat = Some(format!("The file does not hold {name}."));
+        let caveat = Some(format!("The file does not contain {name}."));
         return FormattedValue {
             text: "–".into(),
             visibility: PercentileVisibility::Hidden,
@@ -82,9 +82,9 @@ pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> Form
     let visibility = percentile_visibility(p, summary.count_including_censored());
     let needed = (10.0 / (1.0 - p)).round() as u64;
     let samples_text = if summary.count_including_censored() == 1 {
-        "1 answer".to_string()
+        "1 successful request".to_string()
     } else {
-        format!("{} answers", format_integer(summary.count_including_censored()))
+        format!("{} successful requests", format_integer(summary.count_including_censored()))
     };
     let caveat = match visibility {
         PercentileVisibility::Full => None,
@@ -103,8 +103,8 @@ pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> Form
     });
     let caveat = match timed_out {
         Some(censored) => Some(format!(
-            "{name} falls among the {} requests that were given up without an answer: it is longer \
-             than this. Of answers alone it is {} ms.",
+            "{name} falls among the {} requests that were abandoned without a response: it is \
+             longer than this. For successful requests alone it is {} ms.",
             format_integer(censored.count),
             format_ms(censored.successes_at_us[percentile] as f64),
         )),
@@ -152,11 +152,12 @@ pub fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
     let successful_only = if list.is_empty() {
         String::new()
     } else {
-        format!(" Of answers alone: {}.", list.join(", "))
+        format!(" Successful requests alone: {}.", list.join(", "))
     };
     Some(format!(
-        "{censored_count} {are} given up without an answer (timeout, Stop, or no free connection). \
-         Percentiles count these requests as slower than the time that was waited.{successful_only}"
+        "{censored_count} {are} abandoned without a response (timeout, Stop, or no free \
+         connection). Percentiles count these requests as slower than the time that was \
+         waited.{successful_only}"
     ))
 }
 

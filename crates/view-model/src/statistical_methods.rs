@@ -32,14 +32,14 @@ macro_rules! define_methods {
 
 define_methods! {
     RANDOMIZATION "randomization-test" "Randomization test"
-        "how often the pairs would differ this much if other orders had been drawn; estimate and \
-         interval are of the same statistic."
+        "how often the pairs would differ this much if other orders had been drawn; the estimate \
+         and confidence interval use the same statistic."
     WESTFALL_YOUNG "westfall-and-young" "Westfall and Young’s correction"
         "five metrics tested jointly, under the same orders, give no more false alarms than one: \
          5 %."
     E_VALUES "e-values" "E-values"
-        "a claim that holds however often it is looked at; from 100 on with five metrics and two \
-         variants."
+        "evidence that stays valid however often the results are checked; from 100 on with five \
+         metrics and two variants."
     POWER "how-many-pairs" "How many pairs"
         "with as many, four of five experiments find a difference of the size that is named."
     HODGES_LEHMANN "hodges-lehmann" "Hodges-Lehmann estimate"
@@ -52,7 +52,7 @@ define_methods! {
         "no relevant difference is said only where one as large as the margin is ruled out, for all \
          metrics together at 5 %."
     SHIFT "shift-function" "Shift function"
-        "the ratio of the latencies at every percentile, with its interval."
+        "the ratio of the latencies at every percentile, with its confidence interval."
     CONTROL "a-a-control" "A-A control"
         "a run of the same setting shows how much results vary without a change."
     DRIFT "drift" "Mann-Kendall test"
@@ -60,14 +60,14 @@ define_methods! {
     MSER "mser-5" "MSER-5"
         "how much of the start to leave out for the rest to be steady."
     VERDICTS "verdicts" "Five verdicts"
-        "different (larger than the margin, smaller, or open), no relevant difference, \
-         inconclusive: fixed words for fixed rules."
+        "different (larger than the margin, smaller, or of uncertain size), no relevant \
+         difference, inconclusive: each follows from a fixed rule."
     GROUPS "latency-groups" "Latency groups"
         "known labels first (eta squared), valley and dip test on requests, Cochran’s Q and exact \
          2- and 3-means on clients."
     SECTIONS "sections" "Six sections with t"
-        "95 % interval from how far six sections of the run lie around the whole: the noise within \
-         the runs, not what changed between them. None below 60 s."
+        "95 % confidence interval from the variation among six sections of the run: it covers the \
+         noise within the runs, not what changed between them. None below 60 s."
     PERCENTILES "percentiles" "Percentiles"
         "HdrHistogram’s rule; shown in full with ten samples above."
 }

@@ -448,7 +448,7 @@ impl From<RunStartError> for RunFailure {
             RunFailure { untrusted_origins: error.untrusted_origins(), ..error.to_string().into() };
         if error == RunStartError::NoNodeResponds {
             failure.messages.push(
-                "If they are running, this page may not read their answers (CORS): “Check \
+                "If they are running, this page may not read their responses (CORS): “Check \
                  connections” shows the cause."
                     .into(),
             );

@@ -51,7 +51,7 @@ impl PageActions {
                 });
                 self.notices.show_error_with_action(
                     format!("A run that was cut off can't be read. {error}"),
-                    ("Forget it".into(), forget),
+                    ("Discard it".into(), forget),
                 );
                 return;
             }
@@ -104,10 +104,10 @@ impl PageActions {
                         });
                         self.notices.show_error_with_action(
                             format!(
-                                "The run under way can't be kept: it is lost if this page closes \
+                                "The run in progress can't be kept: it is lost if this page closes \
                                  before its end. {error}"
                             ),
-                            ("Save what there is".into(), save),
+                            ("Save partial results".into(), save),
                         );
                     }
                 });

@@ -41,5 +41,5 @@ pub fn Badge(
 /// Shows that no requests were sent.
 #[component]
 pub fn SimulatedBadge() -> impl IntoView {
-    view! { <Badge text="simulated" title="Nothing was sent: a model answered" /> }
+    view! { <Badge text="simulated" title="Nothing was sent: the responses were simulated" /> }
 }

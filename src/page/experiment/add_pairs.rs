@@ -96,12 +96,12 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
             </div>
             <p class="hint">
                 {if view.extendable {
-                    "The order of periods was random, so pairs can be added after a look at the \
-                     result. From then on the verdicts use e-values, and p-values are not valid."
+                    "The order of periods was random, so pairs can be added after you have seen \
+                     the result. From then on the verdicts use e-values, and p-values are not \
+                     valid."
                 } else {
-                    "The orders of this experiment were balanced: pairs that are added after a \
-                     look could not be judged. A new experiment can be set up so that it may be \
-                     extended."
+                    "This experiment uses a balanced order, so pairs added after seeing the result \
+                     can't be evaluated. A new experiment can be set up so that it may be extended."
                 }}
                 <StatisticalMethodLink method=POWER />
             </p>

@@ -59,7 +59,7 @@ pub fn ExtendAndEarlyStopSettings(form: ExperimentFormState) -> impl IntoView {
                     </option>
                     {metrics()}
                 </select>
-                <p class="hint">"The pairs above are the most that it takes then."</p>
+                <p class="hint">"The number of pairs above is then the maximum."</p>
             </div>
         </Show>
     }

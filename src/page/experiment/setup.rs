@@ -47,7 +47,7 @@ const DESIGN_FIELDS: [(&str, &str, &str, &str, DraftFieldAccessors); 4] = [
         "design.period_s",
         "Period",
         "s",
-        "Load of one variant at a stretch.",
+        "How long each variant runs before switching.",
         (|d| d.period_s.clone(), |d, t| d.period_s = t),
     ),
     (
@@ -173,7 +173,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
                 <h2>"Plan"</h2>
                 <p>{plan}</p>
                 <p class="hint">
-                    "The plan in the form, but for its duration and warm-up. "
+                    "The plan in the form, except for its duration and warm-up. "
                     <a href="#/">"Change it"</a>
                 </p>
                 <Show when=move || lacks_connections.get() == Some(true)>
@@ -323,7 +323,7 @@ fn ExperimentActionBar() -> impl IntoView {
             </div>
             <Show when=move || busy.get()>
                 <p class="hint">
-                    "A run is under way: " <a href="#/run">"see it live"</a>
+                    "A run is in progress: " <a href="#/run">"see it live"</a>
                     " or stop it there first."
                 </p>
             </Show>

@@ -48,7 +48,7 @@ pub(super) fn StorageUsagePanel() -> impl IntoView {
             </p>
             <Show when=move || state.get().persistent == Some(false)>
                 <button type="button" class="button" on:click=request_persistence>
-                    "Keep this storage"
+                    "Protect saved runs"
                 </button>
             </Show>
         </section>

@@ -177,7 +177,7 @@ pub fn PlanActionBar(
                     type="button"
                     class="button"
                     disabled=move || busy.get()
-                    title="The highest rate at which a limit holds"
+                    title="The highest rate at which a limit is met"
                     on:click=move |_| capacity.update(|open| *open = !*open)
                 >
                     <Icon name="gauge" />
@@ -233,7 +233,7 @@ pub fn PlanActionBar(
             <K6ExportNote exported=exported />
             <Show when=move || busy.get()>
                 <p class="hint">
-                    "A run is under way: " <a href="#/run">"see it live"</a>
+                    "A run is in progress: " <a href="#/run">"see it live"</a>
                     " or stop it there before the next."
                 </p>
             </Show>

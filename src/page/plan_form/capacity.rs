@@ -87,7 +87,7 @@ pub fn CapacitySearchPanel(open: RwSignal<bool>) -> impl IntoView {
             <section class="panel" id="capacity" tabindex="-1" aria-labelledby="capacity-title">
                 <h2 id="capacity-title">"How much load does the cluster sustain?"</h2>
                 <p class="hint">
-                    "The search varies the rate and finds the highest one at which a limit holds. "
+                    "The search varies the rate and finds the highest one at which a limit is met. "
                     <ManualLink page="capacity.html" text="How it works" />
                 </p>
                 <div class="row" on:keydown=enter>

@@ -166,10 +166,10 @@ fn LoadModelFields(form: PlanFormState) -> impl IntoView {
         <fieldset>
             <legend>{SECTION_LOAD_MODEL}</legend>
             <div class="radios">
-                {model(CLOSED_MODEL, "Closed", "Each client waits for its answer, thinks, and asks \
-                                         again.")}
-                {model(OPEN_MODEL, "Open", "Requests are due by a schedule, whether or not earlier ones \
-                                      were answered.")}
+                {model(CLOSED_MODEL, "Fixed clients", "Closed model: each client waits for its \
+                    response, pauses for the think time, and sends the next request.")}
+                {model(OPEN_MODEL, "Fixed rate", "Open model: requests are sent on a schedule, \
+                    whether or not earlier ones have completed.")}
             </div>
             {render_section_fields(form, SECTION_LOAD_MODEL)}
             <TextAreaField
@@ -179,9 +179,9 @@ fn LoadModelFields(form: PlanFormState) -> impl IntoView {
                 value=Signal::derive(move || form.draft.with(|d| d.stages.clone()))
                 set=move |text: String| form.edit_draft(|d| d.stages = text)
                 hint="Empty for a load that does not change. “0→50 in 30s, 50 for 2m, 20 for 1m”: \
-                      a ramp, then levels; clients, or requests a second in the open model. They \
-                      take the place of clients (or rate) and duration above; the warm-up is \
-                      their beginning."
+                      a ramp, then levels; clients, or requests a second with a fixed rate. They \
+                      take the place of clients (or rate) and duration above; the warm-up is their \
+                      beginning."
             />
         </fieldset>
     }
@@ -226,7 +226,7 @@ fn OperationMixFields(form: PlanFormState) -> impl IntoView {
     let mix_errors = Memo::new(move |_| form.validation.visible_problem_messages("mix"));
     view! {
         <fieldset id="f-mix" tabindex="-1">
-            <legend>"Mix"</legend>
+            <legend>"Operation weights"</legend>
             <p class="hint">
                 "Weight of each operation: 2 comes twice as often as 1, 0 never. "
                 <button type="button" class="button-link" on:click=move |_| set_all_weights("1")>

@@ -91,7 +91,7 @@ fn SimulatedClusterFields(form: PlanFormState) -> impl IntoView {
             <p class="hint">{about}</p>
         </div>
         <details class="node-lanes">
-            <summary>"Parameters: nodes, distances, service times, outages, drift"</summary>
+            <summary>"Parameters: nodes, round-trip times, service times, outages, drift"</summary>
             <TextAreaField
                 form
                 field="cluster.sim"
@@ -175,7 +175,7 @@ fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoV
     };
     view! {
         <div class="field field-wide">
-            <label for="f-addresses">"Where does your cluster answer?"</label>
+            <label for="f-addresses">"Node URLs"</label>
             <textarea
                 id="f-addresses"
                 class="addresses"
@@ -350,9 +350,9 @@ fn NodeRow(form: PlanFormState, row: u32) -> impl IntoView {
                         form.mark_addresses_user_edited(&url.get_untracked());
                         write(&|n| n.extra_addresses.clone_from(&text));
                     }
-                    hint="Addresses of the same node, used instead of the one above: list that \
-                          one too. A browser opens six HTTP/1.1 connections to each: with more \
-                          addresses, more clients are really under way at once."
+                    hint="Addresses of the same node, used instead of the one above: list that one \
+                          too. A browser opens six HTTP/1.1 connections to each: with more \
+                          addresses, more requests can be in flight at once."
                 />
                 <Show when=move || can_add.get()>
                     <p>

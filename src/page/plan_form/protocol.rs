@@ -93,7 +93,7 @@ fn CustomProtocolEditor(form: PlanFormState) -> impl IntoView {
                         d.sync_mix_with_protocol();
                     });
                 }
-                hint="Operations as requests, and rules for their answers."
+                hint="Operations as requests, and rules for their responses."
             />
             <p class="hint">
                 <ManualLink page="dialects.html" text="How to describe a protocol" />

@@ -63,7 +63,7 @@ pub fn UnavailableNodesPrompt(
                 .map(|unavailable| {
                     let (text, label, primary_choice) = match unavailable {
                         UnavailableNodes::Some(nodes) => (
-                            format!("{} does not answer.", nodes.join(", ")),
+                            format!("{} does not respond.", nodes.join(", ")),
                             "Start without it",
                             StartPromptChoice::StartWithout(nodes),
                         ),
@@ -73,7 +73,7 @@ pub fn UnavailableNodesPrompt(
                         StartPromptChoice::EnterKey,
                     ),
                     UnavailableNodes::All => (
-                            "No node answers as this protocol expects.".to_string(),
+                            "No node responds as this protocol expects.".to_string(),
                             "Check connections",
                             StartPromptChoice::CheckConnections,
                         ),

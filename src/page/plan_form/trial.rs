@@ -52,10 +52,10 @@ fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
     let count = steps.len();
     let summary = match failed {
         0 if not_found > 0 => format!(
-            "All {count} operations were answered, {not_found} of them with “not found”. If the key \
-             should exist, the path may be wrong."
+            "All {count} operations received a response, {not_found} of them with “not found”. If \
+             the key should exist, the path may be wrong."
         ),
-        0 => format!("All {count} operations were answered as the protocol expects."),
+        0 => format!("All {count} operations received the response that the protocol expects."),
         _ => format!("{failed} of {count} operations failed: open them to see why."),
     };
     view! {
@@ -73,20 +73,20 @@ fn render_trial_step(step: TrialRequestResult) -> impl IntoView {
     let needs_preflight = !step.preflight_reasons.is_empty();
     let lines: Vec<(&str, String)> = [
         ("sent", step.body),
-        ("answer", step.response),
+        ("response", step.response),
         ("value", step.value.unwrap_or_default()),
         ("version", step.version.unwrap_or_default()),
-        ("permission", step.preflight_reasons.join(", ")),
+        ("preflight", step.preflight_reasons.join(", ")),
     ]
     .into_iter()
     .filter(|(_, text)| !text.is_empty())
     .collect();
     let failure_advice = step.failure.map(|error| {
         let advice = if needs_preflight {
-            "Before it sends this, a browser asks the node for permission (CORS): the node must allow \
-             what is listed under “permission”, or a gateway must. “Check connections” shows more."
+            "Before it sends this, a browser sends the node a CORS preflight: the node must allow \
+             what is listed under “preflight”, or a gateway must. “Check connections” shows more."
         } else {
-            "No answer that this page may read: the node is not there, or it sends no \
+            "No response that this page may read: the node is unreachable, or it sends no \
              Access-Control-Allow-Origin. “Check connections” shows which."
         };
         view! {

@@ -291,13 +291,13 @@ impl EngineClient {
     /// Returns an error if a run, a connection check or a calibration is in progress.
     pub fn ensure_idle(self) -> Result<(), String> {
         if self.status.get_untracked().is_busy() {
-            return Err("A run is under way: stop it first.".into());
+            return Err("A run is in progress: stop it first.".into());
         }
         if self.check.get_untracked() == ConnectionCheckState::Running {
-            return Err("The connection check is under way: wait for its end.".into());
+            return Err("The connection check is in progress: wait for it to finish.".into());
         }
         if self.calibration.with_untracked(|c| c.running) {
-            return Err("The browser's speed is being measured: wait for its end.".into());
+            return Err("The browser's speed is being measured: wait for it to finish.".into());
         }
         Ok(())
     }

@@ -91,7 +91,7 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     // Two status requests to the node for its state; then one each to the node and two extra
     // addresses.
     browser
-        .wait_for("/away/.test(document.querySelector('.node-states').textContent)", RUN_TIMEOUT)
+        .wait_for("/RTT/.test(document.querySelector('.node-states').textContent)", RUN_TIMEOUT)
         .unwrap();
     let counts = server.request_counts();
     assert_eq!((counts.status, counts.requests, counts.with_key), (5, 5, 0), "{counts:?}");

@@ -67,7 +67,7 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     let trial_text =
         browser.eval("return document.getElementById('trial').innerText;", &[]).unwrap();
     let trial_text = trial_text.as_str().unwrap();
-    assert!(trial_text.contains("All 3 operations were answered"), "{trial_text}");
+    assert!(trial_text.contains("All 3 operations received"), "{trial_text}");
     fill_field(&browser, "f-load-duration_s", "4");
     fill_field(&browser, "f-load-entities", "6");
     store.lock().unwrap().counts.clear();

@@ -289,6 +289,6 @@ fn load_error_names_the_missing_or_mismatched_file() {
         fs::write(&path, original).unwrap();
     };
     load_error("page_bg.wasm", Some(b"\n"), "it is cut, or of another build");
-    load_error("page_bg.wasm", None, "the host answered 404");
-    load_error("page.js", None, "the host answered 404");
+    load_error("page_bg.wasm", None, "the host responded with 404");
+    load_error("page.js", None, "the host responded with 404");
 }

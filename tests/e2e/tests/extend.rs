@@ -45,7 +45,7 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
     let article_text_script = "return document.querySelector('article').innerText;";
     let text = browser.eval(article_text_script, &[]).unwrap();
     let text = text.as_str().unwrap();
-    assert!(text.contains("closed or reloaded") && text.contains("of 4 pairs count"), "{text}");
+    assert!(text.contains("closed or reloaded") && text.contains("of 4 pairs valid"), "{text}");
     let id = browser.eval("return location.hash.split('/').pop();", &[]).unwrap();
     browser.eval(&format!("{button}.click();"), &[]).unwrap();
     browser.wait_for("location.hash === '#/experiment'", WAIT_TIMEOUT).unwrap();

@@ -164,8 +164,7 @@ fn imports_zip_archive_pasted_text_and_links() {
         location.hash = `#/compare/${of('oha')},${of('hey')}`;";
     wait_for_run_names(&browser, 6);
     browser.eval(script, &[]).unwrap();
-    let shows_text =
-        "document.body.textContent.includes('These runs were made by different tools')";
+    let shows_text = "document.body.textContent.includes('These runs come from different tools')";
     browser.wait_for(shows_text, WAIT_TIMEOUT).unwrap();
     assert_eq!(unexpected_console_errors(&browser), Vec::<String>::new());
 }

@@ -67,7 +67,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     let metrics = experiment["comparisons"][0]["primaries"].as_array().unwrap();
     let reads = metrics.iter().find(|metric| metric["name"] == "read p50").unwrap();
     assert_eq!(reads["verdict"], "different", "{reads}");
-    assert!(element_text(&browser, "article.experiment").contains("6 of 6 pairs count"));
+    assert!(element_text(&browser, "article.experiment").contains("6 of 6 pairs valid"));
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
@@ -91,13 +91,13 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     click_button(&browser, "All");
     let page = element_text(&browser, "article.experiment");
     println!("{}", page.lines().take(12).collect::<Vec<_>>().join("\n"));
-    assert!(page.contains("8 of 8 pairs count"), "{page}");
+    assert!(page.contains("8 of 8 pairs valid"), "{page}");
     // Without sticky clients, reads form two latency groups, depending on the node that received
     // them. These are groups of clients if each client has enough responses, otherwise of requests.
     // With sticky clients there is one group.
     let two = page.contains("Two groups") || page.contains("The role of the node asked explains");
     let alike = page.contains("All clients are")
         || page.contains("One group")
-        || page.contains("Too few answers to look for groups");
+        || page.contains("Too few successful requests to look for groups");
     assert!(two && alike, "{page}");
 }

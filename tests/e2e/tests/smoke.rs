@@ -33,7 +33,7 @@ fn a_page_that_cannot_be_loaded_says_which_file_and_why() {
     };
     let cut = "it is cut, or of another build";
     for name in ["page_bg.wasm", "split_rest.wasm", "page.js"] {
-        assert_load_error(name, None, "the host answered 404");
+        assert_load_error(name, None, "the host responded with 404");
         let whole = fs::read(built.join(fwit_builder::read_build_name(&built).unwrap()).join(name))
             .unwrap();
         assert_load_error(name, Some([&whole, &b"\n"[..]].concat()), cut);

@@ -39,14 +39,14 @@ fn persistent_storage_request_reports_denial_and_grant() {
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let id = simulate_run(&browser, 5);
     assert_run_in_library(&browser, &id);
-    click_button(&browser, "Keep this storage");
+    click_button(&browser, "Protect saved runs");
     wait_for_notice(&browser, "The browser said no.");
     let grant = json!({ "permissions": ["durableStorage"], "origin": page.origin() });
     browser.send_devtools_command("Browser.grantPermissions", &grant).unwrap();
-    click_button(&browser, "Keep this storage");
+    click_button(&browser, "Protect saved runs");
     wait_for_notice(&browser, "keeps your runs until you delete them");
     let gone = "![...document.querySelectorAll('button')]
-        .some((b) => b.textContent.trim() === 'Keep this storage')";
+        .some((b) => b.textContent.trim() === 'Protect saved runs')";
     browser.wait_for(gone, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
@@ -65,7 +65,7 @@ fn run_exceeding_storage_quota_is_reported_and_still_viewable() {
     };
     quota(Some(20_000));
     let id = simulate_run(&browser, 60);
-    wait_for_notice(&browser, "no room left for this run");
+    wait_for_notice(&browser, "no storage space left for this run");
     assert_run_in_library(&browser, &id);
     let file = browser.eval("return (await fwit.run(args[0])).format;", &[json!(id)]).unwrap();
     assert_eq!(file, "fwit-run");

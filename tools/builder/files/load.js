@@ -18,7 +18,7 @@ const reportProgress = async (response) => {
 // Returns the response, and a promise that resolves when the download ends. The response's reader reports errors.
 const download = async (name) => {
   const response = await fetch(new URL(name, import.meta.url));
-  if (!response.ok) throw `${name}: the host answered ${response.status}`;
+  if (!response.ok) throw `${name}: the host responded with ${response.status}`;
   return { response, ended: reportProgress(response.clone()).catch(() => {}) };
 };
 

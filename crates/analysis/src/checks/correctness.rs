@@ -117,10 +117,10 @@ fn describe_violations(kind: CheckKind, v: &VerificationResult) -> Option<String
         }
         CheckKind::Counters => &[
             (v.counters.lost, "increment is missing", "increments are missing"),
-            (v.counters.extra, "increment is too many", "increments are too many"),
+            (v.counters.extra, "extra increment was applied", "extra increments were applied"),
         ],
         CheckKind::Linearizable => {
-            &[(broken_keys, "key contradicts itself", "keys contradict themselves")]
+            &[(broken_keys, "key is not linearizable", "keys are not linearizable")]
         }
         _ => &[],
     };

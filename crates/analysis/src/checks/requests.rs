@@ -117,7 +117,10 @@ pub(super) fn evaluate_failing_operations(file: &RunFile) -> StatusAndDetail {
     } else if !rare.is_empty() {
         (
             Inconclusive,
-            format!("{}. It takes {MIN_REQUESTS_TO_FAIL} to fail the run", describe(&rare)),
+            format!(
+                "{}. The run fails only after {MIN_REQUESTS_TO_FAIL} such requests",
+                describe(&rare)
+            ),
         )
     } else if let Some((op, counts)) = file.totals.iter().find(has_only_conflicts) {
         (

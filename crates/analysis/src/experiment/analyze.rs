@@ -203,9 +203,9 @@ fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) 
             .map(|(variant, share)| format!("{}: {:.1} %", variant.name, 100.0 * share))
             .collect();
         notes.push(format!(
-            "The variants were not timed by the same clock (share of the answers on the page's clock, \
-             {}). So latencies are compared as response times, which the page's clock takes for \
-             all variants: they include the wait for slots and the browser's part.",
+            "The variants were not timed by the same clock (share of responses with JavaScript \
+             timing: {}). Latencies are therefore compared as response times, which are measured \
+             the same way for all variants and include connection waits and browser overhead.",
             variants.join("; ")
         ));
     }
@@ -228,13 +228,15 @@ fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) 
     }
     if !file.extended.is_empty() || file.design.stop_when_decided.is_some() {
         let reason = match file.extended.as_slice() {
-            [] => "It was looked at after every pair".to_string(),
-            [pairs] => format!("Pairs were added after a look at {pairs}"),
-            many => format!("Pairs were added {} times after a look", many.len()),
+            [] => "The results were checked after every pair".to_string(),
+            [pairs] => format!("Pairs were added after the results of {pairs} were seen"),
+            many => {
+                format!("Pairs were added {} times after interim results were seen", many.len())
+            }
         };
         notes.push(format!(
-            "{reason}, so p-values of one fixed size do not hold. Verdicts and intervals are by \
-             e-values, which hold at any time."
+            "{reason}, so fixed-sample p-values are not valid. Verdicts and confidence intervals \
+             use e-values, which are valid at any stopping time."
         ));
     }
     notes.extend(outlier_detection::outlier_period_notes(file, compared));
@@ -248,20 +250,20 @@ fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) 
     let bounds: Vec<String> = bounds.map(|w| w.to_compared_metric(&file.margins).name).collect();
     if !bounds.is_empty() {
         notes.push(format!(
-            "In some periods {} fell among requests that were given up: the longest wait is used \
-             instead, so the variant that fails is really slower than shown.",
+            "In some periods {} fell among abandoned requests: the longest wait is used instead, \
+             so the variant that fails is really slower than shown.",
             bounds.join(", ")
         ));
     }
     if !compared.missing_metrics.is_empty() {
         notes.push(format!(
-            "Not compared, because a period had too few answers for it: {}. Longer periods or more \
-             clients bring more.",
+            "Not compared, because a period had too few successful requests: {}. Use longer \
+             periods or more clients.",
             compared.missing_metrics.join(", ")
         ));
     }
     notes.extend(excluded_periods_note(file, compared));
-    notes.extend(file.problem.clone().map(|t| format!("It ended before its time: {t}.")));
+    notes.extend(file.problem.clone().map(|t| format!("It ended early: {t}.")));
     let plans: Vec<_> = file.variants.iter().map(|a| &a.changes).collect();
     if plans.windows(2).all(|w| w[0] == w[1]) {
         notes.push(
@@ -304,7 +306,8 @@ fn failures_and_leader_changes_note(file: &ExperimentFile) -> Option<String> {
         }
     }
     let list = parts.join("; ");
-    (!parts.is_empty()).then(|| format!("In the numbers, as they are the cluster’s: {list}."))
+    (!parts.is_empty())
+        .then(|| format!("Included in the results, because the cluster caused them: {list}."))
 }
 
 /// A note on the delivered and lost events of each variant, if there were subscribers.

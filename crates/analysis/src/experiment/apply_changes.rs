@@ -18,7 +18,7 @@ pub(super) fn apply_changes_and_list_problems(
     let mut problems = Vec::new();
     for (path, value) in changes {
         let problem = if FIXED_PLAN_PATHS.iter().any(|f| path == f) {
-            Some("is the experiment's to set: variants can't differ in it".to_string())
+            Some("is set by the experiment and can't differ between variants".to_string())
         } else {
             set_value_at_path(plan, path, value).err()
         };
@@ -51,7 +51,7 @@ fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), 
                 value.clone();
             Ok(())
         }
-        _ => Err("is not a path of a plan file: such a path is “load.entities”".into()),
+        _ => Err("is not a field path in a plan file, such as “load.entities”".into()),
     }
 }
 

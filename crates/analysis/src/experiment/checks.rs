@@ -39,7 +39,7 @@ pub(super) fn evaluate_experiment_checks(
         }));
     }
     if view.comparisons.iter().all(|comparison| comparison.primaries.is_empty()) {
-        let reason = view.problem.as_deref().unwrap_or("no pair of periods counts");
+        let reason = view.problem.as_deref().unwrap_or("there is no valid pair of periods");
         checks.push(
             Check::new(CheckKind::Comparison, "periods count").with_result(NotChecked, reason),
         );

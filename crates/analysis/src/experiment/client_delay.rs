@@ -81,12 +81,15 @@ pub(super) fn withdraw_unconfirmed_verdict(
     }
     let [a, b] = delays.map(|us| Micros(us as u64));
     let reason = if small(metric.verdict) {
-        format!("this machine delayed requests by about {}, which can hide a difference", a.max(b))
+        format!(
+            "the load generator delayed requests by about {}, which can hide a difference",
+            a.max(b)
+        )
     } else {
-        format!("this machine's own delay was {a} with one variant and {b} with the other")
+        format!("the client-side delay was {a} with one variant and {b} with the other")
     };
     (metric.verdict, metric.masked_by_delay) = (ReportedVerdict::Inconclusive, true);
-    metric.text = format!("{}: undecided, because {reason}", metric.name);
+    metric.text = format!("{}: inconclusive, because {reason}", metric.name);
 }
 
 /// A warning that the load generator was overloaded, if the delay is large enough to report.
@@ -111,7 +114,7 @@ pub(super) fn generator_overload_warning(
     } else {
         format!("{} too long in both", p99([a[0].max(b[0]), a[1].max(b[1])]))
     };
-    Some(format!("This machine was busy: times are up to {times}."))
+    Some(format!("The load generator was busy: times are up to {times}."))
 }
 
 /// The median delay of each variant that a metric may include, µs, and the larger median of its

@@ -548,7 +548,11 @@ pub(super) mod tests {
         assert_eq!(c.primaries[0].verdict, ReportedVerdict::NoRelevantDifference);
         assert!(c.headline.starts_with("Sticky is worse: reads take "), "{}", c.headline);
         assert!(read.text.contains("sticky takes 1.5"), "{}", read.text);
-        assert!(read.text.contains("as long as not sticky (95 % interval 1."), "{}", read.text);
+        assert!(
+            read.text.contains("as long as not sticky (95 % confidence interval 1."),
+            "{}",
+            read.text
+        );
         // Comparing a variant with itself shows no difference.
         assert_eq!(c.control.len(), 5);
         assert!(
@@ -588,7 +592,7 @@ pub(super) mod tests {
         }
         let few = compare_variants_with_first(&file).unwrap();
         let headline = &few.comparisons[0].headline;
-        let begin = "Not enough pairs for an answer: 2 count, and 6 are needed. Seen, not proven: \
+        let begin = "Not enough pairs for a verdict: 2 count, and 6 are needed. Seen, not proven: \
                      the";
         assert!(headline.starts_with(begin) && headline.contains(". Excluded"), "{headline}");
         file.periods.clear();

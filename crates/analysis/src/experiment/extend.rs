@@ -17,15 +17,15 @@ pub fn extend_experiment(
     let problem = |message: String| Err(ValidationProblem::new("design.pairs", message));
     if !file.design.extendable {
         return problem(
-            "can't be more: the orders of this experiment were balanced, so pairs that are added \
-             after a look can't be judged. Start a new one whose order is random"
+            "can't be increased: this experiment uses a balanced order, so pairs added after \
+             seeing the results can't be evaluated. Start a new experiment with a random order"
                 .into(),
         );
     }
     let existing_pairs = file.design.pairs;
     if extra_pairs == 0 || existing_pairs.saturating_add(extra_pairs) > MAX_PAIRS {
         return problem(format!(
-            "{existing_pairs} and {extra_pairs} more: from 1 more to {MAX_PAIRS} in all"
+            "{existing_pairs} and {extra_pairs} more: add at least 1, up to {MAX_PAIRS} in total"
         ));
     }
     let mut file = file.clone();

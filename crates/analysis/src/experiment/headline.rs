@@ -30,10 +30,14 @@ pub(super) fn format_headline(
         // A pilot shows how many pairs are needed.
         let needed = primaries.iter().filter_map(|m| Some((m.more_pairs?, m))).max_by_key(|n| n.0);
         let needed = needed.map_or_else(String::new, |(n, m)| {
-            format!(" By their spread about {} are needed ({} most).", more_pairs_label(n), m.name)
+            format!(
+                " Given their variance, about {} are needed ({} most).",
+                more_pairs_label(n),
+                m.name
+            )
         });
         return format!(
-            "Not enough pairs for an answer: {} {}, and {} are needed.{}{needed}",
+            "Not enough pairs for a verdict: {} {}, and {} are needed.{}{needed}",
             counts.pairs,
             if counts.pairs == 1 { "counts" } else { "count" },
             counts.min_pairs_for_claim,
@@ -152,7 +156,7 @@ pub(super) fn describe_excluded_periods(
     let [[out_a, all_a], [out_b, all_b]] = counts.excluded;
     (out_a + out_b > 0).then(|| {
         format!(
-            "Excluded because the browser disturbed them: {out_a} of {all_a} periods of {}, {out_b} \
+            "Excluded because timing may be inaccurate: {out_a} of {all_a} periods of {}, {out_b} \
              of {all_b} of {}.",
             variants.a, variants.b
         )

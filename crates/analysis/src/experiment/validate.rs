@@ -61,7 +61,7 @@ fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<Validati
     if let Some(metric) = &design.stop_when_decided {
         if !PRIMARY_METRIC_NAMES.contains(&metric.as_str()) {
             let message =
-                format!("“{metric}” is no primary metric: {}", PRIMARY_METRIC_NAMES.join(", "));
+                format!("“{metric}” is not a primary metric: {}", PRIMARY_METRIC_NAMES.join(", "));
             add("design.stop_when_decided", message);
         } else if !design.extendable {
             let message = "needs a random order: set “extendable”";
@@ -154,13 +154,14 @@ fn build_variants(
             Ok(plan) => validate_plan(&plan),
             Err(e) if clean => Err(vec![ValidationProblem::new(
                 "changes",
-                format!("The changed plan does not fit: {e}."),
+                format!("The changed plan is not valid: {e}."),
             )]),
             Err(_) => Err(Vec::new()),
         };
         match plan {
             Ok(plan) if !plan.load.stages.is_empty() => {
-                let message = "a period holds its load: take the stages out of the plan";
+                let message =
+                    "the load must be constant within a period: remove the stages from the plan";
                 errors.push(ValidationProblem::new(variant_path("load.stages"), message));
             }
             Ok(plan) => {
@@ -222,7 +223,7 @@ fn resolve_period_order(
     };
     if file.design.order.len() != pairs || !file.design.order.iter().all(complete) {
         let message = format!(
-            "must be {pairs} lists that hold every variant's number (from 0) once, or empty"
+            "must be {pairs} lists that contain every variant's number (from 0) once, or empty"
         );
         errors.push(ValidationProblem::new("design.order", message));
     }

@@ -43,7 +43,7 @@ impl StatColumn {
     /// Its heading in a table.
     pub fn heading(self) -> String {
         match self {
-            StatColumn::Count => "answers".into(),
+            StatColumn::Count => "successful".into(),
             StatColumn::Rate => "per second".into(),
             _ => self.comparison_name(),
         }

@@ -83,7 +83,7 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
             let description = match e.to {
                 Some(to) if to == e.from => format!("{to} leads again"),
                 Some(to) => format!("leader changes from {} to {to}", e.from),
-                None => format!("{} leads no more", e.from),
+                None => format!("{} is no longer the leader", e.from),
             };
             (e.at_s, e.at_s + e.no_leader_s, None, description)
         })

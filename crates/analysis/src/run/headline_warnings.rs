@@ -132,8 +132,8 @@ fn mostly_not_found_warning(total: &StatsRow) -> Option<String> {
         total.outcome_count(RequestOutcome::NotFound) as f64 / total.successes().max(1) as f64;
     (total.successes() >= MIN_RESPONSES_FOR_WARNING && share > MOSTLY_NOT_FOUND_SHARE).then(|| {
         format!(
-            "{:.0} % of the answers were “not found”: do the keys exist, and are address and path \
-             right?",
+            "{:.0} % of the responses were “not found”: do the keys exist, and are address and \
+             path right?",
             100.0 * share
         )
     })
@@ -162,7 +162,7 @@ fn operation_not_found_warning(totals: &BTreeMap<String, OutcomeCounts>) -> Opti
     let names: Vec<String> =
         totals.iter().filter(|(_, c)| is_never(c)).map(|(op, _)| format!("“{op}”")).collect();
     (!names.is_empty()).then(|| {
-        format!("Every answer to {} was “not found”: is the path right?", names.join(" and "))
+        format!("Every response to {} was “not found”: is the path right?", names.join(" and "))
     })
 }
 
@@ -219,11 +219,11 @@ fn no_success_gap_warning(total: &StatsRow, seconds: &[SecondActivity]) -> Optio
     }
     let length = longest.len();
     if longest.end == seconds.len() {
-        return Some(format!("No answer came in the last {length} s of the measured time."));
+        return Some(format!("No request succeeded in the last {length} s of the measured time."));
     }
     let start_s = seconds.get(longest.start)?.t_s;
     Some(format!(
-        "No answer came for at least {length} s, from {}:{:02} on.",
+        "No request succeeded for at least {length} s, from {}:{:02} on.",
         start_s / 60,
         start_s % 60
     ))
@@ -298,7 +298,7 @@ mod tests {
             build_headline_warnings(&row, &[], &[]).join(" ")
         };
         assert!(
-            warning(0, 500).starts_with("100 % of the answers were “not found”"),
+            warning(0, 500).starts_with("100 % of the responses were “not found”"),
             "{}",
             warning(0, 500)
         );
@@ -319,7 +319,7 @@ mod tests {
         };
         assert_eq!(warning(counts(1, 90)), None);
         let text = warning(counts(0, 90)).unwrap();
-        assert_eq!(text, "Every answer to “list” was “not found”: is the path right?");
+        assert_eq!(text, "Every response to “list” was “not found”: is the path right?");
     }
 
     #[test]
@@ -333,12 +333,12 @@ mod tests {
         let text =
             no_success_gap_warning(&total_row(1_600, 0), &seconds_with_successes(&successes))
                 .unwrap();
-        assert_eq!(text, "No answer came in the last 8 s of the measured time.");
+        assert_eq!(text, "No request succeeded in the last 8 s of the measured time.");
         successes[20] = 1;
         let text =
             no_success_gap_warning(&total_row(1_601, 0), &seconds_with_successes(&successes))
                 .unwrap();
-        assert_eq!(text, "No answer came for at least 4 s, from 0:16 on.");
+        assert_eq!(text, "No request succeeded for at least 4 s, from 0:16 on.");
         // At about one response per second, three seconds without one are not unusual.
         let slow = [1, 1, 0, 0, 0, 1, 1, 2, 1];
         assert_eq!(no_success_gap_warning(&total_row(7, 0), &seconds_with_successes(&slow)), None);

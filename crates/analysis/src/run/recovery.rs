@@ -55,8 +55,8 @@ pub fn recover_run(head: &str, parts: &[String]) -> Result<RunFile, RunFileError
     file.health.add_hint(
         WarningKind::Interrupted,
         format!(
-            "It was cut off after {}: its page was closed, or stopped working. What was kept until \
-         then is here; requests that were under way count as aborted.",
+            "It was cut off after {}: its page was closed, or stopped working. This is the data \
+         saved until then; requests that were in flight count as aborted.",
             fwit_quantities::units::Micros::from_secs(ran_s.round())
         ),
     );

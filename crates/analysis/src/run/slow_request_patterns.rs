@@ -112,7 +112,7 @@ fn describe_fault_or_election_overlap(
         let chance = events.iter().map(length).sum::<f64>() / length_us.max(1.0);
         is_significant_majority(count, slow.len(), chance.min(1.0)).then(|| {
             format!(
-                "{} were under way at {event_label}, or began within 300 ms after it.",
+                "{} were in flight at {event_label}, or began within 300 ms after it.",
                 format_count(count)
             )
         })

@@ -23,7 +23,7 @@ pub fn describe_limitations(plan: &Plan) -> Vec<String> {
         "Failover: if a node can't be reached, k6 neither pauses nor uses another one.".into(),
     );
     let faults: Vec<String> = plan.chaos.iter().map(|c| format!("“{}”", c.text)).collect();
-    add(!faults.is_empty(), format!("Faults: {} must be caused by hand.", faults.join(", ")));
+    add(!faults.is_empty(), format!("Faults: {} must be injected manually.", faults.join(", ")));
     for threshold in &plan.thresholds {
         match options::convert_threshold(threshold, &plan.load) {
             Err(reason) => add(true, format!("The threshold “{}”: {reason}.", threshold.text)),
@@ -58,12 +58,14 @@ pub fn describe_limitations(plan: &Plan) -> Vec<String> {
     );
     add(
         true,
-        "Who led when, elections, the nodes' vitals and the client's health are not recorded."
+        "Leader history, elections, server metrics and load generator health are not recorded."
             .into(),
     );
     add(
         true,
-        "Users share nothing: each finds the leader by itself, and rolls dice of its own.".into(),
+        "Users share nothing: each finds the leader by itself, and has its own random \
+         numbers."
+            .into(),
     );
     list
 }

@@ -137,7 +137,7 @@ pub(super) fn convert_threshold(
         ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
             return Err("the script has no subscribers");
         }
-        ThresholdMetric::Health => return Err("k6 does not judge itself"),
+        ThresholdMetric::Health => return Err("k6 does not check its own health"),
         ThresholdMetric::Latency(measure, stat) => {
             let aggregate = match stat {
                 LatencyStatistic::Percentile(p) => format!("p({})", (p * 1e5).round() / 1e3),

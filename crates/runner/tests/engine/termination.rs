@@ -45,7 +45,7 @@ fn final_hang_appears_in_headline_and_percentiles() {
     // All nodes are used, so there are more connections than clients.
     plan.disable_leader_stickiness = true;
     let (_, view) = run_on_fake_cluster(plan, &cluster, None);
-    assert_eq!(view.headlines, ["No answer came in the last 8 s of the measured time."]);
+    assert_eq!(view.headlines, ["No request succeeded in the last 8 s of the measured time."]);
     let (service, response) = (view.total.service, view.total.response);
     for summary in [service, response] {
         assert!(

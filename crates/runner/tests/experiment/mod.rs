@@ -192,11 +192,14 @@ fn busy_machine_periods_count_and_verdict_warns() {
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
     let headline = &view.comparisons[0].headline;
-    assert!(headline.contains("This machine was busy: times are up to 60"), "{headline}");
+    assert!(headline.contains("The load generator was busy: times are up to 60"), "{headline}");
     // Reads take 5 ms with both variants, but the delay could hide a difference.
     let read = view.comparisons[0].primaries.iter().find(|m| m.name == "read p99").unwrap();
     assert_eq!(read.verdict, ReportedVerdict::Inconclusive, "{read:?}");
-    assert!(read.text.contains("undecided, because this machine delayed requests"), "{read:?}");
+    assert!(
+        read.text.contains("inconclusive, because the load generator delayed requests"),
+        "{read:?}"
+    );
     let check = view.checks.iter().find(|check| check.detail == read.text).unwrap();
     assert_eq!(check.status, fwit_analysis::checks::CheckStatus::Inconclusive);
 }
@@ -220,7 +223,7 @@ fn periods_without_successes_count_as_worst() {
     assert_eq!(view.pairs_used, 8);
     let read = &view.comparisons[0].primaries[1];
     assert!(read.verdict.is_difference() && !read.improves, "{read:?}");
-    assert!(view.notes.iter().any(|n| n.contains("requests that were given up")));
+    assert!(view.notes.iter().any(|n| n.contains("abandoned requests")));
 }
 
 /// An extension continues the experiment, with a new random order and later times.
@@ -248,7 +251,7 @@ fn experiment_can_be_extended_and_resumed() {
     assert_eq!(view.pairs_used, 11);
     let m = &view.comparisons[0].primaries[4];
     assert!(!m.p_valid && m.e.unwrap() > 100.0 && m.verdict.is_difference(), "{m:?}");
-    assert!(view.notes.iter().any(|n| n.starts_with("Pairs were added after a look at 8")));
+    assert!(view.notes.iter().any(|n| n.starts_with("Pairs were added after the results of 8")));
     // This verdict was already reported during the experiment.
     assert!(claims.borrow().iter().any(|c| c.metric == m.name && c.verdict.is_difference()));
 
@@ -287,7 +290,7 @@ fn stop_keeps_the_pairs_that_are_finished() {
     assert_eq!((outcome.ended, outcome.periods.len()), (RunEndReason::Stopped, 5));
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 2);
-    assert!(view.comparisons[0].headline.contains("Not enough pairs for an answer: 2 count"));
+    assert!(view.comparisons[0].headline.contains("Not enough pairs for a verdict: 2 count"));
     assert_eq!(view.periods[4].excluded.as_deref(), Some("its pair was not finished"));
 }
 

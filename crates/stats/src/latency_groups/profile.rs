@@ -146,7 +146,7 @@ fn describe_group_differences(
         if r <= -0.5 {
             out.push(format!(
                 "Clients that read fast write slowly (rank correlation \u{2212}{:.2}): as when \
-                 each node answers reads itself and writes go on to the leader.",
+                 each node serves reads itself and forwards writes to the leader.",
                 r.abs()
             ));
         } else if r >= 0.5 {

@@ -120,7 +120,7 @@ fn chart_data_by_operation(
             SmallMultiplesMetric::Latency => vec![("p50", at(0)), ("p99", at(1))],
             SmallMultiplesMetric::Rate => {
                 vec![
-                    ("answers", values(&|s| Some(s.successes))),
+                    ("successful", values(&|s| Some(s.successes))),
                     ("errors", values(&|s| Some(s.errors))),
                 ]
             }
@@ -153,7 +153,7 @@ fn chart_data_by_node(
                 vec![("mean", values(&mean))]
             }
             SmallMultiplesMetric::Rate => vec![
-                ("answers", values(&|[n, ..]| f64::from(n))),
+                ("successful", values(&|[n, ..]| f64::from(n))),
                 ("errors", values(&|[_, n, _]| f64::from(n))),
             ],
         }

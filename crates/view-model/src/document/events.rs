@@ -117,7 +117,7 @@ fn checked_reads_table(reads: &[ReadVerification]) -> Block {
     });
     let mut heads = vec![
         text_column("operation"),
-        text_column("answered by"),
+        text_column("served by"),
         number_column("checked"),
         number_column("stale"),
     ];
@@ -195,7 +195,7 @@ pub(super) fn browser_blocks(run: &RunView) -> Vec<Block> {
     });
     let mut heads = vec![
         text_column("browser"),
-        number_column("answers/s"),
+        number_column("successful/s"),
         number_column("errors"),
         number_column("in flight"),
     ];

@@ -23,7 +23,7 @@ use crate::{charts, statistical_methods};
 
 pub fn experiment_document(view: &ExperimentView) -> Document {
     let mut facts = vec![
-        format!("{} of {} pairs count", view.pairs_used, view.pairs),
+        format!("{} of {} pairs valid", view.pairs_used, view.pairs),
         if view.is_benchmark {
             "load by a command".into()
         } else {
@@ -147,7 +147,7 @@ fn primary_effect_blocks(c: &VariantComparison) -> Vec<Block> {
         number_column(&c.a),
         number_column(&c.b),
         number_column("change"),
-        number_column("95 % interval").with_hide_priority(1),
+        number_column("95 % CI").with_hide_priority(1),
         text_column("verdict"),
     ];
     let table = DocumentTable::new(comparison_label(c), heads, rows.collect()).into_block();
@@ -234,7 +234,7 @@ fn statistics_table(
         number_column(variant_names[1]),
     ];
     heads.extend(
-        ["change", "95 % interval", "p", "e-value", "margin (p of equivalence)"].map(number_column),
+        ["change", "95 % CI", "p", "e-value", "margin (p of equivalence)"].map(number_column),
     );
     heads.push(text_column("verdict"));
     DocumentTable::new(label, heads, rows.collect()).into_block()
@@ -288,7 +288,8 @@ fn exploratory_metric_blocks(c: &VariantComparison) -> Vec<Block> {
     }
     vec![
         hint_block(
-            "These tests are not corrected for their number: one in twenty reports a difference by chance.",
+            "These tests are not corrected for multiple comparisons: one in twenty reports a \
+             difference by chance.",
         ),
         statistics_table(
             format!("Further metrics, {}", comparison_label(c)),

@@ -39,7 +39,7 @@ fn group_means_table(name: &str, view: &LatencyGroupsView) -> Block {
         let heading = format!("{}, {} on {location}: mean", group.name, group.clients.len());
         heads.extend([
             number_column(&heading).with_unit("ms"),
-            number_column("answers").with_hide_priority(1),
+            number_column("successful").with_hide_priority(1),
         ]);
     }
     heads.extend((view.groups.len() == 2).then(|| number_column("second ÷ first")));
@@ -86,7 +86,7 @@ fn evidence_blocks(name: &str, groups: &LatencyGroupsView) -> Vec<Block> {
     });
     let heads = vec![
         text_column("operation"),
-        number_column("answers"),
+        number_column("successful"),
         text_column("its requests"),
         text_column("share explained"),
     ];

@@ -111,7 +111,7 @@ pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> V
     let mut blocks = Vec::from_iter(by_fwit.then_some(Block::Control(PageControl::Measure)));
     blocks.extend((run.total.issued > 0).then(|| text_block(messages::describe_run_totals(run))));
     blocks.push(table.into_block());
-    blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few answers."));
+    blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few samples."));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
     blocks.extend(
         browser_overhead::describe_browser_overhead(whole_run).filter(|_| by_fwit).map(hint_block),
@@ -194,7 +194,7 @@ pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
         Some([name, sizes(row.bytes?.sent), sizes(row.bytes?.received)].concat())
     };
     let total @ Some(_) = cells(&run.total) else { return Vec::new() };
-    let sizes = ["sent", "per second", "per request", "received", "per second", "per answer"];
+    let sizes = ["sent", "per second", "per request", "received", "per second", "per response"];
     let heads = [text_column("operation")].into_iter().chain(sizes.map(number_column)).collect();
     let table = DocumentTable::new(
         "Bytes by operation",
@@ -204,7 +204,8 @@ pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
     vec![
         DocumentTable { total, ..table }.into_block(),
         hint_block(
-            "Uncompressed bodies of answered requests and their answers, on all hops, without headers.",
+            "Uncompressed bodies of successful requests and their responses, on all hops, without \
+             headers.",
         ),
     ]
 }

@@ -55,8 +55,8 @@ pub fn visible_count_label(visible: usize, all: usize) -> String {
 /// How many runs are selected, and how many of them the search hides.
 pub fn selected_count_label(selected: usize, hidden: usize) -> String {
     match hidden {
-        0 => format!("{selected} chosen"),
-        _ => format!("{selected} chosen, {hidden} of them not shown"),
+        0 => format!("{selected} selected"),
+        _ => format!("{selected} selected, {hidden} of them not shown"),
     }
 }
 
@@ -177,7 +177,7 @@ mod tests {
         );
         assert_eq!(
             (selected_count_label(2, 0), selected_count_label(2, 1)),
-            ("2 chosen".into(), "2 chosen, 1 of them not shown".into())
+            ("2 selected".into(), "2 selected, 1 of them not shown".into())
         );
         assert_eq!(deleted_message(&[sample_card()]), "“run a” was deleted.");
         assert_eq!(

@@ -166,7 +166,7 @@ impl LibraryCard {
     pub fn from_experiment(view: &ExperimentView, file_size_bytes: u64) -> LibraryCard {
         let variants: Vec<&str> = view.variants.iter().map(|a| a.name.as_str()).collect();
         let about = format!(
-            "{}: {} of {} pairs count. Numbers: {}",
+            "{}: {} of {} pairs valid. Numbers: {}",
             variants.join(" / "),
             view.pairs_used,
             view.pairs,

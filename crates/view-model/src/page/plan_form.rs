@@ -70,7 +70,7 @@ pub fn field_label(field: &str) -> String {
         ["cluster", "trusted_origins"] => "Trusted origins".into(),
         ["cluster", "trusted_origins", i, ..] => format!("Trusted origin {}", number(i)),
         ["mix", op] => format!("Weight of {op}"),
-        ["mix"] => "Mix".into(),
+        ["mix"] => "Operation weights".into(),
         ["thresholds", i] => format!("Threshold {}", number(i)),
         ["chaos", i] => format!("What happens, line {}", number(i)),
         _ => match field {

@@ -24,7 +24,7 @@ pub struct WatchedBrowserRow {
 
 /// Headings of [`WatchedBrowserRow::cells`].
 pub const WATCH_HEADINGS: [&str; 6] =
-    ["answers", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
+    ["successful", "per s", "errors", "p50, ms", "p99, ms", "in flight"];
 
 pub fn watched_browser_rows(progress: &RemoteProgressSnapshot) -> Vec<WatchedBrowserRow> {
     progress.browsers.iter().map(watched_browser_row).collect()

@@ -74,7 +74,7 @@ impl BrowserOverhead {
             6 => "at six in flight".into(),
             n => format!("at {n} in flight"),
         };
-        let clock = if self.by_page_clock { ", by the page's clock" } else { "" };
+        let clock = if self.by_page_clock { ", with JavaScript timing" } else { "" };
         format!(
             "This browser adds about {} to a request, measured {how} against its own server{clock}.",
             Micros(self.p50_us)
@@ -91,7 +91,7 @@ pub fn run_browser_overhead(run: &RunView) -> Option<BrowserOverhead> {
 
 /// The note shown with the service times. `None` for simulated and native runs.
 pub fn describe_browser_overhead(run: &RunView) -> Option<String> {
-    let unknown = "The browser's own delay is unknown. “Measure browser overhead” measures it.";
+    let unknown = "The browser's overhead is unknown. “Measure browser overhead” measures it.";
     let known =
         run_browser_overhead(run).map_or_else(|| unknown.into(), BrowserOverhead::description);
     (!run.is_simulated() && !run.is_native()).then_some(known)
@@ -156,7 +156,10 @@ mod tests {
         );
         run.file.time_sources = TimeSourceCounts { wire: 1, page_clock: 1_999 };
         let text = describe_browser_overhead(&run).unwrap();
-        assert!(text.contains("about 4.00 ms") && text.ends_with("by the page's clock."), "{text}");
+        assert!(
+            text.contains("about 4.00 ms") && text.ends_with("with JavaScript timing."),
+            "{text}"
+        );
         // Older files only have the overhead of a single request.
         let old =
             BrowserCalibration { service_p50_us: None, page_p50_us: None, ..sample_calibration() };

@@ -32,9 +32,9 @@ fn format_rate(per_s: f64) -> String {
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
     let CapacityResult { limit, per_s, .. } = capacity;
     match (capacity.found, capacity.interval_per_s) {
-        (CapacityFinding::Nothing, _) => "No rate was tried to its end.".into(),
+        (CapacityFinding::Nothing, _) => "No rate was tested to completion.".into(),
         (CapacityFinding::Missed, _) => {
-            format!("{limit} does not hold even at {} requests/s.", format_rate(*per_s))
+            format!("{limit} is not met even at {} requests/s.", format_rate(*per_s))
         }
         (CapacityFinding::Between, Some([low, high])) => format!(
             "The cluster sustains {} requests/s ({} to {}) with {limit}.",
@@ -67,8 +67,8 @@ pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
         None => return None,
         Some(Bottleneck::Client) => {
             return Some(
-                "Above that, the client was too slow: it can't send more, or other programs kept \
-                 this computer busy. `fwit capacity` sends more than a page."
+                "Above that, the load generator was too slow: it can't send more, or other \
+                 programs kept this computer busy. `fwit capacity` sends more than a page."
                     .into(),
             );
         }
@@ -139,7 +139,7 @@ pub fn capacity_search_progress_message(capacity: &CapacityResult, target_per_s:
             )
         }
         None if capacity.found == CapacityFinding::AtLeast => {
-            format!("{now}. {} holds up to {}.", capacity.limit, format_rate(capacity.per_s))
+            format!("{now}. {} is met up to {}.", capacity.limit, format_rate(capacity.per_s))
         }
         None => format!("{now}."),
     }
@@ -222,14 +222,14 @@ mod tests {
         (capacity.found, capacity.interval_per_s, capacity.bottleneck) =
             (CapacityFinding::AtLeast, None, Some(Bottleneck::Client));
         assert!(capacity_headline(&capacity).contains("at least 1840 requests/s"));
-        assert!(cause_of(&capacity).starts_with("Above that, the client was too slow"));
+        assert!(cause_of(&capacity).starts_with("Above that, the load generator was too slow"));
         (capacity.found, capacity.per_s) = (CapacityFinding::Missed, 2.5);
         capacity.steps =
             vec![CapacityStep { rate_per_s: 2.5, p50_us: 413_000, ..Default::default() }];
         assert_eq!(cause_of(&capacity), "A request takes 413 ms there (median).");
         assert_eq!(
             capacity_headline(&capacity),
-            "cluster.p99 < 200ms does not hold even at 2.50 requests/s."
+            "cluster.p99 < 200ms is not met even at 2.50 requests/s."
         );
     }
 

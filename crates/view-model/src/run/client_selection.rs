@@ -72,10 +72,10 @@ pub struct ClientComparisonRow {
 impl ClientComparisonRow {
     /// Names and units of the columns.
     pub const HEADINGS: [(&'static str, &'static str); 6] = [
-        ("answers", ""),
+        ("successful", ""),
         ("mean", "ms"),
         ("standard deviation", "ms"),
-        ("others: answers", ""),
+        ("others: successful", ""),
         ("mean", "ms"),
         ("standard deviation", "ms"),
     ];

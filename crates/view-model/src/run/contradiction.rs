@@ -31,7 +31,7 @@ pub fn describe_contradiction(contradiction: &NonLinearizableHistory) -> String 
         .iter()
         .find(|op| op.writes && op.ended_us.is_none() && op.value == between.value);
     let sent = pending_write
-        .map(|op| format!(" Client {} had sent {} and got no answer.", op.client, op.value));
+        .map(|op| format!(" Client {} had sent {} and got no response.", op.client, op.value));
     format!(
         "{} and then {}, but later {} again.{} No order of these operations explains that.",
         describe_operation(first, true),
@@ -72,7 +72,7 @@ pub fn operation_timeline_chart(
             if op.writes { "writes" } else { "reads" },
             op.value,
             op.node,
-            if op.ended_us.is_none() { ", no answer" } else { "" }
+            if op.ended_us.is_none() { ", no response" } else { "" }
         ),
         colour: colour(&op.value),
     };
@@ -129,8 +129,9 @@ mod tests {
         };
         assert_eq!(
             describe_contradiction(&lost),
-            "Client 3 wrote A at 1.10 s and then client 12 read B at 3.20 s, but later client 4 read \
-             A at 3.41 s again. Client 8 had sent B and got no answer. No order of these operations explains that."
+            "Client 3 wrote A at 1.10 s and then client 12 read B at 3.20 s, but later client 4 \
+             read A at 3.41 s again. Client 8 had sent B and got no response. No order of these \
+             operations explains that."
         );
         let chart = operation_timeline_chart(&lost).unwrap().unwrap();
         assert_eq!((chart.data_table().rows(0, 9).count(), chart.legend().len()), (4, 2));

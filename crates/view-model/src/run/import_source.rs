@@ -66,8 +66,8 @@ fn omission_correction_badge(corrected: OmissionCorrection) -> SourceBadge {
         ),
         OmissionCorrection::Uncorrected => (
             "not corrected",
-            "Latencies are from when each request was sent: requests that a slow answer held back \
-             are not in them (coordinated omission).",
+            "Latencies are from when each request was sent: requests that a slow response held \
+             back are not in them (coordinated omission).",
         ),
         OmissionCorrection::Unknown => (
             "correction unknown",
@@ -114,8 +114,8 @@ pub fn unavailable_views(view: &RunView) -> Vec<(&'static str, String)> {
         list.push(("Throughput and errors", format!("{file} does not count requests.")));
     }
     list.push((
-        "Health of the instrument",
-        format!("{} does not say whether it was itself the limit.", source.tool),
+        "Load generator health",
+        format!("{} does not say whether it was itself the bottleneck.", source.tool),
     ));
     list
 }
@@ -159,7 +159,7 @@ mod tests {
                 "Over time",
                 "Histogram and heat map",
                 "Clients",
-                "Health of the instrument"
+                "Load generator health"
             ]
         );
         assert!(

@@ -21,21 +21,21 @@ pub struct LatencySegment {
 /// time, "node" (server) and "way" (network) replace the service time.
 pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
-    ("redirect", "nodes that sent the request on, and looking for the leader"),
+    ("redirect", "following redirects and finding the leader"),
     ("browser", "in the browser before it was sent: its queue, a connection, a preflight"),
     ("service", "request start to last byte"),
-    ("way", "service time minus the time that the node reports: network and sockets"),
-    ("node", "what the node says that it took (Server-Timing)"),
+    ("network", "service time minus the time that the node reports: network and sockets"),
+    ("node", "processing time reported by the node (Server-Timing)"),
     ("page", "last byte to this page's code"),
 ];
 
 /// Like [`BROWSER_SEGMENTS`], for native and simulated runs.
 const NON_BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
-    ("redirect", "nodes that sent the request on, and looking for the leader"),
+    ("redirect", "following redirects and finding the leader"),
     ("connection", "setting up a connection"),
     ("service", "request start to last byte"),
-    ("way", "between client and node, there and back"),
+    ("network", "round trip between client and node"),
     ("node", "in the node: queue, work, replication"),
     ("rest", "last byte to the end of the request"),
 ];
@@ -171,10 +171,10 @@ pub fn describe_largest_overhead(view: &LatencyBreakdown, has_browser: bool) -> 
         (
             "waiting for a connection: the browser has six connections to an address",
             "in the browser, before it sent the request",
-            "in this page, after the answer was there",
+            "in this page, after the response arrived",
         )
     } else {
-        ("waiting for a connection", "setting up connections", "after the answer was there")
+        ("waiting for a connection", "setting up connections", "after the response arrived")
     };
     let parts = [
         (view.wait_us, wait),
@@ -203,8 +203,8 @@ pub fn unsplit_requests_note(bars: &[LatencyBreakdownBar]) -> Option<String> {
     let worst = bars.iter().rev().max_by(|a, b| share(a).total_cmp(&share(b)))?;
     (worst.unsplit_count > 0).then(|| {
         format!(
-            "{} of the answers ({}) were timed by the page's clock: their service has the browser's \
-             and the page's part in it.",
+            "{} of the responses ({}) used JavaScript timing: their service time includes the \
+             browser queue and page processing.",
             crate::number_format::format_percent(share(worst)),
             worst.label
         )

@@ -176,7 +176,7 @@ pub fn phase_label(phase: LiveRunPhase, verify: bool) -> &'static str {
         LiveRunPhase::Warmup => "warming up",
         LiveRunPhase::Measuring => "measuring",
         LiveRunPhase::Draining if verify => "reading every key back, to check correctness",
-        LiveRunPhase::Draining => "waiting for the last answers and events",
+        LiveRunPhase::Draining => "waiting for the last responses and events",
     }
 }
 
@@ -261,7 +261,7 @@ pub fn describe_calibration(c: &BrowserCalibration) -> String {
     });
     format!(
         "This browser: {}/s at most, {} at a time on one address, against a server that does \
-         nothing.{} One request alone takes {} by the page's clock (p99 {}). This is saved with \
+         nothing.{} One request alone takes {} with JavaScript timing (p99 {}). This is saved with \
          your next runs. Keep the load below half of that rate.",
         format_three_significant_digits(c.requests_per_s),
         c.in_flight,
@@ -342,8 +342,8 @@ pub fn describe_run_totals(view: &RunView) -> String {
     };
     let prefix = if view.file.capacity.is_some() { "All rates together: " } else { "" };
     let successes_text = match view.total.successes() {
-        1 => "1 answer".to_string(),
-        n => format!("{} answers", crate::number_format::format_integer(n)),
+        1 => "1 successful request".to_string(),
+        n => format!("{} successful requests", crate::number_format::format_integer(n)),
     };
     format!(
         "{prefix}{successes_text}{rate}{latency}; {errors}{}.",

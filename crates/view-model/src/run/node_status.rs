@@ -54,7 +54,7 @@ pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
     let row = Some(node).filter(is_node).and_then(comparable)?;
     let rtts = run.file.nodes.iter().filter_map(|node| node.rtt_us);
     let problem = match node.rtt_us.and_then(|us| notable_slowdown_factor(us, rtts)) {
-        Some(times) => format!("is {times} times further away than the nearest node"),
+        Some(times) => format!("has {times} times the round-trip time of the nearest node"),
         // Requests to a leader, and redirected ones, are slower for other reasons.
         None if node.leads == Some(true) || row.redirected > 0 => return None,
         None => {
@@ -108,12 +108,12 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
         let (tone, state) = match node.rtt_us {
             Some(us) => (
                 if is_slow { ColorTone::Warn } else { ColorTone::Plain },
-                format!("{} away", Micros(us)),
+                format!("RTT {}", Micros(us)),
             ),
             None if is_starting && row.errors() == 0 && !run.is_simulated() => {
                 (ColorTone::Faint, "asking…".into())
             }
-            None if is_unresponsive(run, node) => (ColorTone::Bad, "no answer".into()),
+            None if is_unresponsive(run, node) => (ColorTone::Bad, "no response".into()),
             None => (ColorTone::Plain, String::new()),
         };
         let mut requests = if row.issued == 0 {
@@ -182,9 +182,11 @@ mod tests {
             "it may still answer"
         );
         assert!(
-            rows[0].tone == ColorTone::Bad && rows[0].name == "n19" && rows[0].state == "no answer"
+            rows[0].tone == ColorTone::Bad
+                && rows[0].name == "n19"
+                && rows[0].state == "no response"
         );
-        assert_eq!(rows[1].state, "1.00 ms away");
+        assert_eq!(rows[1].state, "RTT 1.00 ms");
     }
 
     #[test]

@@ -17,7 +17,7 @@ pub const SLOWEST_REQUEST_COLUMNS: [(&str, bool); 7] = [
     ("operation", false),
     ("node", false),
     ("client", true),
-    ("largest part, or outcome", false),
+    ("main delay or error", false),
     ("key and id", false),
 ];
 

@@ -86,7 +86,7 @@ pub fn role_and_timing_header_labels(node: &NodeRecord) -> (&'static str, &'stat
     let timing = match node.timing_header {
         Some(true) => "yes",
         Some(false) => "no",
-        None => "no answer",
+        None => "no response",
     };
     (role, timing)
 }

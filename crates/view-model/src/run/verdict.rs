@@ -30,7 +30,7 @@ const MOSTLY_FAILED_ERROR_SHARE: f64 = 0.5;
 const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
 
 /// Label of the button shown when [`RunVerdict::suggests_near_reads`] is set.
-pub const NEAR_READS_BUTTON_LABEL: &str = "Test whether reads are faster there";
+pub const NEAR_READS_BUTTON_LABEL: &str = "Try reading from followers";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
@@ -196,7 +196,7 @@ fn describe_failing_nodes(run: &RunView) -> Option<String> {
     let silent: Vec<&NodeRecord> =
         run.file.nodes.iter().filter(|node| is_unresponsive(run, node)).collect();
     if !silent.is_empty() {
-        return Some(format!("{} did not answer.", format_node_names(&silent)));
+        return Some(format!("{} did not respond.", format_node_names(&silent)));
     }
     let errors = run.total.errors();
     let worst_node = run.by_node.iter().max_by_key(|row| row.errors())?;
@@ -287,11 +287,11 @@ fn describe_distant_leader(
     let rtts = || near.iter().filter_map(|node| node.rtt_us);
     let others = rtts().max().map_or(String::new(), |us| {
         let are = match rtts().min() {
-            _ if near.len() == 1 => "is",
-            Some(least) if 2 * us > 3 * least => "are up to",
-            _ => "are",
+            _ if near.len() == 1 => "has an RTT of",
+            Some(least) if 2 * us > 3 * least => "have an RTT of up to",
+            _ => "have an RTT of",
         };
-        format!("; {} {are} {} away", format_node_names(&near), Micros(us))
+        format!("; {} {are} {}", format_node_names(&near), Micros(us))
     });
     let (name, leader_rtt) = (&leader.name, Micros(leader_rtt_us));
     // Only operations that take longer than the round trip can include it.
@@ -309,7 +309,7 @@ fn describe_distant_leader(
         };
         format!("{scope}{leader_rtt} is the round trip to {name}, the leader{others}.")
     } else {
-        format!("The leader, {name}, is {leader_rtt} away{others}.")
+        format!("The leader, {name}, has a round-trip time of {leader_rtt}{others}.")
     };
     (text, run.is_sticky() && !near.is_empty())
 }
@@ -354,7 +354,8 @@ mod tests {
             [headline, cause.unwrap()],
             [
                 "Reads take 12.0 ms, writes 600 ms (medians).",
-                "Of a write, 400 ms is the round trip to n1, the leader; n2 and n3 are 5.00 ms away."
+                "Of a write, 400 ms is the round trip to n1, the leader; n2 and n3 have an RTT of \
+                 5.00 ms."
             ]
         );
     }
@@ -380,7 +381,7 @@ mod tests {
     fn headline_starts_with_failing_node() {
         let mut run = run_with_distant_leader();
         run.file.nodes[2] = node_with_rtt("n3", None, false);
-        assert!(run_verdict(&run).headline.starts_with("n3 did not answer. Reads take"));
+        assert!(run_verdict(&run).headline.starts_with("n3 did not respond. Reads take"));
         run.file.nodes[2] = node_with_rtt("n3", Some(4_000), false);
         let mut outcomes = [0; RequestOutcome::COUNT];
         outcomes[RequestOutcome::Unavailable.index()] = 90;
@@ -416,7 +417,7 @@ mod tests {
             .into();
         assert_eq!(
             run_verdict(&run).cause.unwrap(),
-            "n3 is 125 times further away than the nearest node."
+            "n3 has 125 times the round-trip time of the nearest node."
         );
         run.total.outcomes[RequestOutcome::Network.index()] = 9 * run.total.successes();
         assert_eq!(run_verdict(&run).headline, "90.0\u{202f}% of the requests failed.");

@@ -42,13 +42,13 @@ fn describe_linearizability(l: &LinearizabilityResult) -> (VerificationSeverity,
         0 => (VerificationSeverity::Good, format!("Linearizable as far as checked: {checked}.")),
         1 => (
             VerificationSeverity::Bad,
-            format!("Not linearizable: 1 key contradicts itself ({checked})."),
+            format!("Not linearizable: 1 key has an inconsistent history ({checked})."),
         ),
         n => {
             let n = format_integer(n);
             (
                 VerificationSeverity::Bad,
-                format!("Not linearizable: {n} keys contradict themselves ({checked})."),
+                format!("Not linearizable: {n} keys have inconsistent histories ({checked})."),
             )
         }
     }
@@ -80,9 +80,9 @@ fn describe_key_read_back(v: &VerificationResult) -> (VerificationSeverity, Stri
             message.push_str(&format!(": {}.", v.existence_only_check_message()));
         } else if wrong.is_empty() {
             message.push_str(if checked == 1 {
-                ": it is as the acknowledged writes leave it."
+                ": it matches the acknowledged writes."
             } else {
-                ": all are as the acknowledged writes leave them."
+                ": all match the acknowledged writes."
             });
         } else {
             message.push_str(&format!(
@@ -256,8 +256,8 @@ mod tests {
         assert_eq!(
             verification_messages(&v),
             [
-                "1040 keys that this run wrote were read back after the load: all are as the \
-                 acknowledged writes leave them.",
+                "1040 keys that this run wrote were read back after the load: all match the \
+                 acknowledged writes.",
                 "40 counters rose by what was acknowledged.",
                 "Of 446 reads checked under load, none was stale.",
             ]

@@ -153,8 +153,8 @@ impl FetchTransportState {
             // The browser's message may quote the API key, so it is not shown.
             let invalid_key = |_| {
                 TransportError(
-                    "the API key can't be sent as a header: it holds a character that headers \
-                     can't"
+                    "the API key can't be sent as a header: it contains a character that is not \
+                     allowed in headers"
                         .into(),
                 )
             };

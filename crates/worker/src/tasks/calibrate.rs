@@ -111,7 +111,7 @@ pub(super) async fn calibrate_browser(
     await_late_entries().await;
     let (sequential, entries) = (sequential.into_inner(), entries.borrow());
     if sequential.is_empty() || page.is_empty() || seconds < 0.5 {
-        return Err("The page's own server stopped answering.".into());
+        return Err("The page's own server stopped responding.".into());
     }
     Ok(BrowserCalibration {
         requests_per_s: (page.len() as f64 / seconds * 10.0).round() / 10.0,
@@ -151,5 +151,5 @@ async fn find_calibration_origin_and_path(
             return Ok((base, path));
         }
     }
-    Err("The page's own server does not answer, so there is nothing to measure against.".into())
+    Err("The page's own server does not respond, so there is nothing to measure against.".into())
 }

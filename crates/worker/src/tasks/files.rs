@@ -72,7 +72,7 @@ impl RunFileCache {
             });
         }
         let format = ExportFormat::from_name(format)
-            .ok_or_else(|| format!("“{format}” is no form of a run."))?;
+            .ok_or_else(|| format!("“{format}” is not an export format for runs."))?;
         self.with_cached_run(key, json, |file| {
             let view = summary::build_run_view(file);
             let document = export_run(format, file, &view, &ExportSelection::default());
@@ -94,7 +94,7 @@ impl RunFileCache {
         }
         let result = match runs.get(key) {
             Some(file) => compute(file),
-            None => Err("The run is not at hand any more: open it again.".into()),
+            None => Err("The run is no longer loaded: open it again.".into()),
         };
         // The page removes the run from its list too.
         result.inspect_err(|_| runs.remove(key))

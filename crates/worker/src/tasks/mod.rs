@@ -210,7 +210,7 @@ fn register_run(
     running: &RefCell<Option<RunHandle>>,
 ) -> Option<(RunHandle, Receiver<RunControl>)> {
     if running.borrow().as_ref().is_some_and(|run| !run.stop.is_run_finished()) {
-        port.send_failure(vec!["A run is under way already: stop it first.".into()]);
+        port.send_failure(vec!["A run is already in progress: stop it first.".into()]);
         return None;
     }
     let (sender, controls) = channel(CONTROL_CHANNEL_CAPACITY);

@@ -151,7 +151,7 @@ impl EngineClient {
         if self.status.get_untracked().is_busy()
             || self.check.get_untracked() == ConnectionCheckState::Running
         {
-            return on_done(Err("A run or a check is under way: wait for its end.".into()));
+            return on_done(Err("A run or a check is in progress: wait for it to finish.".into()));
         }
         self.inner.update_value(|inner| inner.on_calibrated.push(on_done));
         if self.calibration.with_untracked(|c| c.running) {

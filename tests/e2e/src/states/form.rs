@@ -64,16 +64,16 @@ pub(super) fn visit_field_editing_states(walker: &mut StateWalker<'_>) -> Result
         walker.run_user_script("click('Remove node');", &[])?;
         walker.wait_for(&format!("states.all('.node').length === {left}"))?;
     }
-    walker.capture_when("no-node", "states.field('Where does').value === ''")?;
+    walker.capture_when("no-node", "states.field('Node URLs').value === ''")?;
 
     walker.load_with_empty_storage(THREE_NODES_ROUTE)?;
     walker.run_user_script("type('API key', 'secret');", &[])?;
     walker.capture_when("api-key", "states.field('API key').value === 'secret'")?;
-    walker.run_user_script("type('Where does', 'localhost:7101 10.0.0.300:7102'); ", &[])?;
+    walker.run_user_script("type('Node URLs', 'localhost:7101 10.0.0.300:7102'); ", &[])?;
     walker.capture_when("addresses", "states.all('.node').length === 2")?;
     walker.run_user_script("click('More settings');", &[])?;
     walker.capture_when("more-settings", "states.field('Thresholds').checkVisibility()")?;
-    walker.run_user_script("field('Open').click();", &[])?;
+    walker.run_user_script("field('Fixed rate').click();", &[])?;
     walker.wait_for("document.getElementById('f-load-arrivals')")?;
     walker.run_user_script("choose('Arrivals', 'constant'); type('Rate', '200');", &[])?;
     walker.capture_when("open-load", "states.field('Arrivals').value === 'constant'")?;
@@ -87,10 +87,11 @@ pub(super) fn visit_field_editing_states(walker: &mut StateWalker<'_>) -> Result
         "stages-and-thresholds-problem",
         "states.field('Thresholds').ariaInvalid === 'true'",
     )?;
-    walker.run_user_script("field('Closed').click(); click('all 0'); click('Start');", &[])?;
+    walker
+        .run_user_script("field('Fixed clients').click(); click('all 0'); click('Start');", &[])?;
     walker.capture_when_text("mix-problem", "The run can't start yet")?;
     // A click on a problem moves the focus to its field.
-    walker.run_user_script("click('Mix');", &[])?;
+    walker.run_user_script("click('Operation weights');", &[])?;
     walker.capture_when("problem-shown", "document.activeElement.id === 'f-mix'")?;
     walker.run_user_script(
         "click('All equal'); field('Check correctness').click(); field('Leader-sticky').click();",
@@ -114,7 +115,7 @@ pub(super) fn visit_connection_check_states(walker: &mut StateWalker<'_>) -> Res
     walker.run_user_script("click('Check connections');", &[])?;
     walker.capture_when("nothing-there", "states.says('The browser says')")?;
     walker.run_user_script("click('Start');", &[])?;
-    walker.wait_for("states.says('No node answers')")?;
+    walker.wait_for("states.says('No node responds')")?;
     walker.run_user_script("click('Start anyway');", &[])?;
     walker.capture_when("cannot-start", "document.documentElement.dataset.fwit === 'error'")?;
     walker.navigate("#/run")?;

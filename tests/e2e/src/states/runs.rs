@@ -12,7 +12,7 @@ use super::results::{STICKY_RUN_ID, non_sticky_run_json, sticky_run_json};
 /// The live view before, during and after a run.
 pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()> {
     walker.load_with_empty_storage("#/run")?;
-    walker.capture_when_text("idle", "No run is under way")?;
+    walker.capture_when_text("idle", "No run is in progress")?;
 
     // The warm-up does not end and no request gets a response, so that the page does not depend on
     // the speed of this machine.
@@ -29,7 +29,7 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
                  states.says('left')";
     walker.capture_dynamic_when("warm-up", begun)?;
     walker.navigate("#/")?;
-    walker.capture_when("form-meanwhile", "states.says('A run is under way')")?;
+    walker.capture_when("form-meanwhile", "states.says('A run is in progress')")?;
     walker.navigate("#/experiment")?;
     walker.capture_when("experiment-meanwhile", "states.says('see it live')")?;
     walker.navigate("#/run")?;

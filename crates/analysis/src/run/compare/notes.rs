@@ -53,11 +53,11 @@ pub(super) fn build_comparison_notes(
     runs: &[&RunView],
     headers: &[ComparedRunHeader],
 ) -> Vec<String> {
-    const WEAK_EVIDENCE_NOTE: &str = "Weak evidence: these runs were made one after the other, so a difference may \
-        come from the time instead of the change. An interval knows the noise within the runs, not \
-        what changed between them: two runs of one setting can differ by more than their intervals, \
-        so one that excludes no change is a hint, never a proof. An experiment alternates between \
-        the settings and separates the two.";
+    const WEAK_EVIDENCE_NOTE: &str = "Weak evidence: these runs were made one after the other, so \
+        a difference may be caused by drift over time instead of the change. Confidence intervals \
+        cover the noise within each run, not what changed between runs, so an interval that \
+        excludes “no change” is a hint and not a proof. An experiment alternates between the \
+        settings to rule out drift.";
     const SIMULATED_RUNS_NOTE: &str = "These runs are simulated: the same plan and seed give the same run, so a \
         difference comes from what differs between the plans, or, with another seed, from chance. \
         It says nothing of a real cluster.";
@@ -85,9 +85,9 @@ pub(super) fn build_comparison_notes(
         let list: Vec<_> =
             real_headers().map(|h| format!("{}: {}", h.label, h.time_source)).collect();
         notes.push(format!(
-            "The latencies were not taken by the same clock ({}). So response times are compared, \
-             which the page's clock takes for all: they include the wait for slots and the \
-             browser's part.",
+            "The latencies were not taken by the same clock ({}). Response times are compared \
+             instead, which are measured the same way for all runs and include connection waits \
+             and browser overhead.",
             list.join("; ")
         ));
     }
@@ -111,8 +111,8 @@ pub(super) fn build_comparison_notes(
         lengths.fold((f64::INFINITY, 0.0_f64), |(a, b), s| (a.min(s), b.max(s)));
     if longest > 1.1 * shortest {
         notes.push(format!(
-            "The measured windows differ in length ({} s to {} s): the shorter has less to say \
-             about high percentiles.",
+            "The measured windows differ in length ({} s to {} s): the shorter is less reliable \
+             for high percentiles.",
             format_three_significant_digits(shortest),
             format_three_significant_digits(longest)
         ));
@@ -167,7 +167,9 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
     }
     let latency = |run: &RunView| match &run.file.source {
         Some(source) => source.latency.clone(),
-        None => "what the cluster took, redirects included; answers only".to_string(),
+        None => {
+            "time taken by the cluster, redirects included; successful requests only".to_string()
+        }
     };
     let list = |text: &dyn Fn(&RunView) -> String| {
         let entry = |(run, header): (&&RunView, &ComparedRunHeader)| {
@@ -179,13 +181,13 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
         |text: &dyn Fn(&RunView) -> String| runs.iter().any(|run| text(run) != text(runs[0]));
     if runs.iter().any(|run| tool_of(run) != tool_of(runs[0])) {
         notes.push(
-            "These runs were made by different tools, or are of different files of one: what they \
-             count and time is not the same, so a difference may be the tools'."
+            "These runs come from different tools, or from different export formats of one tool. \
+             They count and time requests differently, which may explain a difference."
                 .to_string(),
         );
     }
     if differ(&latency) {
-        notes.push(format!("What a latency is differs. {}.", list(&latency)));
+        notes.push(format!("The definitions of latency differ. {}.", list(&latency)));
     }
     let corrected = |run: &RunView| match run.file.source.as_ref().map(|s| s.corrected) {
         Some(OmissionCorrection::Corrected) => "corrected for coordinated omission".to_string(),
@@ -203,7 +205,8 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
     let unit = |run: &RunView| run.file.source.as_ref().map_or("µs".into(), |s| s.unit.clone());
     if differ(&unit) {
         notes.push(format!(
-            "Times are written with different steps ({}): smaller differences are no difference.",
+            "Times are written with different resolutions ({}): smaller differences are not \
+             meaningful.",
             list(&unit)
         ));
     }
@@ -223,7 +226,7 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
             )),
             Some(LatencyDetail::Percentiles) => notes.push(format!(
                 "{}: its file has some percentiles, taken by the tool's own rule; there are no \
-                 intervals for it.",
+                 confidence intervals for it.",
                 header.label
             )),
             _ => {}

@@ -214,9 +214,12 @@ fn notes_explain_limits_of_comparing_imported_runs() {
     let wrk = imported("wrk", source("wrk2", OmissionCorrection::Corrected, "ms"));
     let c = build_run_comparison(&[&k6, &wrk, &from_fwit], &[], Measure::Cluster);
     let all = c.notes.join("\n");
-    for part in
-        ["made by different tools", "A: what k6 calls one; B:", "due or sent", "different steps"]
-    {
+    for part in [
+        "come from different tools",
+        "A: what k6 calls one; B:",
+        "due or sent",
+        "different resolutions",
+    ] {
         assert!(all.contains(part), "{part}: {all}");
     }
     // A number that a file does not have is missing; one that no file has gets no row.

@@ -117,7 +117,7 @@ fn describe_run_difference(c: &RunComparison, run: usize) -> Option<String> {
             let change = m.changes.get(run)?.as_ref()?;
             let [low, high] = change.interval?;
             let no_change_note =
-                if low <= 1.0 && high >= 1.0 { ", which also holds no change" } else { "" };
+                if low <= 1.0 && high >= 1.0 { ", which includes no change" } else { "" };
             Some(format!(
                 "{} {} ({}{no_change_note})",
                 m.name,
@@ -129,7 +129,10 @@ fn describe_run_difference(c: &RunComparison, run: usize) -> Option<String> {
     (!parts.is_empty()).then(|| {
         let adds = describe_browser_vs_native_overhead(c, run).unwrap_or_default();
         let parts = parts.join(", ");
-        format!("{} against {}, with 95 % intervals: {parts}.{adds}", other.label, first.label)
+        format!(
+            "{} against {}, with 95 % confidence intervals: {parts}.{adds}",
+            other.label, first.label
+        )
     })
 }
 
@@ -213,8 +216,7 @@ fn describe_control_run(c: &RunComparison, control: &ControlRun) -> Vec<String> 
         })
         .collect();
     let mut out = vec![format!(
-        "Control (A-A): {name} has the setting of {}. From one to the other that setting moved by \
-         itself: {}.",
+        "Control (A-A): {name} has the setting of {}. The variation between these two runs is: {}.",
         first.label,
         list.join(", ")
     )];
@@ -234,7 +236,7 @@ fn describe_control_run(c: &RunComparison, control: &ControlRun) -> Vec<String> 
             }
         }
         let class_labels = [
-            (ChangeVersusControl::NotLarger, "no further than its interval reaches"),
+            (ChangeVersusControl::NotLarger, "no further than the control's confidence interval"),
             (ChangeVersusControl::SameSize, "at most three times as far, which may be noise"),
             (
                 ChangeVersusControl::MuchLarger,

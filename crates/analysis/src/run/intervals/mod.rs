@@ -199,16 +199,18 @@ fn missing_interval_message(
     seconds: usize,
     estimates: Option<&RunEstimates>,
 ) -> Option<String> {
-    const ADVICE: &str = "A longer run has intervals, and an interleaved experiment says more.";
+    const ADVICE: &str =
+        "A longer run has confidence intervals, and an interleaved experiment is more reliable.";
     if seconds == 0 {
         return Some(format!(
-            "{label} has no intervals: its file has no seconds, so its noise is unknown."
+            "{label} has no confidence intervals: its file has no per-second data, so its noise is \
+             unknown."
         ));
     }
     let Some(estimates) = estimates else {
         return Some(format!(
-            "{label} has no intervals: it measured {seconds} s, and {MIN_SECONDS_FOR_INTERVAL} s are \
-             needed. {ADVICE}"
+            "{label} has no confidence intervals: it measured {seconds} s, and \
+             {MIN_SECONDS_FOR_INTERVAL} s are needed. {ADVICE}"
         ));
     };
     let affected = match (estimates.rate_correction.factor, estimates.median_correction.factor) {
@@ -222,9 +224,9 @@ fn missing_interval_message(
         .filter(|w| w.factor.is_none())
         .fold(0.0, |max_correlation, w| f64::max(max_correlation, w.correlation));
     Some(format!(
-        "{label} has no intervals of {affected}: it drifted too slowly for its {seconds} s to average \
-         that out (correlation of one second with the next {r:.2}, longer than a section of {} \
-         s). {ADVICE}",
+        "{label} has no confidence intervals for {affected}: it drifted too slowly for its \
+         {seconds} s to average that out (correlation of one second with the next {r:.2}, longer \
+         than a section of {} s). {ADVICE}",
         seconds / SECTION_COUNT
     ))
 }

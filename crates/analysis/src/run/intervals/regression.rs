@@ -78,13 +78,17 @@ pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, Str
     let rule_metric = match metric {
         ThresholdMetric::Rate => RuleMetric::Rate,
         ThresholdMetric::Latency(Measure::Wait, _) => {
-            return Err(error("a wait is not kept by second: choose cluster or response"));
+            return Err(error(
+                "wait times are not recorded per second: choose cluster or response",
+            ));
         }
         ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
             RuleMetric::Percentile(measure, p)
         }
         ThresholdMetric::Latency(..) => {
-            return Err(error("a mean and a maximum have no interval: choose a percentile"));
+            return Err(error(
+                "a mean and a maximum have no confidence interval: choose a percentile",
+            ));
         }
         ThresholdMetric::Errors => {
             return Err(error(
@@ -94,7 +98,9 @@ pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, Str
         ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
             return Err(error("write a threshold into the plan, such as “events.lost = 0”"));
         }
-        ThresholdMetric::Health => return Err(error("health has no interval: write a threshold")),
+        ThresholdMetric::Health => {
+            return Err(error("health has no confidence interval: write a threshold"));
+        }
     };
     let falls = !right.starts_with('+');
     let number = right.trim_start_matches(['+', '-', '−']).trim();
@@ -177,7 +183,8 @@ fn more_failures_caveat(
     (rule.metric != RuleMetric::Rate && now > before + ERROR_SHARE_TOLERANCE).then(|| {
         let percent = |share: f64| format!("{:.1} %", 100.0 * share);
         format!(
-            "{} of the requests failed instead of {}: those that fail are in no latency",
+            "{} of the requests failed instead of {}: failed requests are not included in \
+             latencies",
             percent(now),
             percent(before)
         )
@@ -211,7 +218,7 @@ fn client_delay_caveat(
     let explains = if rule.limit < 1.0 { without >= rule.limit } else { without <= rule.limit };
     explains.then(|| {
         format!(
-            "this machine delayed requests by up to {} more, which could explain that",
+            "the load generator delayed requests by up to {} more, which could explain that",
             Micros(delay)
         )
     })
@@ -258,8 +265,8 @@ impl BaselineChange {
             Err(reason) => RuleVerdict::Inconclusive(reason.clone()),
             Ok(bounds) if is_beyond_limit(rule.limit, *bounds).is_none() => {
                 RuleVerdict::Inconclusive(
-                    "the interval is too wide to exclude the limit: a longer run, or `fwit \
-                 experiment`, can decide"
+                    "the confidence interval is too wide to exclude the limit: a longer run, or \
+                 `fwit experiment`, can decide"
                         .into(),
                 )
             }
@@ -296,9 +303,8 @@ fn change_from_baseline(
             let many = |row: &StatsRow| row.redirected as f64 > few * row.issued as f64;
             if [baseline, run].iter().any(|side| side.operation_row(op).is_some_and(many)) {
                 return Err(format!(
-                    "Too many requests of {name} were redirected, and a run keeps by second what the \
-                     cluster took with its redirects, not the last hop alone: write cluster \
-                     instead of service."
+                    "Too many requests of {name} were redirected, and per-second latencies include \
+                     redirects, not only the last hop: write cluster instead of service."
                 ));
             }
             Measure::Cluster
@@ -311,7 +317,7 @@ fn change_from_baseline(
     };
     let sections = |label: &str, side: RunWithView<'_>| -> Result<MetricPerSection, String> {
         if side.operation_row(op).is_none_or(|row| row.successes() == 0) {
-            return Err(format!("{label} has no answers of {name}."));
+            return Err(format!("{label} has no successful requests for {name}."));
         }
         let seconds = PerSecondLatencies::from_run(side.file, measure);
         let cells = seconds.histograms_per_second(op);
@@ -320,8 +326,8 @@ fn change_from_baseline(
         let values = section_percentiles_or_rates(&cells, percentile).ok_or_else(|| {
             problem().unwrap_or_else(|| {
                 format!(
-                    "{label} has too few answers of {name} above this percentile in a sixth of its \
-                     time: choose a lower percentile, or measure longer."
+                    "{label} has too few successful requests for {name} above this percentile in a \
+                     sixth of its time: choose a lower percentile, or measure longer."
                 )
             })
         })?;

@@ -74,8 +74,11 @@ fn short_run_gets_advice_and_other_runs_get_intervals() {
     ]);
     assert_eq!(c.problems.len(), 1);
     let problem = &c.problems[0];
-    assert!(problem.starts_with("B has no intervals: it measured 20 s"), "{problem}");
-    assert!(problem.contains("60 s are needed. A longer run has intervals"), "{problem}");
+    assert!(problem.starts_with("B has no confidence intervals: it measured 20 s"), "{problem}");
+    assert!(
+        problem.contains("60 s are needed. A longer run has confidence intervals"),
+        "{problem}"
+    );
     assert!(c.scopes[0].ratios[1].is_none() && c.scopes[0].ratios[2].is_some());
     assert!(
         compute_intervals(vec![PerSecondLatencies::default(), PerSecondLatencies::default()])
@@ -102,7 +105,10 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
     assert!(drifting.at.iter().all(Option::is_none));
     assert!(c.scopes[0].ratios[1].as_ref().unwrap().at[4].is_none());
     let problem = &c.problems[0];
-    assert!(problem.starts_with("B has no intervals of latencies: it drifted"), "{problem}");
+    assert!(
+        problem.starts_with("B has no confidence intervals for latencies: it drifted"),
+        "{problem}"
+    );
     assert!(problem.contains("a section of 10 s") && problem.contains("experiment"), "{problem}");
 }
 
@@ -128,7 +134,8 @@ fn adds_intervals_and_findings_to_a_comparison() {
     assert!(low < 0.75 && 0.75 < high && high < 0.85, "{change:?}");
     assert!((change.control.unwrap() - 1.01).abs() < 0.03);
     assert!(
-        comparison.findings[0].starts_with("B against A, with 95 % intervals: throughput "),
+        comparison.findings[0]
+            .starts_with("B against A, with 95 % confidence intervals: throughput "),
         "{:?}",
         comparison.findings
     );

@@ -134,7 +134,8 @@ pub(super) fn describe_operation_grouping(r: &OperationGrouping, min_samples: u6
         ),
         None if r.count < min_samples => {
             format!(
-                "Too few answers to judge their histogram ({}; it takes {min_samples})",
+                "Too few successful requests to evaluate their histogram ({}; {min_samples} are \
+                 needed)",
                 r.count
             )
         }
@@ -242,8 +243,8 @@ pub(super) fn fill_headline_and_details(
         )
     } else if view.evidence.is_empty() {
         format!(
-            "Too few answers to look for groups: hardly any of the {n} clients has \
-             {MIN_SAMPLES_PER_CLIENT} of one operation. A longer run brings more."
+            "Too few successful requests to look for groups: hardly any of the {n} clients has \
+             {MIN_SAMPLES_PER_CLIENT} of one operation. Use a longer run."
         )
     } else if grouped.is_empty() && labelled.is_empty() {
         format!(
@@ -257,8 +258,8 @@ pub(super) fn fill_headline_and_details(
         details.extend(describe_group_differences(view, by));
     } else if !grouped.is_empty() {
         details.push(format!(
-            "But requests fall into two groups, at {}. That is so when requests of the same client \
-             take different ways.",
+            "But requests fall into two groups, at {}. This happens when requests of the same \
+             client take different paths.",
             names(&grouped)
         ));
     }
@@ -269,14 +270,14 @@ pub(super) fn fill_headline_and_details(
     if let Some(share) = input.new_connection_share.filter(|_| unexplained) {
         details.push(if share < 0.05 {
             format!(
-                "New connections do not explain it: {} of the answers came over one, and a group \
-                 holds at least 5 %.",
+                "New connections do not explain it: {} of the responses used one, and a group \
+                 contains at least 5 %.",
                 format_small_percent(share)
             )
         } else {
             format!(
-                "{} of the answers came over a new connection; their latencies were not kept \
-                 apart.",
+                "{} of the responses used a new connection; their latencies were not recorded \
+                 separately.",
                 format_small_percent(share)
             )
         });
@@ -284,14 +285,14 @@ pub(super) fn fill_headline_and_details(
     if let Some(r) = view.rank_correlation.filter(|_| by.is_some()) {
         if r <= -0.5 {
             details.push(format!(
-                "Clients that read fast write slowly (rank correlation −{:.2}). That is so when \
-                 each node answers reads itself and passes writes on to the leader.",
+                "Clients that read fast write slowly (rank correlation −{:.2}). This happens when \
+                 each node serves reads itself and forwards writes to the leader.",
                 r.abs()
             ));
         } else if r >= 0.5 {
             details.push(format!(
-                "Clients that read fast also write fast (rank correlation {r:.2}). That is so when \
-                 one node is near, or idle."
+                "Clients that read fast also write fast (rank correlation {r:.2}). This happens \
+                 when one node is near, or idle."
             ));
         }
     }

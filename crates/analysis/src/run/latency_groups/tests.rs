@@ -115,7 +115,7 @@ fn reports_too_few_clients_or_samples() {
     let mut rare = input_with_two_groups();
     rare.clients.iter_mut().flat_map(|e| &mut e.ops).for_each(|o| o.count = 1);
     assert!(
-        find_latency_groups(&rare).headline.starts_with("Too few answers"),
+        find_latency_groups(&rare).headline.starts_with("Too few successful requests"),
         "{}",
         find_latency_groups(&rare).headline
     );

@@ -67,10 +67,13 @@ pub(super) fn add_sync_and_verification_hints(
         ));
     }
     if clock_uncertainty_s > MAX_UNREPORTED_SKEW_S {
-        health.add_hint(WarningKind::BrowserClockSkew, format!(
-            "The browsers' clocks are known to {clock_uncertainty_s:.1} s only: their seconds may lie beside each \
-             other."
-        ));
+        health.add_hint(
+            WarningKind::BrowserClockSkew,
+            format!(
+                "The browsers' clocks are synchronized only to within {clock_uncertainty_s:.1} s: \
+             their per-second data may be misaligned."
+            ),
+        );
     }
     let lost = (0..).zip(browsers).filter(|(part, browser)| {
         unverified_parts.is_some_and(|list| browser.ended.is_none() || list.contains(part))

@@ -136,7 +136,7 @@ impl RunMerger {
         };
         let run = &part.run;
         let started = timestamp::parse_rfc3339_to_epoch_us(&run.started_at);
-        let started = started.ok_or_else(|| broken("started_at", "it is no time"))?;
+        let started = started.ok_or_else(|| broken("started_at", "it is not a valid time"))?;
         let ahead_us = (part.clock.ahead_s * 1e6) as i64;
         let start_us = started.saturating_sub(ahead_us);
         self.validate_start_time(&part.name, start_us)?;
