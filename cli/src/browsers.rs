@@ -71,8 +71,9 @@ fn with_page_url_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::E
     let own_page = flags.webdriver.is_some() && flags.page_url.is_none();
     match error {
         BrowserRunError::PageLoad { .. } if own_page => anyhow!(
-            "{error}\nThat page is on this machine's loopback. Browsers of other machines need one that \
-             they reach, as --page-url: a hosted page, or `fwit serve --address 0.0.0.0` here"
+            "{error}\nThat page is on this machine's loopback address. Browsers on other machines \
+             need a --page-url that they can reach: a hosted page, or `fwit serve --address \
+             0.0.0.0` here"
         ),
         error => error.into(),
     }
@@ -122,7 +123,9 @@ async fn serve_page_for_browsers(
 pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
     let Some(name) = &flags.key_env else { return Ok(None) };
     let key = std::env::var(name).map_err(|_| {
-        anyhow!("--key-env names no variable that is set; it takes the name of one, not the key")
+        anyhow!(
+            "--key-env: no such environment variable is set. Pass the variable's name, not the key"
+        )
     });
     key.map(Some)
 }
@@ -189,7 +192,7 @@ fn progress_label(status: &RemoteProgressSnapshot) -> String {
     let gone =
         status.browsers.iter().filter(|b| matches!(b.state, RemoteBrowserState::Gone(_))).count();
     if gone > 0 {
-        text += &format!(" · {gone} of {} browsers gone", status.browsers.len());
+        text += &format!(" · {gone} of {} browsers lost", status.browsers.len());
     }
     text
 }
@@ -218,7 +221,7 @@ pub fn write_browser_outcomes(sheet: &mut TerminalTextBuilder, browsers: &[Brows
             .filter(|browser| browser.completion == BrowserCompletion::Complete)
             .count();
         sheet.add_blank_line();
-        let text = format!("{} browsers, {completed} of them to the end.", browsers.len());
+        let text = format!("{} browsers, {completed} of them finished.", browsers.len());
         sheet.add_paragraph(TerminalTone::Strong, &text);
     }
     for browser in browsers {
@@ -226,14 +229,15 @@ pub fn write_browser_outcomes(sheet: &mut TerminalTextBuilder, browsers: &[Brows
         match &browser.completion {
             BrowserCompletion::Complete => {}
             BrowserCompletion::Recovered { reason: why, until } => {
-                let text = format!("{name} went away: {why}. Its part counts up to {until}.");
+                let text =
+                    format!("{name} disconnected: {why}. Its results are included up to {until}.");
                 sheet.add_list_item("!", TerminalTone::Warn, &text);
             }
             BrowserCompletion::Lost(why) => {
                 sheet.add_list_item(
                     "!",
                     TerminalTone::Bad,
-                    &format!("{name} went away: {why}. Nothing of it is kept."),
+                    &format!("{name} disconnected: {why}. None of its results were saved."),
                 );
             }
         }

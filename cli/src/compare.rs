@@ -30,7 +30,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     for group in FileGroup::from_paths(&flags.files)? {
         runs.extend(files::expect_runs(group.first_path(), group.open(&flags.read)?)?);
     }
-    ensure!(runs.len() >= 2, "a comparison takes two runs or more: name another file");
+    ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
     rename_paired_operations(&mut runs, &flags.pair)?;
     let comparison = compare_with_confidence_intervals(&runs);
     let runs: Vec<_> = runs.iter().map(|run| &run.view).collect();

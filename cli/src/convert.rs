@@ -40,7 +40,7 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
     let count = runs.len();
     let (Some(run), 1) = (runs.pop(), count) else {
         bail!(
-            "{} has {count} runs: name a folder with --output, which takes a file of each",
+            "{} has {count} runs: name a folder with --output to write one file per run",
             flags.file.display()
         );
     };
@@ -74,8 +74,9 @@ fn convert_run_to_format(
             text: json::to_compact_string(&run.file),
         });
     };
-    export_run(export_format, &run.file, &run.view, choice)
-        .with_context(|| format!("{} can't become {}", run.source_name, export_format.label()))
+    export_run(export_format, &run.file, &run.view, choice).with_context(|| {
+        format!("{} can't be converted to {}", run.source_name, export_format.label())
+    })
 }
 
 /// Writes the HTML report of a run.

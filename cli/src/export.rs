@@ -18,13 +18,17 @@ pub fn export_plan_as_script(task: &ExportCommand) -> Result<()> {
     files::write_output(&output.clone().unwrap_or_else(|| PathBuf::from("-")), &script.text)?;
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     if !script.limitations.is_empty() {
-        sheet.add_paragraph(TerminalTone::Strong, "What k6 does not do of this plan:");
+        sheet.add_paragraph(
+            TerminalTone::Strong,
+            "Parts of this plan that the k6 script does not support:",
+        );
     }
     for line in &script.limitations {
         sheet.add_list_item("-", TerminalTone::Plain, line);
     }
     if let Some(path) = output.as_ref().filter(|path| path.as_os_str() != "-") {
-        sheet.add_paragraph(TerminalTone::Faint, &format!("k6 run {} runs it.", path.display()));
+        sheet
+            .add_paragraph(TerminalTone::Faint, &format!("Run it with: k6 run {}", path.display()));
     }
     terminal::print_stderr_line(sheet.into_text().trim_end());
     Ok(())

@@ -83,7 +83,7 @@ pub fn read_text(path: &Path) -> Result<String> {
     };
     let mut bytes = Vec::new();
     reader.take(MAX_TEXT_BYTES + 1).read_to_end(&mut bytes).with_context(error_context)?;
-    ensure!(bytes.len() as u64 <= MAX_TEXT_BYTES, "{} is longer than 256 MB", path.display());
+    ensure!(bytes.len() as u64 <= MAX_TEXT_BYTES, "{} is larger than 256 MB", path.display());
     let units = |read: fn([u8; 2]) -> u16| -> Vec<u16> {
         bytes[2..].chunks_exact(2).map(|pair| read([pair[0], pair[1]])).collect()
     };
@@ -160,7 +160,7 @@ fn open_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
 /// An error that lists all problems of a plan or an experiment, one per line.
 pub fn validation_error(subject: &str, problems: &[ValidationProblem]) -> anyhow::Error {
     let lines: Vec<String> = problems.iter().map(|problem| format!("\n  {problem}")).collect();
-    anyhow::anyhow!("{subject} has mistakes:{}", lines.concat())
+    anyhow::anyhow!("{subject} has errors:{}", lines.concat())
 }
 
 pub fn open_single_run(path: &Path) -> Result<LoadedRun> {
@@ -169,8 +169,8 @@ pub fn open_single_run(path: &Path) -> Result<LoadedRun> {
     match runs.pop() {
         Some(run) if count == 1 => Ok(run),
         _ => bail!(
-            "{name} has {count} runs, and one is wanted: `fwit convert {name} -o FOLDER` makes a \
-             file of each"
+            "{name} has {count} runs, but only one is expected: `fwit convert {name} -o FOLDER` \
+             writes one file per run"
         ),
     }
 }
@@ -194,7 +194,7 @@ pub fn expect_runs(path: &Path, items: Vec<OpenedItem>) -> Result<Vec<LoadedRun>
                 bail!("{} is an experiment, not a run: `fwit show` shows it", path.display())
             }
             OpenedItem::Plan(_) => {
-                bail!("{0} is a plan: `fwit run {0}` makes a run of it", path.display())
+                bail!("{0} is a plan: `fwit run {0}` runs it", path.display())
             }
         }
     }

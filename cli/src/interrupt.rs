@@ -27,7 +27,7 @@ impl InterruptFlag {
         let requested = interrupt.requested.clone();
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let signals = runtime.block_on(async { InterruptSignals::new() });
-        let mut signals = signals.context("Ctrl-C can't be heard")?;
+        let mut signals = signals.context("cannot install the Ctrl-C handler")?;
         thread::spawn(move || {
             runtime.block_on(async {
                 loop {
@@ -36,7 +36,10 @@ impl InterruptFlag {
                         before_exit();
                         std::process::exit(130);
                     }
-                    print("Stopping, and saving what was measured. Ctrl-C again ends at once.");
+                    print(
+                        "Stopping, and saving what was measured. Press Ctrl-C again to exit \
+                         immediately.",
+                    );
                     request_stop();
                 }
             });

@@ -35,7 +35,7 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
         let stopped = listen::shutdown_signal(false)?;
         let origin = page_server::serve_on_loopback(router, flags.port).await?;
         println!("open: {origin}/{link}");
-        println!("The page reads the files from this program: Ctrl-C when it has them.");
+        println!("The page loads the files from this process. Press Ctrl-C when they are open.");
         if !flags.no_open {
             serve::open_in_browser(&format!("{origin}/{link}"));
         }

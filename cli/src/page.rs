@@ -20,8 +20,8 @@ pub fn page_files_router(folder: Option<&Path>) -> Result<Router> {
     }
     ensure!(
         !EMBEDDED_FILES.is_empty(),
-        "this program was built without the page. `cargo install --locked --path cli` in fwit's repository \
-         builds it with the page; --page DIR serves one that is built already"
+        "this fwit binary was built without the page. `cargo install --locked --path cli` in \
+         fwit's repository builds it with the page; --page DIR serves one that is built already"
     );
     Ok(Router::new().fallback(serve_embedded_file))
 }

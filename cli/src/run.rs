@@ -220,9 +220,10 @@ fn load_experiment(path: &Path, sim_cluster_name: Option<&str>) -> Result<Experi
 pub fn check_outputs_writable(save_flags: &SaveFlags, others: [&Option<PathBuf>; 2]) -> Result<()> {
     let output = save_flags.output.clone().unwrap_or_else(|| PathBuf::from("run.fwit.json"));
     let output = (!save_flags.no_save).then_some(&output);
-    output.into_iter().chain(others.into_iter().flatten()).try_for_each(|path| {
-        files::check_writable(path).context("there is no place for what comes of it")
-    })
+    output
+        .into_iter()
+        .chain(others.into_iter().flatten())
+        .try_for_each(|path| files::check_writable(path).context("the result cannot be saved"))
 }
 
 /// Saves the result where the flags specify. If that fails, saves it in the system's temporary
@@ -273,8 +274,8 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
     flags.gate.write_reports(&run)?;
     let list = fwit_view_model::document::lead::checks_summary_note(&run.view.file.checks)
         .context(
-            "there is nothing to check: the run's plan has no thresholds, faults or check of \
-         correctness, and no --fail-on is given",
+            "there is nothing to check: the run's plan has no thresholds, faults or correctness \
+             check, and no --fail-on is given",
         )?;
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::document::write_blocks(&mut sheet, &[list]);

@@ -70,7 +70,8 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
             println!("page: {link}\nCtrl-C stops the page and the cluster.");
             if should_add_distant_node(flags) {
                 terminal::print_stderr_line(&format!(
-                    "n1 is {FAR_NODE_RTT_MS} ms away on purpose, like a node on another continent."
+                    "n1 has a {FAR_NODE_RTT_MS} ms round-trip time on purpose, like a node on \
+                     another continent."
                 ));
             }
             if !flags.no_open {

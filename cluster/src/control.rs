@@ -69,7 +69,7 @@ pub async fn print_cluster_status(flags: &StatusFlags) -> anyhow::Result<()> {
     }
     anyhow::ensure!(
         responded > 0,
-        "no node answers on ports from {}; is the cluster up, is the key right?",
+        "no node responds on ports from {}; is the cluster up, is the key right?",
         flags.port
     );
     Ok(())
@@ -81,7 +81,7 @@ pub async fn inject_fault(target: &FaultTargetFlags, fault_name: &str) -> anyhow
     match build_http_client()?.post(&url).send().await {
         // A node that crashes closes the connection instead of responding.
         Err(error) if fault_name == "crash" && !error.is_connect() && !error.is_builder() => Ok(()),
-        Err(error) => Err(error).with_context(|| format!("{url} does not answer")),
+        Err(error) => Err(error).with_context(|| format!("{url} does not respond")),
         Ok(response) => {
             let status = response.status();
             let text = response.text().await.unwrap_or_default();

@@ -33,7 +33,7 @@ pub enum ClusterCommand {
     Page(PageFlags),
     /// Print each node's name, role, term and leader.
     Status(StatusFlags),
-    /// Pause a node: it does not answer clients and peers until `resume`.
+    /// Pause a node: it does not respond to clients or peers until `resume`.
     Pause(FaultTargetFlags),
     /// End the pause of a node.
     Resume(FaultTargetFlags),
@@ -52,7 +52,7 @@ pub struct UpFlags {
     /// Folder for the nodes' data [default: a temporary folder, removed at the end].
     #[arg(long)]
     pub data: Option<PathBuf>,
-    /// Restart a node that has ended, with its data, after this many seconds.
+    /// Restart a node that has exited, with its data, after this many seconds.
     #[arg(long, value_parser = parse_seconds)]
     pub restart_s: Option<f64>,
     /// Stop when standard input ends.
@@ -125,7 +125,7 @@ fn value_enum_name(value: &impl ValueEnum) -> String {
 /// What a follower does with a write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum FollowerWriteMode {
-    /// Answers 307 with the leader's URL.
+    /// Responds with 307 and the leader's URL.
     Redirect,
     /// Forwards it to the leader, and returns the response.
     Forward,
@@ -134,11 +134,11 @@ pub enum FollowerWriteMode {
 /// What a follower does with a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum FollowerReadMode {
-    /// Answers from its own state, which may be stale.
+    /// Responds from its own state, which may be stale.
     Local,
     /// Forwards it to the leader, and returns the response.
     Forward,
-    /// Asks the leader for its commit index, and answers once this node has applied it: always the
+    /// Asks the leader for its commit index, and responds once this node has applied it: always the
     /// newest value.
     Newest,
 }
@@ -173,7 +173,7 @@ pub struct ClusterFlags {
     /// One-way delay between two nodes, in milliseconds.
     #[arg(long, default_value = "0", value_parser = parse_millis)]
     pub hop_ms: f64,
-    /// Round trip between a client and each node, in milliseconds: `a,b,c`. Half of it passes
+    /// Round-trip time between a client and each node, in milliseconds: `a,b,c`. Half of it passes
     /// before the node gets the request, half after its response. Missing values are 0.
     #[arg(long, value_delimiter = ',', value_parser = parse_millis)]
     pub client_ms: Vec<f64>,

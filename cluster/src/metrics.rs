@@ -98,11 +98,11 @@ impl Default for NodeMetrics {
             open_files: Gauge::default(),
         };
         let m = &metrics;
-        registry.register("fwit_requests", "Requests answered", m.responses.clone());
+        registry.register("fwit_requests", "Responses sent", m.responses.clone());
         registry.register("fwit_requests_started", "Requests received", m.requests.clone());
         registry.register(
             "fwit_request_seconds",
-            "Time from request to answer in the node",
+            "Time from request to response in the node",
             m.latency_s.clone(),
         );
         registry.register(
@@ -114,7 +114,7 @@ impl Default for NodeMetrics {
         registry.register("fwit_raft_term", "Term of the node", m.term.clone());
         registry.register(
             "fwit_raft_leader",
-            "Number of the node that leads, 0 when unknown",
+            "Number of the leader node, 0 when unknown",
             m.leader.clone(),
         );
         registry.register(
@@ -124,7 +124,7 @@ impl Default for NodeMetrics {
         );
         registry.register(
             "fwit_raft_leading_since_seconds",
-            "Unix time since when the node leads, 0 while it does not",
+            "Unix time at which the node became the leader, 0 if it is not the leader",
             m.leading_since.clone(),
         );
         registry.register("fwit_raft_applied_index", "Last log entry applied", m.applied.clone());

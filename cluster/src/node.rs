@@ -193,7 +193,7 @@ impl ClusterNode {
                 .node_ids()
                 .map(|id| (id, BasicNode::new(self.peers.peer_address(id))))
                 .collect();
-            self.raft.initialize(members).await.context("cannot found the cluster")?;
+            self.raft.initialize(members).await.context("cannot initialize the cluster")?;
         }
         let node = self.clone();
         tokio::spawn(async move { node.catch_up_with_leader().await });
@@ -393,7 +393,7 @@ fn build_raft_config(cluster: &ClusterFlags) -> anyhow::Result<Config> {
         max_in_snapshot_log_to_keep: RETAINED_LOG_ENTRIES,
         ..Config::default()
     };
-    config.validate().context("the timing of Raft")
+    config.validate().context("invalid Raft timing")
 }
 
 fn build_rate_limiter(per_second: u32) -> Option<DefaultDirectRateLimiter> {

@@ -40,7 +40,7 @@ impl PeerSecret {
         let text = text.trim_end();
         anyhow::ensure!(
             text.len() == 2 * SECRET_BYTES && text.bytes().all(|byte| byte.is_ascii_hexdigit()),
-            "{} holds no secret; stop all nodes, remove it, and start them again",
+            "{} contains no secret; stop all nodes, remove it, and start them again",
             path.display()
         );
         let mut value = HeaderValue::try_from(text)?;
@@ -63,7 +63,8 @@ impl PeerSecret {
             static WARNED: Once = Once::new();
             WARNED.call_once(|| {
                 tracing::error!(
-                    "a node with another {SECRET_FILE_NAME} calls; give all nodes of a cluster the same --data"
+                    "a node with another {SECRET_FILE_NAME} is connecting; give all nodes of a \
+                     cluster the same --data"
                 );
             });
         }

@@ -156,7 +156,7 @@ async fn wait_for_leader(
         }
         anyhow::ensure!(
             tokio::time::Instant::now() < deadline,
-            "the nodes found no leader within {} s ({} of {} answer)",
+            "the nodes found no leader within {} s ({} of {} respond)",
             STARTUP_TIMEOUT.as_secs(),
             pings.len(),
             nodes.len()
@@ -193,14 +193,14 @@ async fn supervise_nodes(
                 Err(error) => return eprintln!("fwit-cluster: n{id}: {error}"),
             }
             let Some(seconds) = flags.restart_s else {
-                return eprintln!("fwit-cluster: `fwit-cluster node --id {id} ...` brings it back");
+                return eprintln!("fwit-cluster: `fwit-cluster node --id {id} ...` restarts it");
             };
             tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
             match spawn_node_process(&flags.cluster, *id, data_folder) {
                 Ok(mut restarted) => {
                     *pipe = restarted.stdin.take();
                     *child = restarted;
-                    eprintln!("fwit-cluster: n{id} starts again");
+                    eprintln!("fwit-cluster: n{id} is restarting");
                 }
                 Err(error) => return eprintln!("fwit-cluster: n{id}: {error:#}"),
             }

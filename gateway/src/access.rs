@@ -78,8 +78,8 @@ impl AccessPolicy {
                 Ok(path)
             } else {
                 Err(forbidden_denial(
-                    "the request names no page (Origin); programs such as curl may use the gateway \
-                 when it is started with --token",
+                    "the request has no Origin header; programs such as curl may use the gateway \
+                     when it is started with --token",
                 ))
             };
         };
@@ -90,7 +90,7 @@ impl AccessPolicy {
         };
         let site = headers.get(FETCH_SITE).map(HeaderValue::as_bytes);
         if !has_origin && site.is_some_and(|site| site != b"none") {
-            return Err(forbidden_denial("a page asks without saying which (Origin)"));
+            return Err(forbidden_denial("the browser's request has no Origin header"));
         }
         Ok(path)
     }

@@ -221,7 +221,7 @@ fn parse_node_flag(text: &str) -> anyhow::Result<NodeConfig> {
     })?;
     ensure!(
         url.username().is_empty() && url.password().is_none(),
-        "--node {name}: its address holds credentials; put the key into a variable and give \
+        "--node {name}: its address contains credentials; put the key into a variable and give \
          --key-env"
     );
     ensure!(

@@ -30,10 +30,10 @@ impl GatewayApiKey {
     /// When the text is empty, or can't be part of a header. The error does not quote it.
     pub fn new(name: HeaderName, prefix: &str, text: &str) -> anyhow::Result<Self> {
         anyhow::ensure!(!text.trim().is_empty(), "is empty");
-        anyhow::ensure!(text.trim() == text, "has white space at an end: set it without");
-        let mut value = HeaderValue::from_str(&format!("{prefix}{text}"))
-            .ok()
-            .context("holds a character that a header can't, such as a line break")?;
+        anyhow::ensure!(text.trim() == text, "has leading or trailing white space: remove it");
+        let mut value = HeaderValue::from_str(&format!("{prefix}{text}")).ok().context(
+            "contains a character that is not allowed in a header, such as a line break",
+        )?;
         value.set_sensitive(true);
         let encoded = url::form_urlencoded::byte_serialize(text.as_bytes()).collect();
         Ok(Self { name, value, text: text.to_owned(), encoded })

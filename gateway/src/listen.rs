@@ -80,7 +80,7 @@ async fn bind_address(address: SocketAddr, flag_name: &str) -> anyhow::Result<Op
         ),
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
             anyhow::bail!(
-                "port {} is not for everyone; choose another with {flag_name}",
+                "port {} requires elevated privileges; choose another with {flag_name}",
                 address.port()
             )
         }

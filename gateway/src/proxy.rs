@@ -126,7 +126,7 @@ impl GatewayState {
         if lines.sum::<usize>() + path.as_str().len() > MAX_HEADER_BYTES {
             return Err(AccessDenial {
                 status: StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
-                message: format!("address and headers have more than {MAX_HEADER_BYTES} bytes"),
+                message: format!("the URL and headers exceed {MAX_HEADER_BYTES} bytes"),
             });
         }
         let length = head.headers.get(header::CONTENT_LENGTH).and_then(|l| l.to_str().ok());
@@ -157,7 +157,7 @@ impl GatewayState {
         upstream_time: &mut Duration,
     ) -> Result<Response<Body>, AccessDenial> {
         let Some(uri) = proxied.upstream_uri(path) else {
-            let text = "the path can't be asked of the node".to_owned();
+            let text = "the path can't be forwarded to the node".to_owned();
             return Err(AccessDenial { status: StatusCode::BAD_REQUEST, message: text });
         };
         let request_host = request.headers().get(header::HOST).cloned();
@@ -186,7 +186,7 @@ impl GatewayState {
         match page {
             Some(page) if switched => upgrade::spawn_tunnel(page, &mut response),
             _ if switched => {
-                let text = format!("{} switched protocols unasked", proxied.node.name);
+                let text = format!("{} switched protocols unexpectedly", proxied.node.name);
                 return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
             }
             _ => {}
@@ -236,7 +236,7 @@ impl GatewayState {
         if upstream::error_chain(error).any(<dyn std::error::Error>::is::<LengthLimitError>) {
             return self.body_too_large_denial();
         }
-        let failure = if error.is_connect() { "can't be reached" } else { "broke off" };
+        let failure = if error.is_connect() { "can't be reached" } else { "closed the connection" };
         let ProxiedNode { node, .. } = proxied;
         let origin = node.url.origin().ascii_serialization();
         let text = format!(
@@ -273,7 +273,7 @@ impl GatewayState {
             None => None,
         };
         let Some(leader) = leader.and_then(|url| HeaderValue::try_from(url).ok()) else {
-            let text = format!("{} redirects to no address of HTTP", proxied.node.name);
+            let text = format!("{} redirects to an invalid HTTP URL", proxied.node.name);
             return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
         };
         let mut response = response::plain_text_response(response::NOT_LEADER_STATUS, "not leader");

@@ -181,8 +181,8 @@ fn security_warnings(
     let mut warnings = Vec::new();
     if flags.insecure {
         warnings.push(
-            "--insecure: no certificate is checked; whoever is on the way to the nodes can read \
-             the key and change what is sent"
+            "--insecure: no certificate is checked; anyone on the network path to the nodes can \
+             read the key and change what is sent"
                 .to_owned(),
         );
     }

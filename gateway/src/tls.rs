@@ -54,7 +54,7 @@ impl TrustedCertVerifier {
                 .with_context(|| format!("{}: can't be read as PEM", flag()))?;
             ensure!(
                 !found.is_empty(),
-                "{}: holds no certificate (-----BEGIN CERTIFICATE-----)",
+                "{}: contains no certificate (-----BEGIN CERTIFICATE-----)",
                 flag()
             );
             certificates.extend(found);

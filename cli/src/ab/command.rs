@@ -49,7 +49,7 @@ pub fn run_shell_command(
         let status = guard.try_wait()?;
         let size: u64 =
             [&result, &out, &err].iter().flat_map(fs::metadata).map(|file| file.len()).sum();
-        ensure!(size <= MAX_OUTPUT_BYTES, "it wrote more than 1 GB. Let it print a summary");
+        ensure!(size <= MAX_OUTPUT_BYTES, "it wrote more than 1 GB. Make it print a summary");
         if let Some(status) = status {
             ensure!(status.success(), "it ended with {status}");
             return Ok(());

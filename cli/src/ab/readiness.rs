@@ -53,9 +53,9 @@ pub fn check_cluster_ready(
     let nodes = cluster.nodes.iter().map(|node| node.url.to_string()).collect::<Vec<_>>();
     ensure!(
         responding == nodes.len() && has_leader,
-        "{responding} of {} nodes answer{}. They are expected at {}",
+        "{responding} of {} nodes respond{}. They are expected at {}",
         nodes.len(),
-        if has_leader { "" } else { ", and none leads" },
+        if has_leader { "" } else { ", and none is the leader" },
         nodes.join(", ")
     );
     Ok(())

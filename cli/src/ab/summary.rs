@@ -20,7 +20,7 @@ pub fn summary_line(view: &ExperimentView) -> String {
         )
     })));
     parts.push(match view.comparisons.first() {
-        None => "No pair of periods counts, so there is no answer.".into(),
+        None => "No pair of periods is valid, so there is no verdict.".into(),
         Some(c) if view.is_benchmark && has_constant_metrics_or_hidden_failure(view, c) => {
             c.headline_without_warnings().into()
         }
@@ -223,11 +223,11 @@ mod tests {
     #[test]
     fn condenses_failure_message_to_one_line() {
         let text =
-            "B has ended (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
-        assert_eq!(condense_build_exit_message(text), "B has ended (exit status: 3): two.");
+            "B has exited (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
+        assert_eq!(condense_build_exit_message(text), "B has exited (exit status: 3): two.");
         assert_eq!(
-            condense_build_exit_message("B has ended. It printed nothing."),
-            "B has ended. It printed nothing."
+            condense_build_exit_message("B has exited. It printed nothing."),
+            "B has exited. It printed nothing."
         );
     }
 

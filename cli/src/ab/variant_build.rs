@@ -177,7 +177,7 @@ impl VariantBuild {
             && let Some(status) = guard.try_wait()?
         {
             self.guard_process = None;
-            bail!("{} has ended ({status}). {}", self.name, self.describe_log_tail());
+            bail!("{} has exited ({status}). {}", self.name, self.describe_log_tail());
         }
         Ok(())
     }
@@ -222,5 +222,5 @@ fn find_free_port_block(taken: Option<u16>) -> Result<u16> {
     let is_free = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
     let mut list = all.iter().cycle().skip(first).take(all.len()).copied();
     list.find(|port| Some(*port) != taken && (*port..port + PORTS_PER_BUILD).all(is_free))
-        .context("there are no twenty free ports in a row")
+        .context("cannot find 20 consecutive free ports")
 }

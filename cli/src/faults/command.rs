@@ -90,7 +90,7 @@ pub fn spawn_detached(text: &str) {
     if let Err(error) =
         shell_command_in_own_group(text).stdout(Stdio::null()).stderr(Stdio::null()).spawn()
     {
-        terminal::print_stderr_line(&format!("fwit: a fault stays: {error}"));
+        terminal::print_stderr_line(&format!("fwit: a fault could not be undone: {error}"));
     }
 }
 

@@ -62,13 +62,13 @@ impl ShellFaultInjector {
             validate_fault_name(name).map_err(|error| anyhow!("--fault: {error}"))?;
             let is_new =
                 definitions.insert(name.to_owned(), FaultCommands { inject, undo: None }).is_none();
-            ensure!(is_new, "--fault {name} is there twice");
+            ensure!(is_new, "--fault {name} is given twice");
         }
         for text in undos {
             let (name, undo) = split_name_and_command("--undo", text)?;
             let fault = definitions.get_mut(name);
             let fault = fault.ok_or_else(|| anyhow!("--undo {name} has no --fault {name}"))?;
-            ensure!(fault.undo.replace(undo).is_none(), "--undo {name} is there twice");
+            ensure!(fault.undo.replace(undo).is_none(), "--undo {name} is given twice");
         }
         Ok(ShellFaultInjector { definitions: Arc::new(definitions), state: Arc::default() })
     }
@@ -98,7 +98,7 @@ impl ShellFaultInjector {
                 |name: &&String| plan.cluster.protocol.faults().iter().any(|f| f.name == **name);
             if let Some(name) = self.definitions.keys().find(taken) {
                 return Err(anyhow!(
-                    "--fault {name}: the protocol has a fault of this name; use another"
+                    "--fault {name}: the protocol has a fault with this name; use another"
                 ));
             }
             used.extend(plan.chaos.iter().filter_map(|line| match &line.action {
@@ -200,7 +200,7 @@ impl FaultInjector for ShellFaultInjector {
             // Run in a separate task, so that the end of the load does not cancel a running
             // command.
             let task = tokio::spawn(self.clone().run_fault_command(name.into(), node.into(), undo));
-            task.await.unwrap_or_else(|_| Err("it was cut off".into()))
+            task.await.unwrap_or_else(|_| Err("it was interrupted".into()))
         })
     }
 }
@@ -259,9 +259,9 @@ mod tests {
             (&["=docker kill ${node}"], &[], "needs a name and a command"),
             (&["kill= "], &[], "needs a name and a command"),
             (&["kill=docker kill "], &[], "Put it in single quotes"),
-            (&["Kill it=docker kill ${node}"], &[], "“Kill it” is no name"),
-            (&["say=docker kill ${node}"], &[], "“say” is no name"),
-            (&[kill, kill], &[], "--fault kill is there twice"),
+            (&["Kill it=docker kill ${node}"], &[], "“Kill it” is not a valid name"),
+            (&["say=docker kill ${node}"], &[], "“say” is not a valid name"),
+            (&[kill, kill], &[], "--fault kill is given twice"),
             (&[kill], &["kil=docker start ${node}"], "--undo kil has no --fault kil"),
             (&[kill], &["kill=docker start"], "Put it in single quotes"),
         ] {
@@ -298,7 +298,7 @@ mod tests {
             &parse_fault_flags(&["pause=true ${node}"], &[]).unwrap(),
             &plan_with_fault_line("at 1s: pause any"),
         );
-        assert!(error.contains("the protocol has a fault of this name"), "{error}");
+        assert!(error.contains("the protocol has a fault with this name"), "{error}");
         let error = validation_error(
             &parse_fault_flags(&["kill=if ${node}"], &[]).unwrap(),
             &plan_with_fault_line("at 1s: kill any"),

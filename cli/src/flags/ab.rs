@@ -8,24 +8,24 @@ use super::{BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags};
 
 #[derive(Debug, Args)]
 pub struct AbFlags {
-    /// A plan's file, or the name of one that `fwit plan` prints. Its nodes are expected at
+    /// A plan file, or the name of a plan that `fwit plan` prints. Its nodes are expected at
     /// FWIT_PORT, FWIT_PORT+1 and so on
     #[arg(required_unless_present = "load")]
     pub plan: Option<PathBuf>,
-    /// Print the answer as JSON, and everything else on standard error
+    /// Print the result as JSON, and everything else on standard error
     #[arg(long)]
     pub json: bool,
 
     #[command(flatten)]
     pub metrics: MetricsEndpointFlags,
 
-    /// Number of pairs: one period of A and one of B
+    /// Number of pairs. A pair is one period of load on A and one on B
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(2..=200))]
     pub pairs: u32,
-    /// Length of a period; its first fifth is not measured
+    /// Length of a period (one turn of load on one build); its first fifth is not measured
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=3600))]
     pub period: u32,
-    /// Start and end the builds for each period, if both need the same ports or most of the memory
+    /// Start and stop the builds for each period, if both need the same ports or most of the memory
     #[arg(long, conflicts_with_all = ["browsers", "webdriver"])]
     pub one_at_a_time: bool,
     #[command(flatten)]
@@ -71,10 +71,10 @@ pub struct ComparedBuildsFlags {
 
 #[derive(Debug, Args)]
 pub struct BisectFlags {
-    /// A plan's file, as for `ab`
+    /// A plan file, as for `ab`
     #[arg(required_unless_present = "load")]
     pub plan: Option<PathBuf>,
-    /// Print the answer as JSON, and everything else on standard error
+    /// Print the result as JSON, and everything else on standard error
     #[arg(long)]
     pub json: bool,
 
@@ -90,10 +90,10 @@ pub struct BisectFlags {
     /// Starts a revision, in its folder, as `ab --run` does
     #[arg(long, value_name = "COMMAND")]
     pub run: String,
-    /// Length of a period; its first fifth is not measured
+    /// Length of a period (one turn of load on one build); its first fifth is not measured
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=3600))]
     pub period: u32,
-    /// Start and end the builds for each period
+    /// Start and stop the builds for each period
     #[arg(long)]
     pub one_at_a_time: bool,
     /// Exit with code 4 if the commit is not confirmed
@@ -124,18 +124,18 @@ pub struct BenchmarkFlags {
     /// repeated
     #[arg(long, value_name = "NAME=REGEX", requires = "load")]
     pub number: Vec<String>,
-    /// Which way is better for a number that is not a time, a rate or a count of errors. May be
-    /// repeated
+    /// Whether lower or higher is better for a number that is not a time, a rate or a count of
+    /// errors. May be repeated
     #[arg(long, value_name = "NAME=lower|higher", requires = "load")]
     pub better: Vec<String>,
-    /// A build is ready when this command succeeds [default: when its nodes answer; with --load,
+    /// A build is ready when this command succeeds [default: when its nodes respond; with --load,
     /// when its port accepts connections]
     #[arg(long, value_name = "COMMAND")]
     pub ready: Option<String>,
     /// Run this command for each build when it is ready, for example to write data
     #[arg(long, value_name = "COMMAND")]
     pub prepare: Option<String>,
-    /// End a command of --load or --prepare that takes longer
+    /// Stop a --load or --prepare command that takes longer than this
     #[arg(long, value_name = "SECONDS", default_value_t = 3600)]
     pub timeout: u32,
 }

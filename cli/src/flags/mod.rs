@@ -18,8 +18,8 @@ Exit codes:
   99   a check failed
   4    something was not checked, or with --strict is inconclusive
   130  stopped by Ctrl-C
-  1    it could not be done
-  2    a wrong command line";
+  1    an error occurred
+  2    invalid command line";
 
 /// A load tester for replicated clusters, and the viewer of its results.
 #[derive(Debug, Parser)]
@@ -33,29 +33,30 @@ pub struct Cli {
 pub enum CliCommand {
     /// Serve the page on this machine
     Serve(ServeCommandFlags),
-    /// Start a local cluster and the page that loads it
+    /// Start a local cluster and serve the page to load-test it
     Demo(DemoFlags),
-    /// Open files of any tool in the page
+    /// Open result files from fwit or other tools in the page
     Open(OpenFlags),
     /// Serve the page, with a gateway to a cluster that a page can't reach by itself
     Gateway(Box<fwit_gateway::flags::GatewayFlags>),
     /// Print a plan to start from
     Plan(PlanFlags),
-    /// Make a protocol from curl commands, a HAR file or an OpenAPI document
+    /// Create a protocol from curl commands, a HAR file or an OpenAPI document
     Protocol(ProtocolImportFlags),
     /// Run a plan, and save the result
     Run(RunFlags),
-    /// Find the highest rate at which a limit holds, and what fails first above it
+    /// Find the highest rate at which a limit is met, and the bottleneck above it
     Capacity(CapacityFlags),
-    /// Compare variants of a plan in interleaved periods, and save the experiment
+    /// Compare variants of a plan in alternating periods of load, and save the experiment
     Experiment(ExperimentFlags),
-    /// Compare two builds of a cluster: start both, load them in turn, and report which is faster
+    /// Compare two builds of a cluster: start both, alternate the load between them, and report
+    /// which is faster
     #[cfg(unix)]
     Ab(AbFlags),
     /// Find the commit that made a cluster slower
     #[cfg(unix)]
     Bisect(BisectFlags),
-    /// Show files of any tool in the terminal
+    /// Show result files from fwit or other tools in the terminal
     Show(ShowFlags),
     /// Compare runs with the first of them
     Compare(CompareFlags),
@@ -85,10 +86,10 @@ pub enum CliCommand {
 /// Where the page is served.
 #[derive(Clone, Debug, Args)]
 pub struct PageServerFlags {
-    /// Port on 127.0.0.1 and [::1]; 0 takes a free one
+    /// Port on 127.0.0.1 and [::1]; 0 chooses a free port
     #[arg(long, default_value_t = 8080)]
     pub port: u16,
-    /// Serve a page that was built into this folder, not the one in the program
+    /// Serve the built page in this folder instead of the embedded one
     #[arg(long, value_name = "DIR")]
     pub page: Option<PathBuf>,
 }
@@ -107,7 +108,7 @@ pub struct ServeCommandFlags {
 pub struct DemoFlags {
     #[command(flatten)]
     pub serve: PageServerFlags,
-    /// Nodes of the cluster
+    /// Number of nodes
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     pub nodes: u8,
     /// Port of the first node; the others follow
@@ -126,10 +127,10 @@ pub struct OpenFlags {
     /// Runs, experiments, other tools' files, archives
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
-    /// Port of the page on 127.0.0.1 and [::1]; 0 takes a free one
+    /// Port of the page on 127.0.0.1 and [::1]; 0 chooses a free port
     #[arg(long, default_value_t = 0)]
     pub port: u16,
-    /// Serve a page that was built into this folder, not the one in the program
+    /// Serve the built page in this folder instead of the embedded one
     #[arg(long, value_name = "DIR")]
     pub page: Option<PathBuf>,
     /// Print the address, and don't open the browser
@@ -170,7 +171,7 @@ pub struct SimAndSaveFlags {
 
 #[derive(Debug, Args)]
 pub struct MetricsEndpointFlags {
-    /// Serve live numbers to Prometheus at /metrics, on 127.0.0.1 unless an address is given. At
+    /// Serve live metrics to Prometheus at /metrics, on 127.0.0.1 unless an address is given. At
     /// the end, wait up to 30 s for a last scrape
     #[arg(long, value_name = "[IP:]PORT", value_parser = crate::metrics::parse_listen_address)]
     pub metrics: Option<std::net::SocketAddr>,
@@ -199,23 +200,23 @@ pub struct BrowserFlags {
     /// [default: start a chromedriver or geckodriver on this machine]
     #[arg(long, visible_alias = "grid", value_name = "URL", conflicts_with_all = ["driver", "browser"])]
     pub webdriver: Option<String>,
-    /// The driver's program, if it is not on PATH
+    /// The driver's executable, if it is not on PATH
     #[arg(long, value_name = "PROGRAM")]
     pub driver: Option<PathBuf>,
-    /// The browser's program, if the driver does not find it
+    /// The browser's executable, if the driver does not find it
     #[arg(long, value_name = "PROGRAM")]
     pub browser: Option<PathBuf>,
     /// Use Firefox instead of Chromium
     #[arg(long)]
     pub firefox: bool,
-    /// Use a page that was built into this folder, not the one in the program
+    /// Use the built page in this folder instead of the embedded one
     #[arg(long, value_name = "DIR")]
     pub page: Option<PathBuf>,
-    /// Use the page at this address, for browsers on other machines, which can't reach this
-    /// machine's
+    /// Use the page at this address, for browsers on other machines, which can't reach the local
+    /// page
     #[arg(long, value_name = "URL", conflicts_with = "page")]
     pub page_url: Option<String>,
-    /// The environment variable that holds the nodes' API key
+    /// The environment variable that contains the nodes' API key
     #[arg(long, value_name = "VARIABLE")]
     pub key_env: Option<String>,
     /// Another origin that the key may be sent to, besides the plan's nodes
@@ -227,13 +228,13 @@ pub struct BrowserFlags {
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "Without a browser")]
 pub struct NativeLoadFlags {
-    /// Send the load from this program instead of a browser: many more requests per second
+    /// Send the load from the CLI instead of a browser: many more requests per second
     #[arg(long, conflicts_with_all = ["browsers", "webdriver", "driver", "browser", "firefox", "page", "page_url", "sim"])]
     pub native: bool,
     /// At most this many connections to each address [default: one for each client]
     #[arg(long, value_name = "N", requires = "native", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub connections: Option<u32>,
-    /// Threads that the load uses [default: one for each core; one on a machine with two]
+    /// Number of threads that send the load [default: one for each core; one on a machine with two]
     #[arg(long, value_name = "N", requires = "native", value_parser = thread_count_parser())]
     pub threads: Option<usize>,
     /// A PEM file with a certificate to trust besides those of the system: an authority's, or a
@@ -243,11 +244,11 @@ pub struct NativeLoadFlags {
     /// Accept any certificate. Anybody between this machine and the nodes can then read the key
     #[arg(long, requires = "native", conflicts_with = "ca")]
     pub insecure: bool,
-    /// Cause a fault of the plan's `chaos` by a command for `sh -c`: 'kill=docker kill ${node}', in
-    /// single quotes. May be repeated
+    /// Inject a fault from the plan's `chaos` with a command for `sh -c`: 'kill=docker kill
+    /// ${node}', in single quotes. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", requires = "native")]
     pub fault: Vec<String>,
-    /// Undo this fault by a command: 'kill=docker start ${node}'. May be repeated
+    /// Undo this fault with a command: 'kill=docker start ${node}'. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", requires = "fault")]
     pub undo: Vec<String>,
 }
@@ -272,6 +273,7 @@ pub struct RunGateFlags {
     #[arg(long, value_name = "RULE", requires = "baseline")]
     pub fail_on: Vec<String>,
     /// An earlier run of the same plan. May be repeated: the run fails only if it is worse than all
+    /// of them
     #[arg(long, value_name = "FILE", requires = "fail_on")]
     pub baseline: Vec<PathBuf>,
     #[command(flatten)]
@@ -289,7 +291,7 @@ pub struct RunGateFlags {
 
 #[derive(Debug, Args)]
 pub struct RunFlags {
-    /// A plan's file, or the name of one that `fwit plan` prints
+    /// A plan file, or the name of a plan that `fwit plan` prints
     pub plan: PathBuf,
     #[command(flatten)]
     pub metrics: MetricsEndpointFlags,
@@ -305,19 +307,19 @@ pub struct RunFlags {
 
 #[derive(Debug, Args)]
 pub struct CapacityFlags {
-    /// A plan's file, or the name of one that `fwit plan` prints
+    /// A plan file, or the name of a plan that `fwit plan` prints
     pub plan: PathBuf,
-    /// The limit, written as a threshold of a plan: a percentile or the share of errors
+    /// The limit, in threshold syntax: a latency percentile or the error rate
     #[arg(long, value_name = "THRESHOLD", default_value = fwit_engine::load::capacity::DEFAULT_CAPACITY_LIMIT)]
     pub limit: String,
     /// The highest rate to try, in requests per second [default: ten times the plan's rate; 10,000
     /// if the plan has clients and no rate]
     #[arg(long, value_name = "RATE")]
     pub at_most: Option<f64>,
-    /// Time for the search. More time gives a narrower interval
+    /// Time for the search. More time gives a narrower confidence interval
     #[arg(long, value_name = "SECONDS", default_value_t = 180, value_parser = clap::value_parser!(u32).range(20..=86_400))]
     pub time: u32,
-    /// Print the answer as JSON, and everything else on standard error
+    /// Print the result as JSON, and everything else on standard error
     #[arg(long)]
     pub json: bool,
 
@@ -332,7 +334,7 @@ pub struct CapacityFlags {
 /// How this program sends its load, and with which key.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ApiKeyAndTlsFlags {
-    /// The environment variable that holds the nodes' API key
+    /// The environment variable that contains the nodes' API key
     #[arg(long, value_name = "VARIABLE")]
     pub key_env: Option<String>,
     /// Another origin that the key may be sent to, besides the plan's nodes
@@ -357,8 +359,8 @@ impl ApiKeyAndTlsFlags {
 
 #[derive(Debug, Args)]
 pub struct ExperimentFlags {
-    /// An experiment's file. For a plan's file, compare clients that stick to the leader with
-    /// clients that don't
+    /// An experiment file. Given a plan file, compare clients that stick to the leader with clients
+    /// that don't
     pub file: PathBuf,
     /// Print the checks as JSON, and everything else on standard error
     #[arg(long)]
@@ -423,7 +425,7 @@ pub struct CompareFlags {
 /// How to read files of other tools.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ImportFlags {
-    /// How to read what another tool's file leaves open: the unit of its times, the order of day
+    /// How to interpret what another tool's file does not specify: the time unit, the order of day
     /// and month, the decimal separator. May be repeated
     #[arg(long, value_name = "READING", value_parser = read_as_flag_parser())]
     pub read_as: Vec<String>,
@@ -431,7 +433,7 @@ pub struct ImportFlags {
 
 #[derive(Debug, Args)]
 pub struct CheckFlags {
-    /// A run's file
+    /// A run file
     pub run: PathBuf,
     #[command(flatten)]
     pub gate: RunGateFlags,
@@ -460,7 +462,7 @@ pub struct ConvertFlags {
 
 #[derive(Debug, Args)]
 pub struct ReportFlags {
-    /// A run's file
+    /// A run file
     pub run: PathBuf,
     /// Write to this file; `-` is standard output [default: a file in this folder, named after the
     /// run]
@@ -477,7 +479,7 @@ pub enum ExportCommand {
 
 #[derive(Debug, Args)]
 pub struct ScriptExportFlags {
-    /// A plan's file, or the name of one that `fwit plan` prints
+    /// A plan file, or the name of a plan that `fwit plan` prints
     pub plan: PathBuf,
     /// Write to this file [default: standard output]
     #[arg(short, long, value_name = "FILE")]

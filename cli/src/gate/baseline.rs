@@ -44,8 +44,8 @@ impl BaselineRules {
         let needed = Micros::from_secs(MIN_SECONDS_FOR_INTERVAL as f64);
         (!self.rules.is_empty() && measured < needed).then(|| {
             format!(
-                "--fail-on can't judge this run: it takes {} of measured time, and the plan has {}. Set \
-                 load.duration_s to {MIN_SECONDS_FOR_INTERVAL} or more.",
+                "--fail-on can't evaluate this run: it needs {} of measured time, and the plan \
+                 has {}. Set load.duration_s to {MIN_SECONDS_FOR_INTERVAL} or more.",
                 messages::format_planned_duration(needed),
                 messages::format_planned_duration(measured)
             )
@@ -85,7 +85,7 @@ impl BaselineRules {
             self.runs.iter().filter(|b| !have_same_settings(&b.view.file.plan, &run.view.file.plan))
         {
             let name = &baseline.source_name;
-            let text = format!("{name} is of another plan: the difference may be the plan's.");
+            let text = format!("{name} used a different plan, which may explain the difference.");
             sheet.add_list_item("!", TerminalTone::Warn, &text);
         }
     }
@@ -97,7 +97,7 @@ fn rule_status_and_detail(result: &RuleResult) -> (CheckStatus, String) {
         RuleVerdict::Passed => (CheckStatus::Passed, change.clone()),
         RuleVerdict::Regressed => (CheckStatus::Failed, change.clone()),
         RuleVerdict::Inconclusive(reason) => {
-            (CheckStatus::Inconclusive, format!("{change}, not decided: {reason}"))
+            (CheckStatus::Inconclusive, format!("{change}, inconclusive: {reason}"))
         }
         RuleVerdict::NotChecked(reason) => (CheckStatus::NotChecked, reason.clone()),
     }

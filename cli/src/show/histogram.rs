@@ -24,7 +24,7 @@ pub fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
     let mut table = TerminalTable::new(vec![
         TerminalColumn::right_aligned("from ms"),
         TerminalColumn::left_aligned(""),
-        TerminalColumn::right_aligned("answers"),
+        TerminalColumn::right_aligned("responses"),
     ]);
     for (from_us, count) in bars {
         let length = MAX_BAR_WIDTH * count as f64 / max_count as f64;

@@ -60,7 +60,7 @@ pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView) {
         sheet.add_list_item(
             "!",
             TerminalTone::Warn,
-            &format!("Another reading can be chosen with --read-as: {readings}."),
+            &format!("Use --read-as to interpret the file differently: {readings}."),
         );
     }
 }

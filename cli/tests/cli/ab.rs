@@ -91,7 +91,7 @@ fn reports_output_of_build_that_exits() {
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(1));
     assert!(
-        stderr.contains("A has ended (exit status: 3)") && stderr.contains("no such disk"),
+        stderr.contains("A has exited (exit status: 3)") && stderr.contains("no such disk"),
         "{stderr}"
     );
 }
@@ -135,7 +135,7 @@ fn nodes_are_paused_and_killed_without_a_command() {
     fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
     let output = command.output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
-    assert!(stderr.contains("“cut” is no fault") && stderr.contains("“kill any”"), "{stderr}");
+    assert!(stderr.contains("“cut” is not a fault") && stderr.contains("“kill any”"), "{stderr}");
 }
 
 /// A repository with a commit for each text of the file `version`.
@@ -346,7 +346,7 @@ fn summary_line_reports_why_a_build_exited() {
     child.stdout.take().unwrap().read_to_string(&mut text).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(4), "{text}");
     let last = text.trim_end().lines().last().unwrap();
-    assert!(last.starts_with("B has ended (exit status: 3): no such disk. "), "{text}");
+    assert!(last.starts_with("B has exited (exit status: 3): no such disk. "), "{text}");
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn errors_explain_their_cause() {
     for args in [["-o", "missing/run.json"], ["-o", "."], ["--junit", "missing/checks.xml"]] {
         let (code, _, stderr) =
             run_fwit(folder.path(), &[&["run", "long.json"][..], &args].concat());
-        assert!(code == Some(1) && stderr.contains("no place for what comes of it"), "{stderr}");
+        assert!(code == Some(1) && stderr.contains("the result cannot be saved"), "{stderr}");
     }
 }
 
@@ -224,7 +224,7 @@ fn k6_export_lists_unsupported_features() {
     let folder = TempDir::new().unwrap();
     let (code, out, stderr) = run_fwit(folder.path(), &["export", "k6", "quick"]);
     assert!(code == Some(0) && out.contains("export const options"), "{stderr}");
-    assert!(stderr.contains("k6 does not do"), "{stderr}");
+    assert!(stderr.contains("k6 script does not support"), "{stderr}");
     let (code, _, stderr) = run_fwit(folder.path(), &["export", "k6", "three regions"]);
     assert!(code == Some(1) && stderr.contains("simulated"), "{stderr}");
 }

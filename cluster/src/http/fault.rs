@@ -66,7 +66,7 @@ pub async fn handle_fault(
 
 async fn step_down(node: &ClusterNode) -> Response {
     if !node.is_active_leader() {
-        return responses::text_response(StatusCode::CONFLICT, "This node does not lead");
+        return responses::text_response(StatusCode::CONFLICT, "This node is not the leader");
     }
     if node.flags.nodes == 1 {
         return responses::text_response(StatusCode::CONFLICT, "There is no other node to lead");
@@ -75,7 +75,7 @@ async fn step_down(node: &ClusterNode) -> Response {
         Ok(()) => responses::empty_response(StatusCode::OK),
         Err(_) => {
             let message = format!(
-                "Leadership did not move within {} s; this node leads on",
+                "Leadership did not move within {} s; this node is still the leader",
                 STEP_DOWN_TIMEOUT.as_secs()
             );
             responses::text_response(StatusCode::GATEWAY_TIMEOUT, message)

@@ -170,7 +170,7 @@ fn no_majority_response(node: &ClusterNode) -> Response {
     node.metrics.record_rejection("no_majority");
     responses::text_response(
         StatusCode::SERVICE_UNAVAILABLE,
-        "This node leads, but no majority of the nodes answers it; nothing was changed",
+        "This node is the leader, but no majority of the nodes responds to it; nothing was changed",
     )
 }
 
@@ -180,7 +180,7 @@ fn consensus_stopped_response(node: &ClusterNode) -> Response {
     let reason = node.consensus_stop_reason().unwrap_or_default();
     responses::text_response(
         StatusCode::SERVICE_UNAVAILABLE,
-        format!("This node's consensus has stopped ({reason}); mend the cause and start it again"),
+        format!("This node's consensus has stopped ({reason}); fix the cause and restart it"),
     )
 }
 

@@ -48,7 +48,7 @@ pub async fn peer_access_middleware(
 fn reject_unless_peer(node: &ClusterNode, headers: &HeaderMap) -> Option<Response> {
     if !cors::is_allowed_host(cors::host_without_port(cors::host_header(headers)), &[]) {
         node.metrics.record_rejection("host");
-        let message = "The peer port is called by a loopback address only";
+        let message = "The peer port accepts only requests to a loopback address";
         return Some(responses::text_response(StatusCode::MISDIRECTED_REQUEST, message));
     }
     if !node.secret.matches_headers(headers) {

@@ -138,10 +138,10 @@ async fn buffer_body(request: Request, time_limit: Duration) -> Result<Request, 
         Ok(Ok(bytes)) => Ok(Request::from_parts(parts, Body::from(bytes))),
         Ok(Err(_)) => Err(responses::text_response(
             StatusCode::PAYLOAD_TOO_LARGE,
-            "The body is too large, or broke off",
+            "The body is too large, or incomplete",
         )),
         Err(_) => {
-            let message = format!("The body did not come within {} s", time_limit.as_secs());
+            let message = format!("The body did not arrive within {} s", time_limit.as_secs());
             Err(responses::text_response(StatusCode::REQUEST_TIMEOUT, message))
         }
     }

@@ -35,7 +35,7 @@ pub fn json_response(code: StatusCode, value: &impl Serialize) -> Response {
         }
         Err(error) => text_response(
             StatusCode::INTERNAL_SERVER_ERROR,
-            format!("the answer does not encode: {error}"),
+            format!("cannot encode the response: {error}"),
         ),
     }
 }

@@ -68,7 +68,7 @@ pub async fn handle_metrics(State(node): State<ClusterNode>) -> Response {
         }
         Err(error) => responses::text_response(
             StatusCode::INTERNAL_SERVER_ERROR,
-            format!("metrics do not encode: {error}"),
+            format!("cannot encode the metrics: {error}"),
         ),
     }
 }

@@ -103,7 +103,7 @@ async fn run_batching_loop(raft: Raft, mut inbox: mpsc::Receiver<(WriteCommand, 
             let written = match receiver {
                 Ok(receiver) => match receiver.await {
                     Ok(result) => outcomes_from_write_result(result),
-                    Err(_) => Err(SubmitError::Stopped("no answer".to_owned())),
+                    Err(_) => Err(SubmitError::Stopped("no response".to_owned())),
                 },
                 Err(fatal) => Err(SubmitError::Stopped(fatal.to_string())),
             };

@@ -101,7 +101,7 @@ impl PeerConnection {
         })?;
         if !response.status().is_success() {
             return Err(to_network_error(&AnyError::error(format!(
-                "peer answered {}",
+                "peer responded with {}",
                 response.status()
             ))));
         }

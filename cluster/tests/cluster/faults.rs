@@ -23,7 +23,7 @@ async fn leadership_moves_by_step_down_and_by_pause() {
     assert_ne!(first, second);
     assert_eq!(c.post_api(second, "set", &json!({"key":"k","value":"v"})).await.status(), 200);
     let (succeeded, _, error) = run_cluster_binary(&["step-down", &c.nodes[first].url]);
-    assert!(!succeeded && error.contains("does not lead"), "{error}");
+    assert!(!succeeded && error.contains("is not the leader"), "{error}");
 
     assert!(run_cluster_binary(&["pause", &c.nodes[second].url]).0);
     let mute =

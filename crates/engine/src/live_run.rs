@@ -129,12 +129,12 @@ pub struct LiveRun<T, C> {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RunStartError {
     /// No node responds.
-    #[error("None of the plan's nodes answers. Are they running, and are their addresses right?")]
+    #[error("None of the plan's nodes responds. Are they running, and are their addresses right?")]
     NoNodeResponds,
     /// The nodes reject the API key. Contains their message.
     #[error(
-        "The nodes refuse the API key (HTTP 401{}). If it is a token, it may have ended: get a new \
-         one.",
+        "The nodes refuse the API key (HTTP 401{}). If it is a token, it may have expired: get a \
+         new one.",
         if .0.is_empty() { String::new() } else { format!(": {}", .0) }
     )]
     KeyRejected(String),

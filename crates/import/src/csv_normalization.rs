@@ -131,7 +131,8 @@ impl CsvStyle {
             let read =
                 whole.or_else(|| self.number_format.normalize_number(number)).unwrap_or_default();
             all.push(format!(
-                "“{number}” was read as {read}: no other number of the file shows what its sign means."
+                "“{number}” was read as {read}: no other number of the file shows what its \
+                 separator means."
             ));
         }
         all

@@ -99,7 +99,7 @@ pub fn import_file_with_overrides(
         }
         if item_count.get() + MAX_RUNS_PER_FILE + 2 > MAX_IMPORTED_ITEMS {
             let reason =
-                format!("what comes after its first {} finds was not opened", item_count.get());
+                format!("what comes after its first {} results was not opened", item_count.get());
             emit(name, Err(ImportError::TooLarge(reason)));
             return false;
         }

@@ -266,7 +266,7 @@ impl<R: Read> Read for SizeLimitedReader<R> {
         let read = self.inner.read(out)?;
         self.remaining = self.remaining.checked_sub(read as u64).ok_or_else(|| {
             let gigabytes = MAX_UNPACKED_BYTES >> 30;
-            std::io::Error::other(format!("it unfolds to more than {gigabytes} GB"))
+            std::io::Error::other(format!("it decompresses to more than {gigabytes} GB"))
         })?;
         Ok(read)
     }

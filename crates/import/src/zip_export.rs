@@ -22,7 +22,7 @@ const COMPRESSION_LEVEL: i64 = 3;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ZipExportError {
     /// More files than [`crate::import_file`] accepts in an archive.
-    #[error("An archive holds up to {MAX_ARCHIVE_FILES} files: export fewer at once.")]
+    #[error("An archive can contain up to {MAX_ARCHIVE_FILES} files: export fewer at once.")]
     TooManyFiles,
     /// The archive grew too large, or a file could not be packed.
     #[error("The archive can't be made: {0}.")]

@@ -89,9 +89,8 @@ pub(crate) async fn connect_socket(
         return Ok((Box::new(tcp), false));
     }
     let tls = tls.ok_or_else(|| TransportError("no certificates were loaded for https".into()))?;
-    let name = ServerName::try_from(origin.host.clone()).map_err(|_| {
-        TransportError(format!("{} is no name that a certificate can have", origin.host))
-    })?;
+    let name = ServerName::try_from(origin.host.clone())
+        .map_err(|_| TransportError(format!("{} is not a valid TLS server name", origin.host)))?;
     let secure = TlsConnector::from(tls.clone()).connect(name, tcp).await;
     let secure = secure.map_err(|error| {
         TransportError(format!(

@@ -131,7 +131,9 @@ impl EventStreamReader {
             let Ok(data) = frame.into_data() else { continue };
             text.push_chunk(&data)?;
             if text.exceeded_limit().is_some() {
-                return Err(TransportError("the event stream ended: too much came at once".into()));
+                return Err(TransportError(
+                    "the event stream ended: too much data arrived at once".into(),
+                ));
             }
             rest.extend_from_slice(&text.take_decoded().0);
             let now = inner.settings.clock.now();

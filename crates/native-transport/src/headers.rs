@@ -34,7 +34,7 @@ pub(crate) fn build_request_headers(
     for (name, value) in header_set.list.iter().map(|(name, value)| (name, value)).chain(auth) {
         // The value may be the API key, so it is not shown.
         let invalid_header =
-            || TransportError(format!("the header {name} holds a character that headers can't"));
+            || TransportError(format!("the header {name} contains an invalid character"));
         let name = HeaderName::try_from(name).map_err(|_| invalid_header())?;
         headers.insert(name, HeaderValue::try_from(value).map_err(|_| invalid_header())?);
     }

@@ -378,7 +378,7 @@ impl ThreadHttpClient {
         for _ in 0..MAX_REDIRECTS {
             let Some(next) = &to else { return Ok(completed) };
             let (root, path) = split_origin_and_path(next)
-                .ok_or_else(|| TransportError(format!("no URL: {next}")))?;
+                .ok_or_else(|| TransportError(format!("invalid URL: {next}")))?;
             let path = path.to_owned();
             if call.follow_redirects {
                 let next = next.clone();

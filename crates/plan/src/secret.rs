@@ -145,7 +145,10 @@ pub fn invalid_api_key_message(key: &str) -> Option<String> {
         c if c.is_control() => format!("a control character (U+{:04X})", u32::from(c)),
         c => format!("“{c}” (U+{:04X})", u32::from(c)),
     };
-    Some(format!("holds {description}, which an HTTP header can't. Check that it was copied whole"))
+    Some(format!(
+        "contains {description}, which is not allowed in an HTTP header. Check that it \
+         was copied whole"
+    ))
 }
 
 /// Removes an API key from texts.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 /// Invalid UTF-16, with the byte offset of the error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("it says that it is UTF-16, and is not from byte {0} on")]
+#[error("it is marked as UTF-16, but is invalid from byte {0}")]
 pub struct InvalidUtf16Error(pub usize);
 
 /// Converts a file to UTF-8 without a byte order mark. Text with the byte order mark of UTF-16,

@@ -346,12 +346,12 @@ impl Measure {
     /// A definition, phrased as the end of a sentence.
     pub fn description(self) -> &'static str {
         match self {
-            Measure::Cluster => "redirects and service, what the cluster took in all",
+            Measure::Cluster => "total time in the cluster, including redirects",
             Measure::Service => "the last hop, request start to last byte",
-            Measure::Wait => {
-                "waiting for slots, the browser's own queue, which is kept in front of it"
+            Measure::Wait => "time queued for a free connection before the request is sent",
+            Measure::Response => {
+                "end to end: from the scheduled start to the response, as a user would see it"
             }
-            Measure::Response => "due to done, what a user would have waited",
             Measure::FirstByte => "the last hop, request start to first byte",
         }
     }

@@ -78,8 +78,8 @@ pub fn incomplete_browsers_warning(browsers: &[BrowserResult]) -> Option<String>
     let more =
         if broken.len() > 1 { format!(" and {} more", broken.len() - 1) } else { String::new() };
     Some(format!(
-        "{} of {} browsers broke off or gave no result: {first}{more}. Rates are lower by what is \
-         missing.",
+        "{} of {} browsers disconnected or returned no result: {first}{more}. Rates are lower by \
+         what is missing.",
         broken.len(),
         browsers.len()
     ))

@@ -192,11 +192,11 @@ impl DisturbanceKind {
         match self {
             DisturbanceKind::Hidden => "tab hidden",
             DisturbanceKind::Frozen => "page frozen",
-            DisturbanceKind::Late => "timers late",
+            DisturbanceKind::Late => "client-side delay",
             DisturbanceKind::StoodStill => "fwit was frozen",
-            DisturbanceKind::ClockStep => "clock step",
+            DisturbanceKind::ClockStep => "system clock changed",
             DisturbanceKind::Pressure => "CPU under pressure",
-            DisturbanceKind::NotClosed => "Little's law does not hold",
+            DisturbanceKind::NotClosed => "some request time was not recorded",
         }
     }
 }

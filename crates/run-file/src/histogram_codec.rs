@@ -64,7 +64,7 @@ pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
         .read_to_end(&mut plain)
         .map_err(|e| format!("it can't be inflated ({e})"))?;
     if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
-        return Err("it unfolds to more than 4 MB".into());
+        return Err("it decompresses to more than 4 MB".into());
     }
     // Header: cookie, payload length, normalizing offset, digits, lowest, highest: the range
     // determines how much memory the histogram takes.

@@ -38,7 +38,7 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
     for (i, second) in file.series.seconds.iter().enumerate() {
         let location = |field: &str| format!("series.seconds[{i}].{field}");
         if last.is_some_and(|last| second.t_s <= last) {
-            return implausible_error(&location("t_s"), "it does not come after the one before");
+            return implausible_error(&location("t_s"), "it does not come after the previous one");
         }
         if f64::from(second.t_s) > end {
             return implausible_error(&location("t_s"), "it is beyond the end of the run");
@@ -118,7 +118,7 @@ pub fn validate_histogram_counts(file: &RunFile) -> Result<(), ImplausibleValueE
     for (list, (i, (op, node, count, hist))) in all {
         let histogram_count = hist.count();
         if histogram_count != count {
-            let message = format!("it counts {count} but its histogram holds {histogram_count}");
+            let message = format!("it counts {count} but its histogram contains {histogram_count}");
             return implausible_error(&format!("{list}[{i}] ({op}, {node})"), message);
         }
     }
@@ -168,22 +168,20 @@ fn validate_seconds(location: &str, s: f64, max: f64) -> Result<(), ImplausibleV
     if (0.0..=max).contains(&s) {
         return Ok(());
     }
-    implausible_error(location, format!("{s} s is no length that a run has (0 to {max})"))
+    implausible_error(location, format!("{s} s is not a valid run length (0 to {max})"))
 }
 
 fn validate_non_negative(location: &str, value: f64) -> Result<(), ImplausibleValueError> {
     if value.is_finite() && value >= 0.0 {
         return Ok(());
     }
-    implausible_error(location, format!("{value} is negative, or no number"))
+    implausible_error(location, format!("{value} is negative, or not a number"))
 }
 
 fn validate_counts(location: &str, counts: &OutcomeCounts) -> Result<(), ImplausibleValueError> {
     let mut all = counts.counts_by_outcome().into_iter().chain([counts.issued]);
     match all.find(|n| *n > MAX_COUNT) {
-        Some(n) => {
-            implausible_error(location, format!("{n} is more than anything that was counted"))
-        }
+        Some(n) => implausible_error(location, format!("{n} is an implausibly large count")),
         None => Ok(()),
     }
 }

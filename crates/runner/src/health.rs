@@ -164,7 +164,7 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         health.add_hint(WarningKind::SeriesTruncated, text);
     }
     if input.is_too_short_to_evaluate() && input.now >= recorder.window_bounds().measured_to {
-        let text = "Less than 3 s were measured: too little to judge the measurement.";
+        let text = "Less than 3 s were measured: too short to check timing accuracy.";
         health.add_hint(WarningKind::TooShort, text);
     }
     health
@@ -234,21 +234,24 @@ fn connection_limit_warning(input: &HealthInput) -> Option<String> {
     let active = input.recorder.mean_active_clients(input.now);
     (active > 0.0 && waiting > MAX_WAITING_CLIENT_FRACTION * active).then(|| {
         let (limit, remedy) = match input.plan.cluster.sim {
-            Some(_) => ("the simulation's limit of connections", "Raise it"),
+            Some(_) => ("the simulation's connection limit", "Raise it"),
             None if input.concurrency_limits == ConcurrencyLimits::BROWSER => {
-                ("the browser's connections", "Give the nodes extra addresses")
+                ("the browser's connection limit", "Give the nodes extra addresses")
             }
-            None if input.concurrency_limits.per_address == ConcurrencyLimits::UNBOUNDED.per_address => {
-                ("this machine's limit of open files", "Raise it (`ulimit -n`)")
+            None if input.concurrency_limits.per_address
+                == ConcurrencyLimits::UNBOUNDED.per_address =>
+            {
+                ("this machine's open file limit", "Raise it (`ulimit -n`)")
             }
-            None => ("the limit of connections", "Raise it"),
+            None => ("the connection limit", "Raise it"),
         };
         // If clients are added or removed during the run, their average is not a whole number.
         let whole = (active - active.round()).abs() < 0.05;
-        let all = if whole { format!("{active:.0}") } else { format_three_significant_digits(active) };
+        let all =
+            if whole { format!("{active:.0}") } else { format_three_significant_digits(active) };
         format!(
-            "{} of {all} clients waited for a connection on average: {limit} limited the load. The load was {} \
-             requests at a time. {remedy}, or take the wait into account.",
+            "{} of {all} clients waited for a connection on average: {limit} limited the load. \
+             There were {} requests in flight. {remedy}, or take the wait into account.",
             format_three_significant_digits(waiting),
             format_three_significant_digits(effective),
         )
@@ -259,8 +262,9 @@ fn connection_limit_warning(input: &HealthInput) -> Option<String> {
 fn dropped_requests_warning(input: &HealthInput) -> Option<String> {
     (input.dropped > 0).then(|| {
         format!(
-            "{} of {} requests were dropped when they were due: {} waited for a connection already. \
-             They are in no latency. Lower the rate, or raise the queue.",
+            "{} of {} requests were dropped when they were due: {} were already waiting for a \
+             connection. Latencies do not include them. Lower the rate, or increase the queue \
+             size.",
             input.dropped, input.due, input.plan.load.queue_max
         )
     })
@@ -285,9 +289,9 @@ fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
         } else if waiting > effective && input.concurrency_limits == ConcurrencyLimits::BROWSER {
             "Requests waited for the browser's connections: give the nodes extra addresses."
         } else if waiting > effective {
-            "Requests waited for a connection: allow more."
+            "Requests waited for a connection: raise the connection limit."
         } else {
-            "The cluster could not answer more."
+            "The cluster could not handle more requests."
         };
         format!(
             "Offered {}/s, reached {}/s: the rate was not sustained. {reason} Response times grow \
@@ -305,8 +309,8 @@ fn page_clock_warning(input: &HealthInput) -> Option<String> {
     let all = sources.page_clock + sources.wire;
     (sources.page_clock as f64 > MAX_PAGE_CLOCK_FRACTION * all as f64).then(|| {
         format!(
-            "{} of {all} service times come from the page's clock: they \
-             include what the browser itself costs. Let every node send “Timing-Allow-Origin: *”.",
+            "{} of {all} service times use JavaScript timing, so they include browser overhead. \
+             Let every node send “Timing-Allow-Origin: *”.",
             sources.page_clock,
         )
     })
@@ -325,12 +329,12 @@ fn suspension_warning(input: &HealthInput) -> Option<String> {
         });
     if suspended > Micros::ZERO {
         Some(format!(
-            "fwit was frozen for {suspended}, or the machine slept. \
-             Requests that were under way then look slow, but were not."
+            "fwit was frozen for {suspended}, probably because the machine was overloaded or \
+             asleep. Latencies of requests in flight at that time are too high."
         ))
     } else if has_clock_step {
         Some(
-            "The machine's clock was set, or it slept, during the run: see the marked times."
+            "The system clock changed, or the machine slept, during the run: see the marked times."
                 .into(),
         )
     } else {
@@ -352,8 +356,9 @@ fn late_timers_warning(input: &HealthInput) -> Option<String> {
             LoadModel::Open { .. } => "",
         };
         format!(
-            "The sending machine was busy: latencies can be {} too long (p50), or {} (p99){rate}. fwit's own \
-             timers were late by that, and by {} at most. Close other programs and run again.",
+            "The load generator was overloaded: latencies can be {} too long (p50), or {} \
+             (p99){rate}. The longest client-side delay was {}. Close other programs and run \
+             again.",
             Micros(lag.value_at_quantile(0.5)),
             Micros(lag.value_at_quantile(0.99)),
             Micros(lag.max())
@@ -404,8 +409,8 @@ fn cached_responses_warning(input: &HealthInput) -> Option<String> {
     let cached: u64 = input.recorder.node_tallies().iter().map(|n| n.cached).sum();
     (cached > 0).then(|| {
         format!(
-            "{cached} answers came out of the browser's cache and not from the nodes: with an API \
-             key the browser may cache answers. Send “Cache-Control: no-store”."
+            "{cached} responses came from the browser's cache instead of the nodes: with an API \
+             key the browser may cache responses. Send “Cache-Control: no-store”."
         )
     })
 }
@@ -455,9 +460,9 @@ fn resent_writes_hint(input: &HealthInput) -> Option<String> {
     let count: u64 = broken.map(|(_, tally)| tally.count).sum();
     (count > 0 && input.in_browser).then(|| {
         format!(
-            "{count} writes broke off with their connection. When a connection that it used \
-             before is reset, Chromium sends a POST again by itself: the cluster may have done \
-             more writes than were issued."
+            "{count} writes lost their connection. Chromium automatically resends a POST when a \
+             reused connection is reset, so the cluster may have executed more writes than were \
+             issued."
         )
     })
 }
@@ -473,8 +478,8 @@ fn browser_overhead_warning(input: &HealthInput) -> Option<String> {
     let overhead = calibration.overhead_p50_us;
     if rate > MAX_FRACTION_OF_BROWSER_RATE * calibration.requests_per_s {
         Some(format!(
-            "{}/s is more than half of what this browser reaches against a server that does \
-             nothing ({}/s): the browser itself may be the limit.",
+            "{}/s is more than half of what this browser reaches against a no-op server ({}/s): \
+             the browser itself may be the bottleneck.",
             format_three_significant_digits(rate),
             format_three_significant_digits(calibration.requests_per_s)
         ))
@@ -482,8 +487,8 @@ fn browser_overhead_warning(input: &HealthInput) -> Option<String> {
         && overhead as f64 > MAX_DELAY_FRACTION_OF_P50 * input.service_p50_us as f64
     {
         Some(format!(
-            "A request to a server that does nothing takes {} here, against a service p50 of {}: \
-             a good part of the time may be the browser's.",
+            "A request to a no-op server takes {} here, against a service p50 of {}: much of the \
+             latency may be browser overhead.",
             Micros(overhead),
             Micros(input.service_p50_us)
         ))
@@ -501,13 +506,13 @@ fn littles_law_warning(input: &HealthInput, annotations: &[DisturbanceSpan]) -> 
     let whole = ratio.filter(|ratio| (ratio - 1.0).abs() > LITTLES_LAW_TOLERANCE);
     match (whole, failing) {
         (Some(littles_law_ratio), _) => Some(format!(
-            "Little's law does not hold: the recorded times make {littles_law_ratio:.2} of the time that \
-             requests were counted as under way, instead of 1. Time was lost, by a suspended tab \
-             for example."
+            "Some request time was not recorded correctly: the recorded latencies add up to \
+             {littles_law_ratio:.2} times the time that requests were in flight. The load \
+             generator may have been overloaded."
         )),
         (None, 1..) => Some(format!(
-            "Little's law does not hold in {failing} intervals of 5 s: time or requests were lost \
-             there. See the marked times."
+            "Some request time was not recorded correctly in {failing} of the run's 5 s windows. \
+             See the marked times."
         )),
         _ => None,
     }
@@ -525,7 +530,7 @@ fn cpu_pressure_warning(input: &HealthInput) -> Option<String> {
     };
     (share > max_fraction && !input.is_too_short_to_evaluate()).then(|| {
         format!(
-            "The computer that sends the load was busy for {}% of the time: latencies can be too long. \
+            "The load generator's CPU was busy for {}% of the time: latencies can be too long. \
              Close other programs and run again.",
             format_three_significant_digits(100.0 * share)
         )
@@ -613,7 +618,7 @@ fn labeled_diagnostics(input: &HealthInput) -> Vec<(String, String)> {
     if let Some(c) = input.calibration {
         let service = c.service_p50_us.map(|us| format!(" (service p50 {})", Micros(us)));
         let text = format!(
-            "{}/s with {} at a time{}; one alone p50 {}, p99 {}",
+            "{}/s with {} in flight{}; single request p50 {}, p99 {}",
             format_three_significant_digits(c.requests_per_s),
             c.in_flight,
             service.unwrap_or_default(),

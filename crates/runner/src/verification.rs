@@ -152,7 +152,7 @@ fn linearizability_result<T: Transport, C: Clock>(
     } else if orders.reads_of_own_values == 0 {
         Some("no read returned a value of this run that could be compared".to_string())
     } else if orders.linearizable_reads == 0 {
-        Some("no read promised the newest value: none was answered by a known leader".to_string())
+        Some("no read promised the newest value: no response came from a known leader".to_string())
     } else {
         None
     };

@@ -176,7 +176,7 @@ async fn start_and_poll_run(
         apply_poll_response(browser_index, update, states, saved);
         if Instant::now() > deadline {
             return Err(BrowserCommandError::Unresponsive(
-                "it did not come to an end, and was ended.".into(),
+                "it did not finish, and was stopped.".into(),
             ));
         }
     }

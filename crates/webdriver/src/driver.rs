@@ -61,7 +61,7 @@ impl WebDriverProcess {
                 DriverStartResult::Exited(output) => last_output = output,
             }
         }
-        let reason = format!("it ended at once. Its last words: “{last_output}”.");
+        let reason = format!("it exited immediately. Its last output: “{last_output}”.");
         Err(BrowserRunError::DriverStart { program: program.display().to_string(), reason })
     }
 
@@ -184,7 +184,7 @@ mod tests {
         assert!(missing.contains("/no/driver did not start: there is no such file"), "{missing}");
         if let Some(echo) = WebDriverProcess::find_on_path(&["no-such-program", "echo"]) {
             let message = WebDriverProcess::start(&echo).unwrap_err().to_string();
-            assert!(message.ends_with("Its last words: “--port=0”."), "{message}");
+            assert!(message.ends_with("Its last output: “--port=0”."), "{message}");
         }
     }
 

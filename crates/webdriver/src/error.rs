@@ -24,7 +24,7 @@ pub enum BrowserRunError {
         reason: String,
     },
     /// The driver or the grid did not start a browser.
-    #[error("{server} gave no browser{which}: {reason}")]
+    #[error("{server} did not start a browser{which}: {reason}")]
     NoBrowser {
         /// Its address or program.
         server: String,
@@ -47,21 +47,19 @@ pub enum BrowserRunError {
     #[error("{}", .0.join("\n"))]
     Rejected(Vec<String>),
     /// All browsers were lost before any part of the run was saved.
-    #[error("No browser is left, and nothing was kept of the run: {0}")]
+    #[error("All browsers disconnected, and no results were saved: {0}")]
     AllBrowsersLost(String),
     /// The address of a WebDriver server can't be used.
-    #[error(
-        "{0} is no address of a WebDriver server that can be asked: give one as http://host:4444"
-    )]
+    #[error("{0} is not a valid WebDriver server URL: give one as http://host:4444")]
     InvalidServerUrl(String),
     /// The plan can't be split between this number of browsers.
     #[error(transparent)]
     Split(#[from] PlanSplitError),
     /// The browsers' runs can't be merged.
-    #[error("The browsers' runs can't be made one. {0}")]
+    #[error("The browsers' runs can't be merged. {0}")]
     Merge(String),
     /// A browser returned something other than a run.
-    #[error("What {browser} gave can't be read. {reason}")]
+    #[error("The result from {browser} can't be read. {reason}")]
     Unreadable {
         /// `browser 1`.
         browser: String,
@@ -72,7 +70,7 @@ pub enum BrowserRunError {
     #[error("Stopped before it began: nothing was measured.")]
     Stopped,
     /// A browser was lost in a period of an experiment, so the load no longer matches the plan.
-    #[error("{browser} went away: {reason}")]
+    #[error("{browser} disconnected: {reason}")]
     BrowserLost {
         /// `browser 1`.
         browser: String,

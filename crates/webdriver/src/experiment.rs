@@ -79,7 +79,7 @@ pub(crate) async fn run_experiment_in_one_browser(
         on_progress,
     )
     .await?;
-    let reason = result.error.unwrap_or_else(|| "it gave no experiment.".into());
+    let reason = result.error.unwrap_or_else(|| "it returned no experiment.".into());
     let text = result.saved.file.ok_or_else(|| BrowserRunError::AllBrowsersLost(reason.clone()))?;
     let parsed = experiment::read_experiment(text.as_bytes()).map_err(|error| {
         BrowserRunError::Unreadable { browser: browser.name.clone(), reason: error.to_string() }

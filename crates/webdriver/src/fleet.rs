@@ -179,6 +179,9 @@ mod tests {
             ..BrowserSettings::from_page_url("http://127.0.0.1:1/")
         };
         let message = WebDriverServers::start_or_locate(&settings).unwrap_err().to_string();
-        assert!(message.starts_with("https://grid is no address"), "{message}");
+        assert!(
+            message.starts_with("https://grid is not a valid WebDriver server URL"),
+            "{message}"
+        );
     }
 }

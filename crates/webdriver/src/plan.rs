@@ -130,7 +130,7 @@ fn parse_or_recover_run(
             fwit_run_file::read_run_file(text.as_bytes()).map_err(|error| error.to_string())?;
         return Ok((run, text, BrowserCompletion::Complete));
     }
-    let reason = error_message.unwrap_or_else(|| "it gave no run.".into());
+    let reason = error_message.unwrap_or_else(|| "it returned no run.".into());
     let run = saved.recover_run().ok_or_else(|| reason.clone())??;
     let until = Micros::from_secs(run.window.warmup_s + run.window.measured_s);
     let text = fwit_plan::json::to_compact_string(&run);

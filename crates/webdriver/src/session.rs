@@ -145,7 +145,7 @@ impl BrowserSession {
         match timeout(COMMAND_TIMEOUT, session.client.update_timeouts(limits)).await {
             Ok(Ok(())) => Ok(session),
             Ok(Err(error)) => Err(classify_command_error(error).into_message()),
-            Err(_) => Err("it started, and did not answer then.".into()),
+            Err(_) => Err("it started, but then did not respond.".into()),
         }
     }
 
@@ -201,7 +201,7 @@ impl BrowserSession {
             Ok(best)
         } else {
             Err(BrowserCommandError::Unresponsive(
-                "it does not answer a request for its time.".into(),
+                "it does not respond to a request for its time.".into(),
             ))
         }
     }
@@ -239,7 +239,7 @@ async fn run_command_with_timeout<T>(
     match timeout(time_limit, command).await {
         Ok(outcome) => outcome.map_err(classify_command_error),
         Err(_) => Err(BrowserCommandError::Unresponsive(format!(
-            "it gave no answer for {} s.",
+            "it did not respond for {} s.",
             time_limit.as_secs()
         ))),
     }

@@ -66,7 +66,7 @@ async fn non_redirects_pass_through() {
     assert_eq!(bare.status(), 307, "there is no Location");
     let odd = post_with_redirect_target(&gateway, "/redirect/307", "javascript:1").await;
     assert_eq!(odd.status(), 502);
-    assert!(odd.text().await.unwrap().contains("no address of HTTP"));
+    assert!(odd.text().await.unwrap().contains("invalid HTTP URL"));
 }
 
 #[tokio::test]

@@ -185,7 +185,7 @@ async fn dropped_connection_yields_502_without_retry() {
     let response = gateway.page_request("POST", "/a").body("b").send().await.unwrap();
     assert_eq!(response.status(), 502);
     let text = response.text().await.unwrap();
-    assert!(text.contains("broke off: "), "{text}");
+    assert!(text.contains("closed the connection: "), "{text}");
     let times = times.load(Ordering::Relaxed);
     assert_eq!(times, 1, "a request that may have been carried out is not sent again");
 }

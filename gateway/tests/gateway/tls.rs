@@ -177,7 +177,7 @@ fn reports_unusable_ca_file() {
     let file = folder.path().join("ca.pem");
     std::fs::write(&file, "nothing").unwrap();
     for (path, expected) in
-        [(file, "holds no certificate"), (folder.path().join("x"), "can't be read")]
+        [(file, "contains no certificate"), (folder.path().join("x"), "can't be read")]
     {
         let ca = format!("--ca={}", path.display());
         let text =

@@ -129,10 +129,7 @@ fn two_firefoxes_share_a_plan() {
     let args = ["--firefox", "--browsers", "2"];
     let output = browser_run_command([&driver, &firefox], folder.path(), &args).output().unwrap();
     let (code, text) = exit_code_and_output(&output);
-    assert!(
-        code == Some(0) && text.contains("2 browsers, 2 of them to the end"),
-        "{code:?} {text}"
-    );
+    assert!(code == Some(0) && text.contains("2 browsers, 2 of them finished"), "{code:?} {text}");
     cluster.stop().unwrap();
 }
 

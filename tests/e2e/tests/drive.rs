@@ -192,7 +192,7 @@ fn unreachable_nodes_are_rejected_with_the_page_message() {
         &mut |_| (),
     );
     let message = result.unwrap_err().to_string();
-    assert!(message.contains("None of the plan's nodes answers"), "{message}");
+    assert!(message.contains("None of the plan's nodes responds"), "{message}");
 }
 
 #[test]
@@ -259,7 +259,7 @@ fn experiment_keeps_completed_pairs_after_losing_a_browser() {
         &mut on_progress,
     );
     let problem = outcome.file.problem.unwrap();
-    assert!(problem.contains("went away"), "{problem}");
+    assert!(problem.contains("disconnected"), "{problem}");
     assert_eq!(outcome.file.periods.iter().filter(|period| period.pair == 0).count(), 2);
     assert_eq!(outcome.file.ended, Some(RunEndReason::Stopped));
     cluster.stop().unwrap();
@@ -329,7 +329,7 @@ fn assert_run_survives_killed_browser(
     assert_eq!(whole, outcome.browsers.len() - 1);
     let view = summary::build_run_view(&outcome.file);
     assert!(
-        view.headlines[0].contains("browsers broke off or gave no result"),
+        view.headlines[0].contains("browsers disconnected or returned no result"),
         "{:?}",
         view.headlines
     );

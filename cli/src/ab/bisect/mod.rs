@@ -237,7 +237,7 @@ impl Bisection<'_> {
             Some((true, false)) => (CommitVerdict::Slow, "is probably slow"),
             Some((false, true)) => (CommitVerdict::Fast, "is fast"),
             Some((false, false)) => (CommitVerdict::Fast, "is probably fast"),
-            None => (CommitVerdict::Skipped, "is skipped: it does not build, start or answer"),
+            None => (CommitVerdict::Skipped, "is skipped: it does not build, start or respond"),
         };
         self.progress.line_printer()(&format!("{} {text}: {subject}", short_hash(hash)));
         state.verdicts.insert(hash.clone(), verdict);
@@ -315,7 +315,7 @@ impl Bisection<'_> {
         }
         for (i, pairs_so_far) in PAIRS_AT_ANALYSES.iter().enumerate() {
             let (measured, view) = ab_run.run_remaining_periods(&file)?;
-            ensure!(!interrupt.is_interrupted(), "stopped; the same command goes on from here");
+            ensure!(!interrupt.is_interrupted(), "stopped; run the same command to resume");
             if let Some(failure) = &view.problem {
                 // The benchmark fails only with this commit.
                 if view.comparisons.iter().any(|c| matches!(c.excluded, [[0, _], [(1..), _]])) {
@@ -347,7 +347,7 @@ impl Bisection<'_> {
             && !Path::exists(&marker)
         {
             build.run_build_command(command, &self.progress)?;
-            fs::write(&marker, "").context("cannot write beside the builds")?;
+            fs::write(&marker, "").context("cannot write to the build cache folder")?;
         }
         Ok(())
     }

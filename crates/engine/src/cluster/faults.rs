@@ -40,10 +40,10 @@ const MAX_FAULT_RESULTS: usize = 200;
 #[derive(Debug, thiserror::Error)]
 enum FaultError {
     /// The node is not in the plan.
-    #[error("it is no node of the plan")]
+    #[error("it is not a node of the plan")]
     UntrustedLeader,
     /// There was no response. Contains the reason.
-    #[error("no answer came ({0})")]
+    #[error("no response ({0})")]
     NoResponse(String),
     /// A fault that the protocol does not define failed. Contains the reason.
     #[error("{0}")]

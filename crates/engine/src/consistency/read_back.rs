@@ -592,7 +592,7 @@ fn evaluate_counter(
         return ItemVerdict::Correct(found);
     }
     let unacknowledged_note = if counter.unacknowledged > 0 {
-        format!(", {} more were sent without an answer", counter.unacknowledged)
+        format!(", {} more were sent without a response", counter.unacknowledged)
     } else {
         String::new()
     };

@@ -111,7 +111,7 @@ impl AddressProbeResult {
         if let Some(waited) = self.waited_us {
             let waited = Micros(waited);
             let advice = format!(
-                "One of a few small requests had no answer within {waited}, the plan's timeout: \
+                "One of a few small requests got no response within {waited}, the plan's timeout: \
                  is the node overloaded, or the timeout short?"
             );
             findings.push(finding(FindingSeverity::Limited, "slow", advice));
@@ -125,18 +125,19 @@ impl AddressProbeResult {
             Some(401 | 403) => findings.push(finding(
                 FindingSeverity::Bad,
                 "not authorized",
-                "The node wants an API key, or another one: type it into the API key field.".into(),
+                "The node requires a valid API key: type it into the API key field.".into(),
             )),
             Some(status) if status >= 500 => findings.push(finding(
                 FindingSeverity::Bad,
                 &format!("HTTP {status}"),
-                "The node answers but can't serve: does the cluster have a leader?".into(),
+                "The node responds but can't serve requests: does the cluster have a leader?"
+                    .into(),
             )),
             Some(status @ 300..=399) if self.redirects_to.is_none() => findings.push(finding(
                 FindingSeverity::Bad,
                 "redirects",
                 format!(
-                    "It answers {status} without saying where to: “curl -i {}{}” shows \
+                    "It responds with {status} but gives no redirect target: “curl -i {}{}” shows \
                      it. Give this node an address that does not redirect.",
                     self.url, self.path
                 ),
@@ -153,10 +154,9 @@ impl AddressProbeResult {
         if self.timing_header {
             findings.push(finding(FindingSeverity::Good, "timing header", String::new()));
         } else {
-            let advice = "No “Timing-Allow-Origin: *”: service times come from the page's clock \
-                          and include what the browser itself costs. Let the node (or a proxy) \
-                          send it on every answer.";
-            findings.push(finding(FindingSeverity::Limited, "page clock", advice.into()));
+            let advice = "No “Timing-Allow-Origin: *”: service times use JavaScript timing and \
+                 include browser overhead. Let the node (or a proxy) send it on every response.";
+            findings.push(finding(FindingSeverity::Limited, "JavaScript timing", advice.into()));
         }
         findings
     }
@@ -179,23 +179,23 @@ impl AddressProbeResult {
         }
         match (self.reachable, waited) {
             (true, Some(waited)) => (
-                "no answer in time",
+                "no response in time",
                 format!(
-                    "It answers, but not within {waited}, the plan's timeout: give the plan a \
-                     longer one."
+                    "It responds, but not within {waited}, the plan's timeout: increase the \
+                     timeout."
                 ),
             ),
             (true, None) => (
                 "no CORS",
                 format!(
-                    "It answers, but the browser keeps the answer from this page. Let the node \
-                     send “Access-Control-Allow-Origin: *” on every answer (errors and redirects \
-                     too) and answer OPTIONS with 204, or put a proxy that adds these headers in \
-                     front of it. If it sends them, it redirects to a place that does not: {curl_command} \
-                     shows both.{}",
+                    "It responds, but the browser blocks this page from reading the response. Let \
+                     the node send “Access-Control-Allow-Origin: *” on every response (errors and \
+                     redirects too) and respond to OPTIONS with 204, or put a proxy that adds \
+                     these headers in front of it. If it sends them, it redirects to a place that \
+                     does not: {curl_command} shows both.{}",
                     if self.traceparent {
-                        " This plan sends the header traceparent: the answer to OPTIONS must name \
-                         it in “Access-Control-Allow-Headers”."
+                        " This plan sends the header traceparent: the response to OPTIONS must \
+                         name it in “Access-Control-Allow-Headers”."
                     } else {
                         ""
                     }
@@ -221,8 +221,8 @@ impl AddressProbeResult {
                  only the other address is checked here."
             ),
             _ => format!(
-                "It redirects to {redirect_url}, which is no node's status: check the address; is a login \
-                 or a proxy in front of the node?"
+                "It redirects to {redirect_url}, which is not a node's status endpoint: check the \
+                 address; is a login or a proxy in front of the node?"
             ),
         }
     }
@@ -235,21 +235,21 @@ impl AddressProbeResult {
              address."
                 .into()
         } else if !self.page_is_loopback && is_loopback(&self.url) {
-            "Nothing answered. The browser asks for permission before a page from the network may \
+            "No response. The browser asks for permission before a page from the network may \
              reach programs on this machine: allow it (the icon at the address bar), or open the \
              page from this machine (cargo xtask demo)."
                 .into()
         } else if self.url.contains(".localhost") {
-            "Nothing answered. Is the node running? Safari does not resolve names under \
-             .localhost: use 127.0.0.1 there."
+            "No response. Is the node running? Safari does not resolve names under .localhost: \
+             use 127.0.0.1 there."
                 .into()
         } else if self.url.starts_with("https://") {
-            "Nothing answered. If the node speaks http, begin its address with http://. Else: is \
+            "No response. If the node speaks http, begin its address with http://. Otherwise: is \
              it running, and does the browser trust its certificate? Open the address in a tab of \
              its own and accept the certificate there."
                 .into()
         } else {
-            "Nothing answered. Is the node running, and are host and port right?".into()
+            "No response. Is the node running, and are host and port right?".into()
         }
     }
 }
@@ -359,7 +359,7 @@ mod tests {
         let to_login =
             AddressProbeResult { protocol_fits: false, ..redirected("https://b/login?x=1") };
         assert_eq!(to_login.worst_severity(), FindingSeverity::Bad);
-        assert!(advice(&to_login).starts_with("It redirects to https://b/login?x=1, which is no"));
+        assert!(advice(&to_login).starts_with("It redirects to https://b/login?x=1, which is not"));
         let lost_key = AddressProbeResult { status: Some(401), ..to_node };
         assert!(
             lost_key.worst_severity() == FindingSeverity::Bad
@@ -390,7 +390,7 @@ mod tests {
         assert_eq!((grade, label.as_str()), (FindingSeverity::Bad, "not reachable"));
         assert!(advice.contains("running") && advice.contains("waited 4.5"), "{advice}");
         let (grade, label, advice) = slow(true, false);
-        assert_eq!((grade, label.as_str()), (FindingSeverity::Bad, "no answer in time"));
+        assert_eq!((grade, label.as_str()), (FindingSeverity::Bad, "no response in time"));
         assert!(advice.contains("not within 4.5"), "{advice}");
         let some = AddressProbeResult { waited_us: Some(4_500_000), ..healthy_probe_result() };
         assert_eq!(some.worst_severity(), FindingSeverity::Limited);

@@ -87,7 +87,9 @@ impl CapacityOptions {
         };
         let at_most = self.at_most.unwrap_or(at_most);
         if !(at_most.is_finite() && (0.1..=1e6).contains(&at_most)) {
-            return Err("The highest rate must be between 0.1 and 1,000,000 a second.".into());
+            return Err(
+                "The highest rate must be between 0.1 and 1,000,000 requests per second.".into()
+            );
         }
         let initial_rate = rate.clamp(at_most / 1e4, at_most);
         plan.load.model = LoadModel::Open { rate_per_s: initial_rate, arrivals };
@@ -125,7 +127,7 @@ fn measure_and_allowed_fraction(limit: &Threshold) -> Result<(Measure, f64), Str
     let help = "Write a percentile of the cluster's or the response time, or the share of errors: \
                 cluster.p99 < 200ms, set.response.p95 < 1s, errors < 1%.";
     if !matches!(limit.operator, ComparisonOperator::Less | ComparisonOperator::AtMost) {
-        return Err(format!("“{}” is no upper limit. {help}", limit.text));
+        return Err(format!("“{}” is not an upper limit. {help}", limit.text));
     }
     let (measure, share) = match limit.metric {
         ThresholdMetric::Latency(

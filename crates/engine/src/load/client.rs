@@ -404,7 +404,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let redirected = matches!(reply, Ok(Some(reply)) if reply.redirect);
         let name = shared.node_name(node);
         if hop >= MAX_REDIRECTS {
-            return Err(Some(format!("sent on {MAX_REDIRECTS} times, and then again by {name}")));
+            return Err(Some(format!(
+                "redirected {MAX_REDIRECTS} times, and then again by {name}"
+            )));
         }
         if let Some(leader) = self.hinted_leader(node, reply) {
             return Ok(leader);
@@ -420,11 +422,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 Err(Some(if leads == Some(false) {
                     self.unknown_redirect_message(&name, reply, "")
                 } else {
-                    format!("{name} redirects, although it says that it leads")
+                    format!("{name} redirects, although it reports being the leader")
                 }))
             }
             None => Err(shared.record_untrusted_leader_failure(sample.issued).or_else(|| {
-                let suffix = ", and no node of the plan says that it leads";
+                let suffix = ", and no node of the plan reports being the leader";
                 redirected.then(|| self.unknown_redirect_message(&name, reply, suffix))
             })),
             Some(_) => Err(None),
@@ -440,7 +442,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         suffix: &str,
     ) -> String {
         let Ok(Some(TransportResponse { leader: Some(to), .. })) = reply else {
-            return format!("{node_name} redirects to where this browser can't see{suffix}");
+            return format!(
+                "{node_name} redirects to a location that this browser can't see{suffix}"
+            );
         };
         let base = BaseUrl::parse(to);
         if base.is_ok_and(|base| self.shared.trust.borrow().is_allowed(&base)) {

@@ -17,7 +17,7 @@ const MESSAGE_FIELDS: [&str; 8] =
 /// The message for a response that does not fit the protocol, with its beginning.
 pub fn protocol_mismatch_message(reply: &TransportResponse) -> String {
     let start = truncate_to_one_line(reply.text.as_deref().unwrap_or_default(), MAX_EXAMPLE_CHARS);
-    format!("HTTP {}, but no answer of this protocol: {start}", reply.status)
+    format!("HTTP {}, but not a valid response for this protocol: {start}", reply.status)
 }
 
 /// The message for a failed request. `Ok(None)` is a timeout.
@@ -32,7 +32,7 @@ pub fn failure_message(reply: &Result<Option<TransportResponse>, TransportError>
                 MAX_BODY_BYTES / 1024 / 1024
             )
         }
-        Ok(None) => "no answer within the timeout".into(),
+        Ok(None) => "no response within the timeout".into(),
         Ok(Some(reply)) => match extract_error_message(reply.text.as_deref().unwrap_or_default()) {
             message if message.is_empty() => format!("HTTP {}", reply.status),
             message => format!("HTTP {}: {message}", reply.status),

@@ -166,7 +166,7 @@ fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
     let created = all.counter("vusers.created");
     draft.environment.push(("virtual users".into(), created.to_string()));
     spread_periods_over_seconds(&mut draft, &file.intermediate, run_range);
-    draft.warn("Artillery does not say methods: all its requests count as reads.");
+    draft.warn("Artillery does not record HTTP methods: all its requests count as reads.");
     Ok(vec![draft])
 }
 
@@ -225,11 +225,11 @@ fn add_counts_by_endpoint(draft: &mut RunDraft, all: &PeriodMetrics) {
         scenarios = scenarios.saturating_add(*n - of_requests);
         json_summary::add_transport_failures(draft, op_node, text, of_requests);
     }
-    json_summary::add_transport_failures(draft, op_node, "no answer", unanswered);
+    json_summary::add_transport_failures(draft, op_node, "no response", unanswered);
     if scenarios > 0 {
         draft.warn(format!(
-            "Artillery counts {scenarios} errors of scenarios that are no request without an \
-             answer: they are left out."
+            "Artillery counts {scenarios} scenario errors that are not failed requests: they are \
+             left out."
         ));
     }
 }

@@ -137,16 +137,13 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
         draft.add_requests(op_node, RequestOutcome::Aborted, rest);
         if rest > connections.unwrap_or(rest).saturating_mul(pipelining.max(1)) {
             draft.warn(
-                "autocannon counts more requests as sent than could be under way at the end (it \
+                "autocannon counts more requests as sent than could be in progress at the end (it \
                  does so with a rate): they count as aborted.",
             );
         }
     }
     for (value, text) in [
-        (
-            &file.mismatches,
-            "answers did not have the body that was expected; they count as answers",
-        ),
+        (&file.mismatches, "responses did not have the expected body; they count as successful"),
         (&file.resets, "times the request pipeline was reset"),
     ] {
         if let Some(n) = json_summary::parse_count(value).filter(|n| *n > 0) {
@@ -214,13 +211,13 @@ fn add_latency_summary(
     };
     if draft.source_info.corrected == OmissionCorrection::Corrected {
         draft.warn(format!(
-            "autocannon corrected the latencies: {} are of answers, {} were added by it.",
+            "autocannon corrected the latencies: {} are from responses, {} were added by it.",
             responses.all,
             total_count.unwrap_or_default().saturating_sub(responses.all)
         ));
     }
     if total_count.is_some_and(|latency_count| latency_count < responses.all) {
-        draft.warn("The latencies are of 2xx answers only (--excludeErrorStats).");
+        draft.warn("The latencies are of 2xx responses only (--excludeErrorStats).");
     }
     let named = |(key, value): (&String, &Value)| {
         Some((parse_percentile_key(key)?, json_summary::parse_rounded_latency_us(value, 1e3)?))

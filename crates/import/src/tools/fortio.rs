@@ -136,13 +136,13 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
     let counted = add_return_code_counts(&mut draft, op_node, &codes, latency_count);
     if counted != latency_count {
         draft.warn(format!(
-            "It counts {counted} answers by their status and {latency_count} latencies."
+            "It counts {counted} responses by their status and {latency_count} latencies."
         ));
     }
     if let (Some(rate), Some(s)) = (json_summary::parse_rate(&file.actual_qps), draft.duration_s)
         && (rate * s / counted.max(latency_count).max(1) as f64 - 1.0).abs() > 0.05
     {
-        draft.warn("Its rate, its duration and its requests do not belong together.");
+        draft.warn("Its rate, its duration and its requests are inconsistent.");
     }
     add_latency_summary(&mut draft, op_node, &histogram, latency_count, is_nighthawk);
     Ok(vec![draft])

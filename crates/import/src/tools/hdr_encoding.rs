@@ -51,7 +51,7 @@ pub(super) fn decode_histogram(text: &str) -> Result<Vec<HdrBucket>, String> {
         .read_to_end(&mut plain)
         .map_err(|e| format!("it can't be inflated ({e})"))?;
     if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
-        return Err("it unfolds to more than 16 MB".into());
+        return Err("it decompresses to more than 16 MB".into());
     }
     let inner = be_u32_at(&plain, 0).unwrap_or_default();
     if !family(inner) || inner & 0x0f != version.1 {
@@ -159,11 +159,11 @@ impl BucketCollector {
         let first = if group == 0 { within } else { within + self.half };
         let shift = group.saturating_sub(1).saturating_add(u64::from(self.unit));
         if shift + 1 > u64::from(first.leading_zeros()) {
-            return Err("it has a value beyond all numbers".into());
+            return Err("it has a value that is too large".into());
         }
         self.sum = self.sum.saturating_add(count);
         if self.sum > MAX_COUNT {
-            return Err("it counts more than anything that was counted".into());
+            return Err("its count is implausibly large".into());
         }
         if self.buckets.len() >= MAX_BUCKETS {
             return Err(format!("it has more than {MAX_BUCKETS} values"));
@@ -269,13 +269,15 @@ mod tests {
         );
         let far = [&[0; 8 * 128 * 70][..], &1_u64.to_be_bytes()].concat();
         assert!(
-            decode_histogram(&encode_v1_histogram(2, 1, 8, &far)).unwrap_err().contains("beyond")
+            decode_histogram(&encode_v1_histogram(2, 1, 8, &far))
+                .unwrap_err()
+                .contains("too large")
         );
         let many = [(1_u64 << 52).to_be_bytes(); 3].concat();
         assert!(
             decode_histogram(&encode_v1_histogram(2, 1, 8, &many))
                 .unwrap_err()
-                .contains("more than")
+                .contains("implausibly large")
         );
     }
 

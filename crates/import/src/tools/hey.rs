@@ -59,6 +59,6 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     if stats.rows >= 1_000_000 {
         draft.warn("hey lists a million requests at most: there may have been more.");
     }
-    draft.warn("hey does not list requests that failed without an answer: they are not counted.");
+    draft.warn("hey does not list requests that failed without a response: they are not counted.");
     Ok(vec![draft])
 }

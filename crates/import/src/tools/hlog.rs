@@ -281,7 +281,7 @@ impl HistogramLogRun {
             self.draft.set_exact_mean_and_max(op_node, mean, Some(sums.max_us));
         }
         self.skipped
-            .add_warnings(&mut self.draft, "it is no interval, or its histogram is damaged");
+            .add_warnings(&mut self.draft, "it is not an interval, or its histogram is damaged");
         Some(self.draft)
     }
 }
@@ -337,7 +337,7 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         if line.trim().is_empty() || line.starts_with('"') {
             continue;
         }
-        let mut found = parse_interval_line(&line).ok_or("it is no interval".to_string());
+        let mut found = parse_interval_line(&line).ok_or("it is not an interval".to_string());
         if let Ok(interval) = &mut found {
             match split_op_and_latency_kind(interval.tag) {
                 (op, _) if !several.contains(op) => {}
@@ -351,12 +351,13 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             let start = *start_s.get_or_insert(i.start_s);
             let early = i.start_s < start - YEAR_S;
             let base = *base_s.get_or_insert(if early { start } else { 0.0 });
-            let began = epoch_secs_to_micros(i.start_s + base).ok_or("its time can't be")?;
+            let began = epoch_secs_to_micros(i.start_s + base).ok_or("its time is invalid")?;
             if !(0.0..=YEAR_S).contains(&i.length_s) {
-                return Err("its length can't be".to_string());
+                return Err("its length is invalid".to_string());
             }
             let counted = buckets.iter().fold(run.count, |n, b| n.saturating_add(b.count));
-            run.count = Some(counted).filter(|n| *n <= MAX_COUNT).ok_or("its counts can't be")?;
+            run.count =
+                Some(counted).filter(|n| *n <= MAX_COUNT).ok_or("its counts are invalid")?;
             let tag = if i.tag.is_empty() { &op } else { i.tag };
             run.add_interval(tag, began, i.length_s, &buckets);
             Ok(())

@@ -251,7 +251,7 @@ fn add_phase_metric(
 ) {
     let summary = &entry.total.summary;
     let Some(counts) = summary.outcome_counts() else {
-        draft.warn("Metrics whose counts can't be right were left out.");
+        draft.warn("Metrics with invalid counts were left out.");
         return;
     };
     let op_node = draft.op_node_index(op, OperationKind::Read, "");
@@ -300,7 +300,7 @@ fn add_histogram_latencies(draft: &mut RunDraft, op_node: OpNodeIndex, entry: &P
         let (Some(to), Some(from), Some(count)) =
             (nanos_to_micros(bucket.to), nanos_to_micros(bucket.from), count)
         else {
-            draft.warn("Steps of a histogram that can't be right were left out.");
+            draft.warn("Invalid histogram buckets were left out.");
             continue;
         };
         // The first bucket has a single value, although it starts at 0.

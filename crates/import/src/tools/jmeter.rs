@@ -251,20 +251,20 @@ impl JmeterRun {
         }
         if self.skipped_transactions > 0 {
             draft.warn(format!(
-                "Rows of transaction controllers are no requests and were left out: {}.",
+                "Rows of transaction controllers are not requests and were left out: {}.",
                 self.skipped_transactions
             ));
         }
         if self.sub_samples > 0 {
             draft.warn(format!(
-                "Parts of samples (redirects, a page's resources) are no requests and were left \
+                "Parts of samples (redirects, a page's resources) are not requests and were left \
                  out: {}.",
                 self.sub_samples
             ));
         }
         self.invalid_samples.add_warning(
             &mut draft,
-            "Samples without a possible time or result",
+            "Samples without a valid time or result",
             self.position_unit,
         );
         if self.unclassified > 0 {

@@ -216,7 +216,7 @@ pub(super) fn add_status_counts(
     for (status, n) in statuses.iter().take(MAX_LIST_ENTRIES) {
         let code: Option<u16> = status.trim().parse().ok();
         let (Some(code), Some(n)) = (code.filter(|c| *c < 1_000), parse_count(n)) else {
-            draft.warn("Counts of something that is no status were left out.");
+            draft.warn("Counts with an invalid status were left out.");
             continue;
         };
         add_status_count(draft, op_node, code, n);
@@ -239,7 +239,7 @@ pub(super) fn add_status_count(
         draft.add_redirects(op_node, count);
     }
     if outcome.is_error() {
-        let text = if status == 0 { "no answer".to_string() } else { format!("HTTP {status}") };
+        let text = if status == 0 { "no response".to_string() } else { format!("HTTP {status}") };
         draft.add_error_details(op_node, outcome, &text, count, None);
     }
 }

@@ -151,8 +151,8 @@ fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_>) -> bool 
     }
     if redirected {
         draft.warn(
-            "k6 counts each hop of a redirect as a request of its own. Such a hop is counted \
-             as an answer here.",
+            "k6 counts each hop of a redirect as a request of its own. Such a hop is counted as a \
+             successful request here.",
         );
     }
     true
@@ -490,7 +490,7 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         runs.current.warn("The file is cut off in its last line: the run may be longer.");
     }
     malformed.add_warning(&mut runs.current, "Lines that are not k6's JSON", "line");
-    invalid.add_warning(&mut runs.current, "Requests without a possible time", "line");
+    invalid.add_warning(&mut runs.current, "Requests without a valid time", "line");
     runs.into_drafts("k6 JSON lines")
 }
 
@@ -565,7 +565,7 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
         runs.current.warn("The file is cut off in its last row: the run may be longer.");
     }
     short_rows.add_warning(&mut runs.current, "Rows with too few columns", "line");
-    invalid.add_warning(&mut runs.current, "Requests without a possible time", "line");
+    invalid.add_warning(&mut runs.current, "Requests without a valid time", "line");
     runs.into_drafts(FORMAT_NAME)
 }
 

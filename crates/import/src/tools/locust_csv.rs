@@ -252,7 +252,7 @@ pub(super) fn new_locust_csv_draft(format: &'static str) -> RunDraft {
     draft
 }
 
-const INVALID_ROW_REASON: &str = "it lacks columns, or its counts can't be";
+const INVALID_ROW_REASON: &str = "it lacks columns, or its counts are invalid";
 
 /// Adds counts and percentiles: of each name, and of all together.
 fn add_totals_to_draft(

@@ -25,7 +25,9 @@ fn row_differences_become_per_second_counts() {
         "1795814793,5,,Aggre",
     ]);
     let warnings = draft.warnings().join("\n");
-    for part in ["set them back", "2 lines were left out, the first of them line 6", "cut off"] {
+    for part in
+        ["reset its statistics", "2 lines were left out, the first of them line 6", "cut off"]
+    {
         assert!(warnings.contains(part), "{part}: {warnings}");
     }
     let run = draft.into_run_file("x").unwrap();

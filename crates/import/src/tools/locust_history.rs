@@ -75,8 +75,10 @@ impl HistorySeries {
         self.has_windowed_max |= now.requests > 0 && longest.zip(now.max_us).is_some_and(is_below);
         let second = self.extend_range_and_get_second(at, now.requests > 0);
         if now.requests < before.requests {
-            draft
-                .warn("Its counts fall: Locust set them back, and what was before is not counted.");
+            draft.warn(
+                "Its counts decrease: Locust reset its statistics, and earlier requests are \
+                     not counted.",
+            );
         }
         if self.aggregate_counts.len() as i64 >= MAX_SERIES_SECONDS {
             return;

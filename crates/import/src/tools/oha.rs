@@ -117,7 +117,7 @@ fn parse_oha_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportEr
         ..ReportedLatency::default()
     };
     reported.add_for_sole_operation(&mut draft, op_node);
-    draft.warn("oha's JSON does not say which address was asked, nor when.");
+    draft.warn("oha's JSON does not say which address was requested, nor when.");
     Ok(vec![draft])
 }
 
@@ -147,6 +147,6 @@ fn parse_oha_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     if stats.is_truncated {
         draft.warn("The file is cut off in its last line.");
     }
-    draft.warn("oha does not list requests that failed without an answer: they are not counted.");
+    draft.warn("oha does not list requests that failed without a response: they are not counted.");
     Ok(vec![draft])
 }

@@ -165,7 +165,8 @@ impl VegetaResultCollector {
             self.draft.warn("The file is cut off in its last line.");
         }
         if self.has_several_attacks {
-            self.draft.warn("It holds several attacks: they are one run, as in vegeta's report.");
+            self.draft
+                .warn("It contains several attacks: they are one run, as in vegeta's report.");
         } else {
             self.draft.name = self.attack.unwrap_or_default();
         }
@@ -307,8 +308,8 @@ fn is_vegeta_gob(head: &[u8]) -> bool {
 fn reject_gob(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let name = input.name().rsplit(['/', '\\']).next().unwrap_or_default();
     Err(ImportError::Unsupported(format!(
-        "This is vegeta's binary form (gob), which only vegeta reads. Convert it with “vegeta encode \
-         --to json {} > results.json” and open that.",
+        "This is vegeta's binary format (gob), which only vegeta reads. Convert it with “vegeta \
+         encode --to json {} > results.json” and open that.",
         crate::error::truncate_to_line(name)
     )))
 }

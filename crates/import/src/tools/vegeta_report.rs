@@ -100,7 +100,7 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         histogram_points: bucket_edges_to_percentiles(file.buckets.as_ref()),
     };
     reported.add_for_sole_operation(&mut draft, op_node);
-    draft.warn("vegeta's report does not say which addresses were asked.");
+    draft.warn("vegeta's report does not say which addresses were requested.");
     Ok(vec![draft])
 }
 

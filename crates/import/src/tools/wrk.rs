@@ -195,8 +195,8 @@ impl WrkTestOutput {
         }
         if corrected == OmissionCorrection::Unknown {
             draft.warn(
-                "wrk 4 adds latencies to its figures that it believes were omitted while answers \
-                 were slow; the file does not say which version it was.",
+                "wrk 4 adds latencies to its figures that it believes were omitted while \
+                 responses were slow; the file does not say which version it was.",
             );
         }
         if carries == LatencyDetail::Means {
@@ -226,7 +226,7 @@ impl WrkTestOutput {
         let late = if self.is_wrk2 { 0 } else { timeout.min(all - failed) };
         draft.add_requests(op_node, RequestOutcome::Ok, all - failed - late);
         for (outcome, n, text) in [
-            (RequestOutcome::Rejected, failed, "answers other than 2xx and 3xx"),
+            (RequestOutcome::Rejected, failed, "responses other than 2xx and 3xx"),
             (RequestOutcome::Network, connect, "connecting failed"),
             (RequestOutcome::Network, read, "reading failed"),
             (RequestOutcome::Network, write, "writing failed"),

@@ -43,7 +43,8 @@ impl BaseUrl {
         }
         if authority.contains('@') {
             return Err(
-                "holds credentials: put the key into the API key field; it is never saved".into()
+                "contains credentials: put the key into the API key field; it is never saved"
+                    .into(),
             );
         }
         let (host, port) = split_host_and_port(authority)?;

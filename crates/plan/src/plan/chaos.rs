@@ -99,20 +99,20 @@ fn parse_schedule(text: &str) -> Result<ChaosSchedule, String> {
         return Ok(ChaosSchedule::At(parse_duration(time)?));
     }
     let Some(rest) = text.strip_prefix("every ") else {
-        return Err(format!("“{text}” is no time: write “at 60s” or “every 10s with 25%”"));
+        return Err(format!("“{text}” is not a time: write “at 60s” or “every 10s with 25%”"));
     };
     let (time, probability) = match rest.split_once(" with ") {
         None => (rest, 1.0),
         Some((time, share)) => {
             let percent = share.trim().strip_suffix('%').and_then(|n| parse_decimal(n.trim()));
             let percent = percent.filter(|p| *p > 0.0 && *p <= 100.0);
-            let invalid = || format!("“{}” is no probability from 0 to 100%", share.trim());
+            let invalid = || format!("“{}” is not a probability from 0 to 100%", share.trim());
             (time, percent.ok_or_else(invalid)? / 100.0)
         }
     };
     let every = parse_duration(time)?;
     if every < Micros(1_000_000) {
-        return Err("every second is the most often".into());
+        return Err("the shortest interval is one second".into());
     }
     Ok(ChaosSchedule::Every(every, probability))
 }
@@ -160,7 +160,9 @@ pub fn parse_chaos_action(
     let target = match target_name {
         "" | "leader" if at_leader => FaultTarget::Leader,
         _ if at_leader => {
-            return Err(format!("“{name}” is asked of the leader: leave “{target_name}” out"));
+            return Err(format!(
+                "“{name}” is always sent to the leader: leave “{target_name}” out"
+            ));
         }
         "leader" => FaultTarget::Leader,
         "follower" => FaultTarget::Follower,
@@ -169,7 +171,7 @@ pub fn parse_chaos_action(
             Some(node) => FaultTarget::Node(node as u16),
             None => {
                 return Err(format!(
-                    "“{name}” is no node: write leader, follower, any, or one of {}",
+                    "“{name}” is not a node: write leader, follower, any, or one of {}",
                     nodes.join(", ")
                 ));
             }
@@ -178,7 +180,9 @@ pub fn parse_chaos_action(
     if matches!(target, FaultTarget::Leader | FaultTarget::Follower)
         && !protocol.supports_leader_discovery()
     {
-        return Err("nodes of this protocol do not say who leads: name a node, or write any".into());
+        return Err(
+            "nodes of this protocol do not report the leader: name a node, or write any".into()
+        );
     }
     if duration.is_some() && protocol_fault.is_some_and(|f| !f.has_undo()) {
         return Err(format!("“{name}” can't be undone: leave “for …” out"));
@@ -190,11 +194,11 @@ pub fn parse_chaos_action(
 pub fn unknown_fault_message(name: &str, protocol: &Protocol) -> String {
     let known: Vec<&str> = protocol.faults().iter().map(|f| f.name.as_str()).collect();
     let known = if known.is_empty() {
-        "this protocol knows none".to_string()
+        "this protocol has no faults".to_string()
     } else {
         format!("there are: {}", known.join(", "))
     };
-    format!("“{name}” is no fault; {known}; or write “remove a client”, or “say …”")
+    format!("“{name}” is not a fault; {known}; or write “remove a client”, or “say …”")
 }
 
 impl Plan {
@@ -221,7 +225,7 @@ impl Plan {
                 None => {
                     let unknown = unknown_fault_message(name, &self.cluster.protocol);
                     let fault = flag("fault");
-                    format!("{unknown}. A command can cause it: fwit run --native{fault}{undo}")
+                    format!("{unknown}. A command can inject it: fwit run --native{fault}{undo}")
                 }
             };
             found
@@ -291,23 +295,26 @@ mod tests {
     fn errors_suggest_the_correct_syntax() {
         for (text, expected) in [
             ("pause leader", "write “at 60s: …”"),
-            ("after 5s: pause n1", "is no time"),
+            ("after 5s: pause n1", "is not a time"),
             ("at soon: pause n1", "“soon” is not a time"),
             ("at 2d: pause n1", "is not a time"),
-            ("every 0s: pause n1", "most often"),
+            ("every 0s: pause n1", "shortest interval"),
             ("every 5s with 300%: pause n1", "probability"),
             ("at 5s: Explode n1", "there are: pause, step-down, crash"),
-            ("at 5s: pause n9", "“n9” is no node: write leader, follower, any, or one of n1, n2"),
+            (
+                "at 5s: pause n9",
+                "“n9” is not a node: write leader, follower, any, or one of n1, n2",
+            ),
             ("at 5s: crash n1 for 5s", "can't be undone"),
-            ("at 5s: step-down n2", "asked of the leader"),
-            ("at 5s: say ", "no fault"),
+            ("at 5s: step-down n2", "sent to the leader"),
+            ("at 5s: say ", "not a fault"),
         ] {
             let error = parse_insi_rule(text).unwrap_err();
             assert!(error.contains(expected), "{text}: {error}");
         }
         let custom = built_in_protocol("couchdb").unwrap();
         let error = parse_chaos_rule("at 1s: Pause n1", &custom, &[]).unwrap_err();
-        assert!(error.contains("this protocol knows none"), "{error}");
+        assert!(error.contains("this protocol has no faults"), "{error}");
     }
 
     #[test]

@@ -51,7 +51,7 @@ use PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
 /// The sections of the form.
 pub const SECTION_LOAD: &str = "Load";
 pub const SECTION_LOAD_MODEL: &str = "Load model";
-const SECTION_MIX: &str = "Mix";
+const SECTION_MIX: &str = "Operation weights";
 pub const SECTION_KEYS: &str = "Keys, events, seed";
 
 /// The load models.
@@ -76,7 +76,7 @@ const fn define_field(
 static FIELDS: [PlanField; 22] = [
     define_field(
         ("load.entities", SECTION_LOAD, ""),
-        ("Clients", "", "Simulated clients. Each picks a node at random."),
+        ("Clients", "", "Concurrent clients. Each picks a node at random."),
         Integer,
         "50",
         [1.0, 10_000.0],
@@ -100,7 +100,7 @@ static FIELDS: [PlanField; 22] = [
         (
             "Leader-sticky",
             "",
-            "When true, clients keep asking their own node, and are redirected each time.",
+            "When true, clients keep sending to their own node, and are redirected each time.",
         ),
         Choice(&[("false", "on"), ("true", "off")]),
         "false",
@@ -120,7 +120,7 @@ static FIELDS: [PlanField; 22] = [
     ),
     define_field(
         ("load.think_ms", SECTION_LOAD_MODEL, CLOSED_MODEL),
-        ("Think time", "ms", "Pause after each answer."),
+        ("Think time", "ms", "Pause after each response."),
         Number,
         "10",
         [0.0, 3_600_000.0],
@@ -134,14 +134,18 @@ static FIELDS: [PlanField; 22] = [
     ),
     define_field(
         ("load.rate_per_s", SECTION_LOAD_MODEL, OPEN_MODEL),
-        ("Rate", "/s", "Requests a second over all nodes."),
+        ("Rate", "/s", "Total requests per second across all nodes."),
         Number,
         "100",
         [0.01, 100_000.0],
     ),
     define_field(
         ("load.queue_max", SECTION_LOAD_MODEL, OPEN_MODEL),
-        ("Queue", "requests", "Due requests that may wait; more are dropped and counted."),
+        (
+            "Queue",
+            "requests",
+            "Maximum number of queued requests. Further ones are dropped and counted.",
+        ),
         Integer,
         "100000",
         [1.0, 1_000_000.0],
@@ -162,7 +166,7 @@ static FIELDS: [PlanField; 22] = [
     ),
     define_field(
         ("load.timeout_ms", SECTION_LOAD_MODEL, ""),
-        ("Timeout", "ms", "Requests without an answer by then count as failed."),
+        ("Timeout", "ms", "Requests without a response within this time count as failed."),
         Number,
         "10000",
         [1.0, 600_000.0],
@@ -173,7 +177,7 @@ static FIELDS: [PlanField; 22] = [
             "Failover",
             "",
             "When true, clients pause after a failed connection, for up to a second. If the \
-             protocol has no leader, they use another node until their own answers again.",
+             protocol has no leader, they use another node until their own responds again.",
         ),
         Switch,
         "true",
@@ -181,7 +185,7 @@ static FIELDS: [PlanField; 22] = [
     ),
     define_field(
         ("keys.space", SECTION_KEYS, ""),
-        ("Keys", "", "Distinct keys of set and cache."),
+        ("Keys", "", "Number of distinct keys for set and cache operations."),
         Integer,
         "1000",
         [1.0, 1_000_000.0],
@@ -256,10 +260,10 @@ static FIELDS: [PlanField; 22] = [
         (
             "Load model",
             "",
-            "Closed: each client sends its next request after an answer. Open: a schedule decides \
-             when a request is due.",
+            "Fixed clients (closed): each client sends its next request after a response. Fixed \
+             rate (open): requests are sent on a schedule.",
         ),
-        Choice(&[(CLOSED_MODEL, "Closed"), (OPEN_MODEL, "Open")]),
+        Choice(&[(CLOSED_MODEL, "Fixed clients"), (OPEN_MODEL, "Fixed rate")]),
         CLOSED_MODEL,
         NO_RANGE,
     ),

@@ -47,7 +47,7 @@ pub(super) fn parse_chaos_rules(
             Ok(line) => {
                 let removes = matches!(line.action, chaos::ChaosAction::RemoveClient(_));
                 if removes && file.load.model == "open" {
-                    let text = "an open load has a rate, and no client to remove";
+                    let text = "a fixed-rate load has no client to remove";
                     problems.add(&format!("chaos.{i}"), text);
                 }
                 list.push(line);

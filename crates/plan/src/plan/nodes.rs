@@ -39,8 +39,8 @@ impl UsedAddresses {
             problems.add(
                 field,
                 format!(
-                    "is another name of this machine for {other}, an address of {owner}: make it \
-                     an extra address of {owner}, or give {node_name} a port of its own"
+                    "is another loopback name for {other}, an address of {owner}: make it an \
+                     extra address of {owner}, or give {node_name} a port of its own"
                 ),
             );
         }

@@ -43,7 +43,7 @@ pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
         _ => {}
     }
     let file: PlanFile = crate::json::parse_json(json.as_bytes())
-        .map_err(|e| problem("", format!("The plan does not fit: {e}.")))?;
+        .map_err(|e| problem("", format!("The plan is invalid: {e}.")))?;
     validate_plan(&file)
 }
 

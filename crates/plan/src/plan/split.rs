@@ -67,7 +67,7 @@ pub fn split_plan(plan: &Plan, browsers: u32) -> Result<PlanSplit, PlanSplitErro
     }
     require_enough("clients", plan.load.clients)?;
     if let LoadModel::Open { rate_per_s, .. } = plan.load.model {
-        require_enough("requests a second", rate_per_s as u32)?;
+        require_enough("requests per second", rate_per_s as u32)?;
     }
     if plan.verify {
         require_enough("keys", plan.keys.space)?;
@@ -130,13 +130,13 @@ fn describe_split_caveats(plan: &Plan) -> Vec<String> {
     let mut notes = Vec::new();
     for threshold in plan.thresholds.iter().filter(|threshold| threshold.abort) {
         notes.push(format!(
-            "“{}” does not end the run early: no browser sees all requests. It is judged at the \
-             end, with the other thresholds.",
+            "“{}” does not end the run early: no browser sees all requests. It is evaluated at \
+             the end, with the other thresholds.",
             threshold.text
         ));
     }
     if !plan.chaos.is_empty() {
-        notes.push("The first browser alone does what the plan lets happen meanwhile.".into());
+        notes.push("Only the first browser executes the plan's scheduled actions.".into());
     }
     if plan.verify {
         notes.push(
@@ -147,7 +147,8 @@ fn describe_split_caveats(plan: &Plan) -> Vec<String> {
     }
     if matches!(plan.load.model, LoadModel::Open { arrivals: ArrivalDistribution::Constant, .. }) {
         notes.push(
-            "Gaps are equal within a browser: the browsers' requests may be due at the same time."
+            "Requests are evenly spaced within each browser, but different browsers may send at \
+             the same time."
                 .into(),
         );
     }
@@ -256,7 +257,8 @@ mod tests {
         let text = message(&plan_to_split(4, None, 0, 9), 5);
         assert!(text.starts_with("5 browsers can't share 4 clients"), "{text}");
         assert!(
-            message(&plan_to_split(50, Some(7.5), 0, 90), 8).contains("share 7 requests a second")
+            message(&plan_to_split(50, Some(7.5), 0, 90), 8)
+                .contains("share 7 requests per second")
         );
         assert!(message(&plan_to_split(50, None, 0, 9), 10).contains("9 keys"));
         assert!(message(&plan_to_split(50, None, 0, 9), 0).contains("at least one"));

@@ -107,7 +107,7 @@ pub fn parse_stages(text: &str) -> Result<Vec<LoadStage>, String> {
         let target = match levels.split_once('→') {
             None => number(levels)?,
             Some(_) if ramp == StageRamp::Step => {
-                return Err(bad("a level that is held has no arrow"));
+                return Err(bad("a constant level has no arrow"));
             }
             Some((from, to)) => {
                 if number(from)? != before {
@@ -199,7 +199,7 @@ pub(super) fn validate_stages(
         let total = total_duration(&stages).as_secs();
         if !(load.warmup_s + 1.0..=86_400.0).contains(&total) {
             report(format!(
-                "all together take {total} s: at least the warm-up ({} s) and one second more, at \
+                "the stages total {total} s: at least the warm-up ({} s) and one second more, at \
                  most a day",
                 load.warmup_s
             ));

@@ -170,7 +170,7 @@ pub fn parse_operation_and_metric<'t>(
         }
     })?;
     if metric == ThresholdMetric::Health && op.is_some() {
-        return Err((text, "health is of the whole run: leave the operation out".into()));
+        return Err((text, "health applies to the whole run: leave the operation out".into()));
     }
     Ok((op, metric))
 }

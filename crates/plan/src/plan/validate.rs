@@ -57,7 +57,8 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
         problems.add(
             "subscribers",
             format!(
-                "each takes one of the browser's six connections to an address: up to {subscriber_limit} here"
+                "each uses one of the browser's six connections to an address: up to \
+                 {subscriber_limit} here"
             ),
         );
     }
@@ -134,7 +135,7 @@ fn resolve_protocol(
     }
     if file.protocol == CUSTOM_PROTOCOL {
         let Some(custom) = &file.custom else {
-            collector.add("cluster.custom", "is missing: the plan's dialect is “custom”");
+            collector.add("cluster.custom", "is missing: the plan's protocol is “custom”");
             return None;
         };
         return match protocol::compile_protocol(CUSTOM_PROTOCOL, custom.clone()) {
@@ -186,8 +187,8 @@ fn resolve_simulated_cluster(
             ),
             None => problems.add(
                 &format!("cluster.nodes.{i}.url"),
-                "is not a node of the simulated cluster: leave the list empty, and all of its nodes \
-                 are asked",
+                "is not a node of the simulated cluster: leave the list empty, and all of its \
+                 nodes are used",
             ),
         }
     }
@@ -236,8 +237,8 @@ fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadCon
             if file.queue_max.is_some() {
                 problems.add(
                     "load.queue_max",
-                    "belongs to the open model: in the closed one no more wait than there are \
-                     clients",
+                    "belongs to the open model: in the closed one, the number of clients limits \
+                     the queue",
                 );
             }
             if file.rate_per_s.is_some() || file.arrivals.is_some() {

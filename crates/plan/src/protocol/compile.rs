@@ -35,7 +35,7 @@ const MAX_NAME_CHARS: usize = 60;
 /// All problems, each as a field path and a message.
 pub fn parse_protocol(name: &str, json: &str) -> Result<Protocol, Vec<(String, String)>> {
     let file = crate::json::parse_object::<ProtocolFile>(json.as_bytes())
-        .map_err(|error| vec![(String::new(), format!("The dialect does not fit: {error}."))])?;
+        .map_err(|error| vec![(String::new(), format!("The protocol is invalid: {error}."))])?;
     compile_protocol(name, file)
 }
 
@@ -75,7 +75,7 @@ impl ProtocolCompiler {
         if file.format != protocol_format_name() {
             self.add_problem(
                 "format",
-                format!("“{}” is no dialect: write fwit-dialect", file.format),
+                format!("“{}” is not the protocol format: write fwit-dialect", file.format),
             );
         }
         if file.version == 0 || file.version > PROTOCOL_FORMAT_VERSION {
@@ -94,7 +94,10 @@ impl ProtocolCompiler {
         if let Some(auth) = &file.auth {
             self.check_header("auth.header", &auth.header, &auth.prefix);
             if auth.basic && !auth.prefix.is_empty() {
-                self.add_problem("auth.prefix", "has no effect beside “basic”: leave it out");
+                self.add_problem(
+                    "auth.prefix",
+                    "has no effect together with “basic”: leave it out",
+                );
             }
         }
         let shared = self.compile_response_rules("answers", &file.response_rules);
@@ -108,7 +111,7 @@ impl ProtocolCompiler {
             if !names.insert(&operation.name) {
                 self.add_problem(
                     &format!("{field_path}.name"),
-                    format!("“{}” is there twice", operation.name),
+                    format!("“{}” appears twice", operation.name),
                 );
             }
             operations.extend(self.compile_operation(&field_path, operation, &shared));
@@ -167,7 +170,8 @@ impl ProtocolCompiler {
             || !spec.name.starts_with(|c: char| c.is_ascii_lowercase())
         {
             let text = format!(
-                "“{}” is no name: up to {MAX_NAME_CHARS} of a-z, 0-9 and _, a letter first",
+                "“{}” is not a valid name: up to {MAX_NAME_CHARS} of a-z, 0-9 and _, a letter \
+                 first",
                 spec.name
             );
             self.add_problem(&format!("{field_path}.name"), text);
@@ -181,17 +185,18 @@ impl ProtocolCompiler {
             KeySelectionSpec::Topic => KeySelection::Topic,
         };
         if (spec.kind == OperationKind::Publish) != (spec.key == KeySelectionSpec::Topic) {
-            let text = "an operation publishes exactly where its key is “topic”";
+            let text = "publish operations, and no others, must have the key “topic”";
             self.add_problem(&format!("{field_path}.key"), text);
         }
         match (spec.key, spec.pool) {
             (KeySelectionSpec::Fresh, KeyPool::Values) => self.add_problem(
                 &format!("{field_path}.pool"),
-                "fresh keys have names of their own: say “blobs”, or “none” where nothing reads them",
+                "fresh keys have names of their own: write “blobs”, or “none” where nothing reads \
+                 them",
             ),
             (KeySelectionSpec::Any, KeyPool::Blobs) => self.add_problem(
                 &format!("{field_path}.pool"),
-                "“blobs” holds fresh keys: say “values” or “none”",
+                "“blobs” is for fresh keys: write “values” or “none”",
             ),
             _ => {}
         }
@@ -338,7 +343,7 @@ impl ProtocolCompiler {
         if !text.starts_with('/') {
             self.add_problem(
                 field_path,
-                format!("“{text}” begins with no /: write the path on the node"),
+                format!("“{text}” does not begin with /: write the path on the node"),
             );
         }
         if text.len() > MAX_TEMPLATE_BYTES {
@@ -353,19 +358,19 @@ impl ProtocolCompiler {
             let encoded = encode_query_value(c.encode_utf8(&mut [0; 4]));
             self.add_problem(
                 field_path,
-                format!("holds “{}”: write {encoded}", c.escape_default()),
+                format!("contains “{}”: write {encoded}", c.escape_default()),
             );
         }
         if text.split(['/', '?']).any(|part| part == "." || part == "..") {
             self.add_problem(
                 field_path,
-                "holds . or .. as a part, which a browser takes out: leave it out",
+                "contains a . or .. segment, which browsers remove: leave it out",
             );
         }
         if template.uses_variable(TemplateVariable::ApiKey) {
             self.add_problem(
                 field_path,
-                "the API key goes into no address: say its header in “auth”",
+                "the API key is not allowed in a URL: name its header in “auth”",
             );
         }
         self.reject_misplaced_target_placeholder(field_path, &template);
@@ -389,7 +394,10 @@ impl ProtocolCompiler {
         }
         let template = self.ok_or_report(field_path, TextTemplate::parse(&text, encoder));
         if template.as_ref().is_some_and(|t| t.uses_variable(TemplateVariable::ApiKey)) {
-            self.add_problem(field_path, "the API key goes into no body: say its header in “auth”");
+            self.add_problem(
+                field_path,
+                "the API key is not allowed in a body: name its header in “auth”",
+            );
         }
         if let Some(template) = &template {
             self.reject_misplaced_target_placeholder(field_path, template);
@@ -484,24 +492,24 @@ mod tests {
             (|f| f["title"] = json!(""), "title: needs 1 to 60"),
             (|f| f["version"] = json!(2), "version: 2 is not known"),
             (|f| f["operations"] = json!([]), "operations: needs 1 to 64"),
-            (|f| f["oprations"] = json!([]), ": The dialect does not fit"),
+            (|f| f["oprations"] = json!([]), ": The protocol is invalid"),
             (
                 |f| f["operations"][0]["request"]["path"] = json!("x ${kee}"),
                 "operations.0.request.path",
             ),
             (
                 |f| f["operations"][0]["request"]["path"] = json!("/${api_key}"),
-                "goes into no address",
+                "is not allowed in a URL",
             ),
             (|f| f["operations"][0]["request"]["body"] = json!("x"), "sends no body with GET"),
             (|f| f["operations"][0]["name"] = json!("Get it"), "operations.0.name"),
             (|f| f["operations"][0]["kind"] = json!("publish"), "operations.0.key"),
             (
                 |f| f["operations"][0]["answers"] = json!([{ "class": "good" }]),
-                "operations.0.answers.0.class: “good” is no class",
+                "operations.0.answers.0.class: “good” is not a class",
             ),
-            (|f| f["headers"] = json!({ "Cookie": "a" }), "headers.Cookie: a browser lets no"),
-            (|f| f["headers"] = json!({ "X": "a\nb" }), "headers.X: holds"),
+            (|f| f["headers"] = json!({ "Cookie": "a" }), "headers.Cookie: browsers do not allow"),
+            (|f| f["headers"] = json!({ "X": "a\nb" }), "headers.X: contains"),
             (|f| f["hint"] = json!({}), "hint: needs a pointer or a header"),
             (
                 |f| f["leader"] = json!({ "request": { "method": "GET", "path": "/${key}" } }),
@@ -516,7 +524,7 @@ mod tests {
             let operation = f["operations"][0].clone();
             f["operations"] = json!([operation.clone(), operation]);
         });
-        assert_eq!(twice, ["operations.1.name: “get” is there twice"]);
+        assert_eq!(twice, ["operations.1.name: “get” appears twice"]);
     }
 
     #[test]

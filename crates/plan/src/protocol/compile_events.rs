@@ -19,7 +19,7 @@ impl ProtocolCompiler {
         if spec.stream == EventStreamKind::Sse && spec.send.is_some() {
             self.add_problem(
                 "events.send",
-                "server-sent events are asked for by GET: leave it out",
+                "server-sent events are requested with GET: leave it out",
             );
         }
         let pointer =
@@ -48,7 +48,7 @@ impl ProtocolCompiler {
             self.add_problem("events.resume.send", "is sent instead of “send”: write that too");
         }
         if resume.send.is_none() && resume.path.is_none() && kind != EventStreamKind::Sse {
-            let text = "needs a “path” or a “send” that says where to go on";
+            let text = "needs a “path” or a “send” that says where to resume";
             self.add_problem("events.resume", text);
         }
         match (&resume.position_at, &resume.position_header) {
@@ -64,7 +64,8 @@ impl ProtocolCompiler {
                 );
             }
             (None, Some(_)) if !poll => {
-                let text = "is of a “poll” only: other streams send no headers with each event";
+                let text =
+                    "applies to a “poll” only: other streams send no headers with each event";
                 self.add_problem("events.resume.position_header", text);
             }
             _ => {}
@@ -184,13 +185,17 @@ mod tests {
             ("poll", json!({ "path": "/a" }), "needs “position_at” or “position_header”"),
             ("json", json!({ "path": "/a" }), "needs “position_at”: where"),
             ("json", json!({ "position_at": "/i", "send": "x" }), "is sent instead of “send”"),
-            ("sse", json!({ "position_header": "X-I" }), "is of a “poll” only"),
+            ("sse", json!({ "position_header": "X-I" }), "applies to a “poll” only"),
             (
                 "poll",
                 json!({ "position_at": "/i", "position_header": "X-I", "path": "/a" }),
                 "choose one",
             ),
-            ("poll", json!({ "position_header": "X I", "path": "/a" }), "is no name of a header"),
+            (
+                "poll",
+                json!({ "position_header": "X I", "path": "/a" }),
+                "is not a valid header name",
+            ),
         ] {
             let found = with(kind, resume);
             assert!(found.contains(expected), "{expected}: {found}");

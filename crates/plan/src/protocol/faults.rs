@@ -16,7 +16,8 @@ pub fn validate_fault_name(name: &str) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "“{name}” is no name: up to {MAX_NAME_CHARS} of a-z, 0-9 and -, a letter first; not say and remove"
+        "“{name}” is not a valid name: up to {MAX_NAME_CHARS} of a-z, 0-9 and -, a letter first; \
+         not say and remove"
     ))
 }
 
@@ -66,7 +67,7 @@ impl ProtocolCompiler {
             if list.iter().any(|fault| fault.name == file.name) {
                 self.add_problem(
                     &format!("{field_path}.name"),
-                    format!("“{}” is there twice", file.name),
+                    format!("“{}” appears twice", file.name),
                 );
             }
             let request = self.compile_request(&format!("{field_path}.request"), &file.request);
@@ -95,7 +96,7 @@ impl ProtocolCompiler {
             if keyed {
                 self.add_problem(
                     &field_path,
-                    "a fault has no key and no value: ${target} is its only place",
+                    "a fault has no key and no value: ${target} is its only placeholder",
                 );
             }
             list.push(fault);

@@ -37,14 +37,18 @@ pub fn header_problems(name: &str, value: &str) -> Vec<String> {
     let mut problems = Vec::new();
     let token = |b: u8| b.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&b);
     if name.is_empty() || !name.bytes().all(token) {
-        problems.push(format!("“{name}” is no name of a header"));
+        problems.push(format!("“{name}” is not a valid header name"));
     }
     if value.chars().any(|c| c.is_control() || u32::from(c) > 0xff) {
-        problems.push("holds what a header can't: a line break, or a letter beyond Latin-1".into());
+        problems.push(
+            "contains a character that is not allowed in a header: a line break, or one \
+             outside Latin-1"
+                .into(),
+        );
     }
     let lower = name.to_ascii_lowercase();
     if is_forbidden_header(&lower) {
-        problems.push(format!("a browser lets no page set “{name}”"));
+        problems.push(format!("browsers do not allow a page to set “{name}”"));
     }
     problems
 }
@@ -57,12 +61,12 @@ mod tests {
     fn reports_invalid_and_forbidden_headers() {
         assert_eq!(header_problems("X-Consul-Token", "a b"), [""; 0]);
         for (name, value, expected) in [
-            ("", "a", "no name"),
-            ("a b", "a", "no name"),
+            ("", "a", "not a valid header name"),
+            ("a b", "a", "not a valid header name"),
             ("X", "a\nb", "line break"),
             ("X", "ключ", "Latin-1"),
-            ("cookie", "a", "lets no page set"),
-            ("Sec-Fetch-Mode", "a", "lets no page set"),
+            ("cookie", "a", "do not allow a page to set"),
+            ("Sec-Fetch-Mode", "a", "do not allow a page to set"),
         ] {
             let found = header_problems(name, value);
             assert!(found.len() == 1 && found[0].contains(expected), "{found:?}");

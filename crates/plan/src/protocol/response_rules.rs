@@ -20,7 +20,7 @@ impl JsonPointer {
         if text.is_empty() || text.starts_with('/') {
             Ok(JsonPointer(text.to_string()))
         } else {
-            Err(format!("“{text}” is no JSON pointer: write /a/b/0"))
+            Err(format!("“{text}” is not a JSON pointer: write /a/b/0"))
         }
     }
 
@@ -227,7 +227,7 @@ impl ResponseRule {
         let class =
             RULE_OUTCOMES.into_iter().find(|c| c.name() == spec.class).ok_or_else(|| {
                 let known: Vec<&str> = RULE_OUTCOMES.iter().map(|c| c.name()).collect();
-                ("class", format!("“{}” is no class: choose {}", spec.class, known.join(", ")))
+                ("class", format!("“{}” is not a class: choose {}", spec.class, known.join(", ")))
             })?;
         Ok(ResponseRule { statuses, when, class })
     }
@@ -388,7 +388,7 @@ mod tests {
             (json!({ "empty": true, "contains": "x" }), "one test"),
             (json!({ "present": true }), "need a pointer"),
             (json!({ "pointer": "/a", "empty": true }), "whole body"),
-            (json!({ "pointer": "a", "present": true }), "no JSON pointer"),
+            (json!({ "pointer": "a", "present": true }), "not a JSON pointer"),
         ] {
             let file: BodyConditionSpec = serde_json::from_value(condition).unwrap();
             let error = BodyCondition::compile(&file).unwrap_err();

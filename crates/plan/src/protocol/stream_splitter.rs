@@ -70,7 +70,7 @@ impl StreamSplitter {
     /// Ends the response. For a long poll, returns it as the message.
     pub fn finish_response(&mut self) -> Result<Option<String>, String> {
         if self.kind == EventStreamKind::Poll && self.too_long {
-            return Err(format!("an answer is longer than {} MiB", MAX_POLL_RESPONSE_BYTES >> 20));
+            return Err(format!("a response is longer than {} MiB", MAX_POLL_RESPONSE_BYTES >> 20));
         }
         let whole = self.kind == EventStreamKind::Poll && !self.buffer.is_empty();
         Ok(whole.then(|| std::mem::take(&mut self.buffer)))

@@ -185,8 +185,9 @@ fn parse_variable(name: &str) -> Result<TemplateVariable, String> {
         "target" => TemplateVariable::Target,
         _ => {
             return Err(format!(
-                "“{name}” is not known: a place is key, value, version, (in an event stream's \
-                 path) api_key, (where its listener goes on) position or (in a fault) target"
+                "“{name}” is not known: a placeholder is key, value, version, (in an event \
+                 stream's path) api_key, (where a subscriber resumes) position or (in a fault) \
+                 target"
             ));
         }
     })
@@ -204,8 +205,8 @@ fn parse_encoding(name: &str) -> Result<PlaceholderEncoding, String> {
         "number" => PlaceholderEncoding::Number,
         _ => {
             return Err(format!(
-                "“{name}” is no encoder: choose raw, url, url_strict, form, json, \
-                 base64, sql or number"
+                "“{name}” is not an encoder: choose raw, url, url_strict, form, json, base64, sql \
+                 or number"
             ));
         }
     })
@@ -319,7 +320,7 @@ mod tests {
         let error = |text| TextTemplate::parse(text, PlaceholderEncoding::Raw).unwrap_err();
         assert!(error("a ${key").contains("not closed"));
         assert!(error("${kee}").contains("“kee” is not known"));
-        assert!(error("${key|b64}").contains("“b64” is no encoder"));
+        assert!(error("${key|b64}").contains("“b64” is not an encoder"));
     }
 
     #[test]

@@ -135,7 +135,7 @@ fn rejects_unusable_capacity_limits() {
     let plan = || read_only_plan(single_server_cluster(ServiceTime::exponential(1.0)), 1);
     for (limit, expected_error) in [
         ("cluster.max < 1s", "can't limit a capacity"),
-        ("rate > 5/s", "is no upper limit"),
+        ("rate > 5/s", "is not an upper limit"),
         ("errors <= 0", "allows none"),
         ("cluster.p99", "there is no comparison"),
     ] {

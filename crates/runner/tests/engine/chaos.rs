@@ -204,7 +204,7 @@ fn manual_fault_is_recorded_when_user_confirms_it() {
     let events = rounded_timeline(&view);
     assert_eq!(events[0], (9.0, 9.0, TimelineEventKind::Fault, "Pull the plug of n2"));
     assert_eq!(events[1], (11.0, 12.0, TimelineEventKind::Fault, "pause n3 for 1.00 s"));
-    assert!(events[2].3.starts_with("fly n3: “fly” is no fault"), "{events:?}");
+    assert!(events[2].3.starts_with("fly n3: “fly” is not a fault"), "{events:?}");
 }
 
 #[test]

@@ -43,7 +43,11 @@ fn warns_about_late_timers_but_not_one_late_heartbeat() {
     let (_, view) =
         run_with_coarse_clock(five_client_plan(), &FakeCluster::new(20.0), 40_000, (0, 0));
     assert!(
-        view.file.health.timing_warnings.iter().any(|s| s.contains("machine was busy")),
+        view.file
+            .health
+            .timing_warnings
+            .iter()
+            .any(|s| s.contains("load generator was overloaded")),
         "{:?}",
         view.file.health.timing_warnings
     );
@@ -134,7 +138,7 @@ fn warns_when_near_calibrated_browser_limit() {
     // Five clients with 20 ms latency and 15 ms think time send about 143 requests per second.
     assert_eq!(warnings(400.0, 500), Vec::<String>::new());
     assert!(warnings(200.0, 500)[0].contains("more than half"));
-    assert!(warnings(400.0, 2_500)[0].contains("a good part"));
+    assert!(warnings(400.0, 2_500)[0].contains("browser overhead"));
 }
 
 #[test]

@@ -242,7 +242,10 @@ fn arrivals_at_full_queue_are_dropped_and_counted() {
     // With six at a time and 50 ms each, a queue of 40 takes a third of a second.
     assert!(view.total.wait.max_us < 450_000, "{:?}", view.total.wait);
     let warning = &view.file.health.timing_warnings[0];
-    assert!(warning.contains("were dropped when they were due: 40 waited"), "{warning}");
+    assert!(
+        warning.contains("were dropped when they were due: 40 were already waiting"),
+        "{warning}"
+    );
     // With a queue that is long enough, nothing is dropped, and the file omits the field.
     plan.load.queue_max = 100_000;
     let (file, _) = run_on_fake_cluster(plan, &FakeCluster::new(50.0), None);

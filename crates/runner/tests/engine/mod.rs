@@ -258,7 +258,7 @@ fn slow_responses_time_out_and_late_timings_are_matched() {
     let (_, view) = run_on_fake_cluster(slow, &cluster, None);
     assert_eq!(view.total.successes(), 0);
     assert!(view.total.outcome_count(RequestOutcome::Timeout) > 500);
-    assert_eq!(view.file.errors[0].text, "no answer within the timeout");
+    assert_eq!(view.file.errors[0].text, "no response within the timeout");
 
     let (_, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(view.file.time_sources.page_clock, 0, "late wire times are not lost");
@@ -269,7 +269,7 @@ fn slow_responses_time_out_and_late_timings_are_matched() {
         (view.file.time_sources.wire, view.file.time_sources.label().as_str()),
         (0, "page clock")
     );
-    assert!(view.file.health.timing_warnings.iter().any(|s| s.contains("page's clock")));
+    assert!(view.file.health.timing_warnings.iter().any(|s| s.contains("JavaScript timing")));
 }
 
 #[test]

@@ -92,7 +92,11 @@ fn redirect_loop_is_detected_and_reported() {
     let (file, view) = run_on_fake_cluster(non_sticky_plan(), &cluster, None);
     assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.file.errors);
     let reported = |text: &str| view.file.errors.iter().any(|e| e.text.contains(text));
-    assert!(reported("n1 redirects, although it says that it leads"), "{:?}", view.file.errors);
+    assert!(
+        reported("n1 redirects, although it reports being the leader"),
+        "{:?}",
+        view.file.errors
+    );
     let hits: u64 = cluster.state.redirects.get();
     let issued: u64 = total_issued(&file);
     assert!(hits <= 6 * issued, "{hits} redirects for {issued} requests");
@@ -106,7 +110,7 @@ fn circular_leader_reports_fail_after_five_hops() {
     let (file, view) = run_on_fake_cluster(plan, &cluster, None);
     assert!(view.total.outcome_count(RequestOutcome::NotLeader) > 100, "{:?}", view.file.errors);
     assert!(
-        view.file.errors.iter().any(|e| e.text.contains("sent on 5 times")),
+        view.file.errors.iter().any(|e| e.text.contains("redirected 5 times")),
         "{:?}",
         view.file.errors
     );

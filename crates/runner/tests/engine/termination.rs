@@ -95,7 +95,11 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
     let ratio = view.file.concurrency.littles_law_ratio.unwrap();
     assert!((ratio - 18.0 / 24.0).abs() < 0.03, "{ratio}");
     assert!(
-        view.file.health.timing_warnings.iter().any(|s| s.contains("Little's law does not hold"))
+        view.file
+            .health
+            .timing_warnings
+            .iter()
+            .any(|s| s.contains("request time was not recorded"))
     );
 }
 
@@ -145,7 +149,7 @@ fn expired_token_is_reported_before_any_load() {
     cluster.state.fixed_response.set(Some((401, 20)));
     let error = try_run_with_api_key(Some("token"), quick_plan(), &cluster, None).unwrap_err();
     assert!(matches!(error, RunStartError::KeyRejected(_)), "{error}");
-    assert!(error.to_string().contains("it may have ended"));
+    assert!(error.to_string().contains("it may have expired"));
     assert_eq!(cluster.state.request_count.get(), 1, "one read and no load");
     // Without a key, the run is allowed.
     assert!(try_run_with_api_key(None, quick_plan(), &cluster, None).is_ok());

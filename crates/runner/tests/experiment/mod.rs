@@ -316,5 +316,5 @@ fn unreachable_cluster_fails_immediately() {
     };
     let error =
         dead.clock.block_on(run_experiment(&single_node, env, &|_| {})).unwrap().unwrap_err();
-    assert!(error.to_string().contains("None of the plan's nodes answers"));
+    assert!(error.to_string().contains("None of the plan's nodes responds"));
 }

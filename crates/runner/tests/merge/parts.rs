@@ -149,8 +149,8 @@ fn crashed_browser_is_reported_and_its_data_merged() {
     );
     assert_eq!(
         view.headlines,
-        ["2 of 3 browsers broke off or gave no result: browser 2 and 1 more. Rates are lower by \
-          what is missing."]
+        ["2 of 3 browsers disconnected or returned no result: browser 2 and 1 more. Rates are \
+             lower by what is missing."]
     );
     let hints = &file.health.hints;
     assert!(hints.iter().any(|h| h.contains("What browser 2 and 1 more wrote was not read back")));

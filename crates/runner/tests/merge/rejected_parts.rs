@@ -42,7 +42,7 @@ fn rejects_inconsistent_parts_without_changing_the_merge() {
     assert_rejected(|run| run.totals.values_mut().for_each(|c| c.ok += 1), "issued, ");
     assert_rejected(|run| drop(run.counts.pop()), "at its nodes");
     assert_rejected(|run| run.counts[0].node = "n99".into(), "n99");
-    assert_rejected(|run| run.latency[0].count += 1, "but its histogram holds");
+    assert_rejected(|run| run.latency[0].count += 1, "but its histogram contains");
     assert_rejected(|run| run.latency[0].op = "fly".into(), "no operation fly");
     assert_rejected(|run| run.deliveries = None, "deliveries");
     // The result is the same as without the failed attempts.

@@ -89,7 +89,7 @@ fn unfollowable_redirects_are_reported_as_not_leader() {
     let own_url = server.url("127.0.0.1");
     let cases = [
         // The node reports that it is the leader, and redirects to itself.
-        (Some(true), RedirectMode::To(own_url), "although it says that it leads"),
+        (Some(true), RedirectMode::To(own_url), "although it reports being the leader"),
         // No server listens at these addresses.
         (None, RedirectMode::To("http://127.0.0.1:9".into()), "can't see"),
         (None, RedirectMode::To("http://0.0.0.0:9".into()), "can't see"),
@@ -189,7 +189,10 @@ fn connection_check_reports_redirect_targets() {
         check_text.contains("cannot see or reach") && check_text.contains(&curl_hint),
         "{check_text}"
     );
-    assert!(check_text.contains("It answers 307 without saying where to"), "{check_text}");
+    assert!(
+        check_text.contains("It responds with 307 but gives no redirect target"),
+        "{check_text}"
+    );
     // The check sends only a few requests to the leader.
     assert!(leader.request_counts().status <= 6, "{:?}", leader.request_counts());
 }

@@ -69,7 +69,7 @@ fn parse_fwit_t_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
         }
     }
     if runs.is_empty() {
-        return Err(ImportError::no_requests(FORMAT_NAME, "there is no table of entities in it"));
+        return Err(ImportError::no_requests(FORMAT_NAME, "there is no table of clients in it"));
     }
     Ok(runs)
 }

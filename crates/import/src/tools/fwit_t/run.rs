@@ -375,7 +375,7 @@ impl FwitTRun {
         self.draft.subscribers =
             SubscriberResults { list, published, ..SubscriberResults::default() };
         self.draft.warn(
-            "Events that a subscriber lost are what its entity published less what it received: \
+            "Events that a subscriber lost are what its client published less what it received: \
              the text does not say when it began to listen.",
         );
     }
@@ -407,8 +407,8 @@ impl FwitTRun {
         if !self.deleted.is_empty() {
             let some = self.deleted.get(..self.deleted.len().min(5)).unwrap_or_default().join(", ");
             draft.warn(format!(
-                "Chaos deleted entities while it ran, {} in all ({some}): failures of theirs \
-                 come of that.",
+                "Chaos deleted clients during the run, {} in all ({some}), which caused their \
+                 failures.",
                 self.deleted.len()
             ));
         }

@@ -20,8 +20,8 @@ pub struct SimPreset {
 pub const SIM_PRESETS: [SimPreset; 5] = [
     SimPreset {
         name: "three regions",
-        description: "Two followers near the clients, the leader far away: local reads are fast, writes \
-                pay for the way.",
+        description: "Two followers near the clients, the leader far away: local reads are fast, \
+             writes need a round trip to the leader.",
     },
     SimPreset {
         name: "busy leader",
@@ -30,8 +30,8 @@ pub const SIM_PRESETS: [SimPreset; 5] = [
     },
     SimPreset {
         name: "drifting",
-        description: "Three nodes that get slower by the minute, and waver: what makes one run after the \
-                other misleading.",
+        description: "Three nodes whose latency fluctuates and rises over time, which makes \
+             consecutive runs misleading to compare.",
     },
     SimPreset {
         name: "no difference",

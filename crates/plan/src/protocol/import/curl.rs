@@ -220,7 +220,7 @@ fn parse_curl_args(
     }
     if !others.is_empty() {
         let text: String = others.join(" ").chars().take(60).collect();
-        notes.push(format!("“{text}” is no address: it was left out."));
+        notes.push(format!("“{text}” is not a URL: it was left out."));
     }
     settings.into_requests(stdin, variables, notes)
 }
@@ -308,8 +308,8 @@ impl CurlOptions {
             "--resolve" | "--connect-to" => {
                 value();
                 notes.push(format!(
-                    "{name} was left out: a page sends requests to the machine that the name has for \
-                     the browser."
+                    "{name} was left out: a page sends requests to the address that the browser \
+                     resolves the name to."
                 ));
             }
             "-G" | "--get" => self.as_query = true,
@@ -409,7 +409,7 @@ impl CurlOptions {
             let (url, has_user) = strip_credentials(url);
             let Some((origin, path)) = resolve_origin_and_path(&url, variables, notes) else {
                 let url = restore_variable_syntax(&url);
-                notes.push(format!("“{url}” is no address of HTTP: it was left out."));
+                notes.push(format!("“{url}” is not an HTTP URL: it was left out."));
                 continue;
             };
             let mut raw = ImportedRequest {

@@ -48,7 +48,7 @@ const ASSET_EXTENSIONS: [&str; 25] = [
 /// Reads all requests of an archive, except those for page assets.
 pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
-    let entries = entries.ok_or("The HAR file's log.entries is no list.")?;
+    let entries = entries.ok_or("The HAR file's log.entries is not a list.")?;
     let (mut requests, mut notes) = (Vec::new(), Vec::new());
     let mut pages: Vec<String> = Vec::new();
     for (i, entry) in entries.iter().enumerate() {
@@ -78,7 +78,7 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             continue;
         };
         let Some((origin, path)) = split_origin_and_path(url) else {
-            notes.push(format!("“{url}” is no address of HTTP: it was left out."));
+            notes.push(format!("“{url}” is not an HTTP URL: it was left out."));
             continue;
         };
         let headers = entry.pointer("/request/headers").and_then(Value::as_array);

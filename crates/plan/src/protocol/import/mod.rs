@@ -76,7 +76,9 @@ struct ImportedRequest {
 pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
     let text = text.trim_start_matches('\u{feff}').trim();
     if text.is_empty() {
-        return Err("There is nothing: paste curl commands, or open a HAR or OpenAPI file.".into());
+        return Err(
+            "The input is empty: paste curl commands, or open a HAR or OpenAPI file.".into()
+        );
     }
     if text.starts_with('{') {
         check_json_size(text)?;
@@ -99,9 +101,8 @@ pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
             .into());
     }
     if is_openapi_yaml(text) {
-        let document = yaml::yaml_to_json(text).map_err(|error| {
-            format!("This OpenAPI document is no YAML that can be read: {error}.")
-        })?;
+        let document = yaml::yaml_to_json(text)
+            .map_err(|error| format!("This OpenAPI document is not valid YAML: {error}."))?;
         return import_openapi(&document);
     }
     // An OpenAPI document may begin with other fields whose text mentions curl.
@@ -166,7 +167,7 @@ fn build_protocol(
 ) -> Result<ImportedProtocol, String> {
     if requests.is_empty() {
         let error = notes.first().cloned().unwrap_or_default();
-        return Err(format!("It holds no request that a page can send. {error}").trim().into());
+        return Err(format!("It contains no request that a page can send. {error}").trim().into());
     }
     let mut nodes = Vec::new();
     let mut keys = auth::AuthHeaderCounts::default();
@@ -361,17 +362,17 @@ mod tests {
             text += &format!("a{i}: &a{i} [{list}]\n");
         }
         let error = import_protocol(&text).unwrap_err();
-        assert!(error.contains("no YAML that can be read"), "{error}");
+        assert!(error.contains("not valid YAML"), "{error}");
     }
 
     #[test]
     fn errors_match_the_detected_format() {
         for (text, expected) in [
-            ("", "nothing"),
+            ("", "is empty"),
             ("{", "is not: "),
             ("{}", "neither a HAR"),
             ("openapi: 3.0.0\n", "has no paths"),
-            ("openapi: 3.0.0\n  x: [\n", "no YAML that can be read"),
+            ("openapi: 3.0.0\n  x: [\n", "not valid YAML"),
             ("hello", "no curl command"),
             (r#"{"log":{"entries":[]}}"#, "no request"),
         ] {

@@ -109,7 +109,7 @@ impl YamlToJsonBuilder {
             Some((UnclosedYamlCollection::List(list), _)) => list.push(value),
             Some((UnclosedYamlCollection::Map(map, key), _)) => {
                 // JSON allows only strings as keys.
-                let key = key.take().ok_or("a key is no text")?;
+                let key = key.take().ok_or("a key is not a string")?;
                 map.insert(key, value);
             }
         }
@@ -182,7 +182,7 @@ mod tests {
     fn rejects_cyclic_deep_and_invalid_yaml() {
         assert!(yaml_to_json("a: &x [*x]\n").unwrap_err().contains("alias"));
         assert!(yaml_to_json(&"[".repeat(200)).unwrap_err().contains("levels deep"));
-        assert!(yaml_to_json("? [a]\n: 1\n").unwrap_err().contains("no text"));
+        assert!(yaml_to_json("? [a]\n: 1\n").unwrap_err().contains("not a string"));
         assert!(yaml_to_json("").is_err() && yaml_to_json("a: [\n").is_err());
     }
 

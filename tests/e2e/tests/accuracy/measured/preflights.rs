@@ -170,7 +170,7 @@ fn cached_responses_cause_a_warning() {
             .health
             .timing_warnings
             .iter()
-            .any(|warning| warning.contains("came out of the browser's cache"))
+            .any(|warning| warning.contains("came from the browser's cache"))
     };
     assert!(cached(json!({ "apiKey": "planted-key" })));
     // Without a key, the browser must not cache any response.

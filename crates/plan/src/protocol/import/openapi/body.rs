@@ -125,7 +125,7 @@ fn render_body(
             if value.is_object() || value.is_array() {
                 if value.as_object().is_none_or(|fields| !fields.is_empty()) {
                     notes.push(format!(
-                        "Bodies of the type {content_type} are not made: write them yourself."
+                        "Bodies of the type {content_type} are not generated: write them yourself."
                     ));
                 }
                 return (VALUE_MARKER.into(), content_type.to_string());
