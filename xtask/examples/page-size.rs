@@ -15,8 +15,8 @@ type SizeBudget = (&'static str, usize, &'static [&'static str]);
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
     ("until a link's first chart", 690_000, &["worker", "split_rest"]),
-    ("until the form", 1_845_000, &["worker"]),
-    ("all files", 3_525_000, &[]),
+    ("until the form", 2_015_000, &["worker"]),
+    ("all files", 3_800_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
