@@ -54,7 +54,7 @@ enum ProofMethod {
 /// A study's name and its arguments.
 type StudyInvocation = (&'static str, &'static [&'static str]);
 
-pub const ALL_PROOFS: [ValidationProof; 28] = [
+pub const ALL_PROOFS: [ValidationProof; 29] = [
     ValidationProof {
         name: "packages",
         description: "that each package of `cargo xtask package` serves the page in a new Debian 12 without a \
@@ -112,6 +112,13 @@ pub const ALL_PROOFS: [ValidationProof; 28] = [
         duration: "10 min",
         method: ProofMethod::Studies(&[("latency_group_rates", &[])]),
         ci_method: Some(ProofMethod::Studies(&[("latency_group_rates", &["4", "4"])])),
+    },
+    ValidationProof {
+        name: "steps",
+        description: "how many steps the trend finds, next to Apache Otava (docs/statistics.md)",
+        duration: "2 min",
+        method: ProofMethod::Studies(&[("trend_steps", &[])]),
+        ci_method: None,
     },
     ValidationProof {
         name: "merge",
@@ -470,7 +477,7 @@ mod tests {
             find_proof("x")
                 .unwrap_err()
                 .to_string()
-                .contains("verdicts, busy, gate, groups, merge, bench")
+                .contains("verdicts, busy, gate, groups, steps, merge, bench")
         );
     }
 

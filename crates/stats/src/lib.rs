@@ -41,6 +41,7 @@ pub mod latency_groups;
 pub mod sections;
 pub mod sequential;
 pub mod series;
+pub mod steps;
 pub mod warmup;
 
 #[cfg(test)]
