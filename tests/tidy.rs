@@ -24,7 +24,7 @@ const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("analysis", &["quantities", "plan", "stats", "run-file"]),
     ("runner", &["quantities", "plan", "stats", "run-file", "engine", "analysis"]),
     ("import", &["quantities", "plan", "stats", "run-file", "analysis"]),
-    ("view-model", &["quantities", "plan", "run-file", "analysis", "chart"]),
+    ("view-model", &["quantities", "plan", "stats", "run-file", "analysis", "chart"]),
     ("page-forms", &["quantities", "plan", "engine", "analysis", "view-model"]),
     ("worker-protocol", &["engine", "analysis"]),
     (

@@ -3,16 +3,18 @@
 use std::rc::Rc;
 
 use anyhow::{Result, ensure};
-use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
+use fwit_analysis::run::compare::{ComparedRunHeader, RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
 };
 use fwit_analysis::run::operation_aliases::{
     OperationAliases, rename_operations, unmatched_operations,
 };
+use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary;
-use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::comparison::run_names::distinguishing_names;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 
 use crate::file_groups::FileGroup;
@@ -32,15 +34,23 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     }
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
     rename_paired_operations(&mut runs, &flags.pair)?;
-    let comparison = compare_with_confidence_intervals(&runs);
-    let runs: Vec<_> = runs.iter().map(|run| &run.view).collect();
-    let styles: Vec<_> = (0..runs.len()).map(RunStyle::default_for_index).collect();
+    let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
+    // The JSON output labels the runs A, B and so on.
+    let names = if flags.json { Vec::new() } else { distinguishing_names(&views) };
+    let comparison = compare_with_confidence_intervals(&runs, &names);
+    let style = |(index, run): (usize, &ComparedRunHeader)| RunStyle {
+        name: run.label.clone(),
+        ..RunStyle::default_for_index(index)
+    };
+    let styles: Vec<_> = comparison.runs.iter().enumerate().map(style).collect();
     let document = comparison_document(ComparisonInput {
         comparison: &comparison,
-        runs: &runs,
-        whole_runs: &runs,
+        runs: &views,
+        whole_runs: &views,
         styles: &styles,
         intervals: None,
+        selection: &RunSelection::default(),
+        percentile: Percentile::P50,
     });
     if flags.json {
         terminal::print_stdout(&(fwit_plan::json::to_compact_string(&comparison) + "\n"))?;
@@ -83,9 +93,9 @@ fn rename_paired_operations(runs: &mut [LoadedRun], names: &[String]) -> Result<
     Ok(())
 }
 
-fn compare_with_confidence_intervals(runs: &[LoadedRun]) -> RunComparison {
+fn compare_with_confidence_intervals(runs: &[LoadedRun], names: &[String]) -> RunComparison {
     let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
-    let mut comparison = build_run_comparison(&views, &[], Measure::Cluster);
+    let mut comparison = build_run_comparison(&views, names, Measure::Cluster);
     let measure = comparison.measure;
     let seconds =
         runs.iter().map(|run| Rc::new(PerSecondLatencies::from_run(&run.file, measure))).collect();

@@ -80,6 +80,13 @@ impl InputFile {
         Ok(Uint8Array::new(&buffer).to_vec())
     }
 
+    /// The first 8 kB as text; empty if they can't be read.
+    pub async fn read_beginning(&self) -> String {
+        let Ok(head) = self.blob.slice_with_i32_and_i32(0, 8_192) else { return String::new() };
+        let bytes = InputFile::from_blob(&self.name, head).read_bytes().await;
+        String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
+    }
+
     /// Returns the underlying blob, for sending to a worker.
     pub fn to_blob(&self) -> Blob {
         self.blob.clone()

@@ -3,6 +3,7 @@
 //!
 //! An action on a single context is a method of that context. The tests are in tests/e2e.
 
+mod compare;
 mod import;
 mod library;
 mod recover;
@@ -12,6 +13,7 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
+pub use self::compare::{PendingBaseline, open_embedded_run};
 use super::state::{
     CurrentRoute, EngineClient, ExperimentFormState, ImportQueue, LibraryItem, NoticeQueue,
     PlanFormState, ProgressCheckpoint, RunLibrary, RunOutcome, RunStartOptions, navigate_to,
@@ -53,6 +55,7 @@ pub struct PageActions {
     experiment_form: ExperimentFormState,
     notices: NoticeQueue,
     pub(super) imports: ImportQueue,
+    pub pending_baseline: RwSignal<Option<PendingBaseline>>,
     /// Whether to download the run in progress when its next full checkpoint arrives.
     download_requested: StoredValue<bool>,
     /// Number of library exports started so far.
@@ -69,6 +72,7 @@ impl PageActions {
             experiment_form: expect_context(),
             notices: expect_context(),
             imports: expect_context(),
+            pending_baseline: RwSignal::new(None),
             download_requested: StoredValue::new(false),
             export_count: StoredValue::new(0),
         }
@@ -353,10 +357,11 @@ impl PageActions {
                 self.notices.show_question(text, vec![(label, yes), no]);
             }
             let outcome = outcome.map(|(item, _)| item);
-            if let (Ok(item), Route::Live | Route::Experiment(None)) =
-                (&outcome, self.route.get_untracked())
+            let result = outcome.as_ref().ok().map(|item| self.route_after_run(item));
+            if let (Some(result), Route::Live | Route::Experiment(None)) =
+                (result, self.route.get_untracked())
             {
-                self.route.replace_route(item.route());
+                self.route.replace_route(result);
             }
             if let Some(on_end) = on_end {
                 on_end(outcome);

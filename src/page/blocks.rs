@@ -111,7 +111,7 @@ fn render_status_note(note: Memo<StatusNote>, interaction: DocumentInteraction) 
         <details
             class=move || note.with(html::note_css_class)
             data-verdict=move || note.read().health
-            open=move || note.read().are_reasons_initially_expanded()
+            open=move || note.read().is_expanded
         >
             <summary inner_html=move || note.with(html::render_note_line).into_string()></summary>
             {render_blocks(Arc::new(move || note.get().reasons), interaction)}
@@ -158,7 +158,15 @@ fn render_charts(panels: Memo<Vec<ChartPanel>>, interaction: DocumentInteraction
         let DocumentInteraction { cursor, time_range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
         let on_pick = interaction.on_client.filter(|_| link == ChartSync::Clients);
-        view! { <ChartOrPlaceholder make height cursor time_range on_pick /> }
+        let note = move || {
+            panels.with(|list| Some(list.get(i)?.note.clone()).filter(|note| !note.is_empty()))
+        };
+        view! {
+            <div>
+                <ChartOrPlaceholder make height cursor time_range on_pick />
+                {move || note().map(|note| view! { <p class="hint chart-note">{note}</p> })}
+            </div>
+        }
     };
     let slots = move || shapes.get().into_iter().enumerate().map(slot).collect_view();
     view! { <div class="charts">{slots}</div> }.into_any()

@@ -80,3 +80,15 @@ pub fn OpenFilesButtons() -> impl IntoView {
         />
     }
 }
+
+/// Says that files can be dropped, with a button for those who prefer a dialog.
+#[component]
+pub fn FileDropHint() -> impl IntoView {
+    let actions = expect_context::<PageActions>();
+    view! {
+        <div class="drop-hint">
+            <span>"Drop result files here to view or compare them: fwit, k6, JMeter and others."</span>
+            <FilePicker label="Open files" multiple=true class="button" on_files=move |files| actions.import_and_show(files) />
+        </div>
+    }
+}

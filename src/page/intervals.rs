@@ -47,7 +47,7 @@ impl ConfidenceIntervalComputation {
         runs: RwSignal<OpenedComparisonRuns>,
         is_partial: Signal<bool>,
         has_own_control: bool,
-        measure: RwSignal<Measure>,
+        measure: Memo<Measure>,
     ) -> ConfidenceIntervalComputation {
         let library = expect_context::<RunLibrary>();
         let computation = ConfidenceIntervalComputation {

@@ -22,6 +22,7 @@ mod compare;
 mod components;
 mod drop_zone;
 mod experiment;
+mod filter_bar;
 mod import;
 mod intervals;
 mod labels;
@@ -36,7 +37,7 @@ mod published;
 mod resource;
 mod result;
 mod sections;
-mod selection;
+mod share;
 mod state;
 mod trend;
 mod watch;
@@ -58,7 +59,7 @@ pub fn start() {
         app_shell::mount_app();
     }
 
-    let preview = preview::mount_linked_run_preview();
+    let preview = preview::mount_link_preview();
     wasm_bindgen_futures::spawn_local(async move {
         whole_page().await;
         drop(preview);

@@ -2,15 +2,14 @@
 
 use leptos::prelude::*;
 
+use super::import::FileDropHint;
 use super::resource::run_to_completion_resource;
-use super::state::RunLibrary;
 use crate::browser::document;
-use crate::browser::environment::format_local_date_time;
+use crate::browser::environment::format_local_date;
 use crate::browser::fetch::fetch_text;
 use fwit_view_model::library::published::{
     MAX_INDEX_BYTES, PublishedRunEntry, PublishedRunIndex, runs_offered_for_comparison,
 };
-use fwit_view_model::number_format;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
 
@@ -42,96 +41,44 @@ fn open_runs_href<'a>(
     Route::Open { runs, titles }.to_string()
 }
 
-/// Links to the published runs, for visitors whose library is empty.
-#[component]
-pub fn SampleResultLinks() -> impl IntoView {
-    let library = expect_context::<RunLibrary>();
-    let Some((list, folder)) = load_published_list() else { return ().into_any() };
-    let is_library_empty =
-        Memo::new(move |_| library.cards.with(|c| c.as_ref().is_some_and(Vec::is_empty)));
-    let links = move || {
-        let runs = list.get().and_then(Result::ok).unwrap_or_default();
-        let comparable = runs_offered_for_comparison(&runs);
-        let comparable = (!comparable.is_empty()).then(|| {
-            view! {
-                <a class="button" href=open_runs_href(&folder, comparable)>"Side by side"</a>
-            }
-        });
-        let link = |run: &PublishedRunEntry| {
-            view! {
-                <a class="button" title=run.about.clone() href=open_runs_href(&folder, [run])>
-                    {run.name.clone()}
-                </a>
-            }
-        };
-        (!runs.is_empty() && is_library_empty.get()).then(|| {
-            view! {
-                <p class="row see-first">
-                    <span>"Or see a result first:"</span>
-                    {runs.iter().take(4).map(link).collect_view()}
-                    {comparable}
-                </p>
-            }
-        })
-    };
-    view! { {links} }.into_any()
-}
+/// Further published runs are collapsed.
+const MAX_VISIBLE_CARDS: usize = 6;
 
-/// The list as a section; nothing if the page has no list.
+/// The published runs as cards; nothing if the page has no list.
 #[component]
-pub fn PublishedRunsSection() -> impl IntoView {
+pub fn PublishedRunsSection(
+    /// Whether a drop zone for the visitor's own files follows the cards.
+    #[prop(optional)]
+    has_drop_zone: bool,
+) -> impl IntoView {
     let Some((list, folder)) = load_published_list() else { return ().into_any() };
-    let line = move |run: PublishedRunEntry| {
-        let href = open_runs_href(&folder, [&run]);
-        let when = if has_start_time(&run.started_at) {
-            format_local_date_time(&run.started_at)
-        } else {
-            "–".into()
-        };
-        let label = format!("Open {}", run.name);
-        view! {
-            <tr>
-                <th scope="row" class="wrap">{run.name.clone()}</th>
-                <td class="spare">{when}</td>
-                <td class="wrap spare">{run.about.clone()}</td>
-                <td class="number">{number_format::format_bytes(run.bytes)}</td>
-                <td>
-                    <a class="button" href=href aria-label=label>"Open"</a>
-                </td>
-            </tr>
-        }
-    };
-    let body = move || {
+    let cards = move || {
         match list.get() {
-        None => ().into_any(),
-        Some(Ok(runs)) if runs.is_empty() => ().into_any(),
-        Some(Ok(runs)) => view! {
-            <section class="published">
-                <h2>"Published with this page"</h2>
-                <div
-                    class="table-scroll panel"
-                    tabindex="0"
-                    role="region"
-                    aria-label="Runs published with this page"
-                >
-                    <table class="table">
-                        <thead>
-                            <tr>
-                                <th scope="col">"name"</th>
-                                <th scope="col" class="spare">"when"</th>
-                                <th scope="col" class="spare">"about"</th>
-                                <th scope="col" class="number">"size"</th>
-                                <th scope="col">
-                                    <span class="visually-hidden">"open"</span>
-                                </th>
-                            </tr>
-                        </thead>
-                        <tbody>{runs.into_iter().map(line.clone()).collect_view()}</tbody>
-                    </table>
-                </div>
-            </section>
+        None => view! { <ul class="cards" aria-busy="true"></ul> }.into_any(),
+        Some(Ok(runs)) => {
+            let comparable = runs_offered_for_comparison(&runs);
+            let comparison = (!comparable.is_empty()).then(|| {
+                let names: Vec<&str> = comparable.iter().map(|run| run.name.as_str()).collect();
+                let text = format!("Latency and throughput side by side: {}.", names.join(" vs. "));
+                render_card(open_runs_href(&folder, comparable), "Compare the runs".into(), text, String::new(), &[])
+            });
+            let card = |run: &PublishedRunEntry| {
+                let date = has_start_time(&run.started_at).then(|| format!(", {}", format_local_date(&run.started_at)));
+                let about = run.about.clone() + &date.unwrap_or_default();
+                render_card(open_runs_href(&folder, [run]), run.name.clone(), run.headline.clone(), about, &run.thumbnail)
+            };
+            let (first, more) = runs.split_at(runs.len().min(MAX_VISIBLE_CARDS));
+            view! {
+                <ul class="cards">{comparison} {first.iter().map(card).collect_view()}</ul>
+                {(!more.is_empty()).then(|| view! {
+                    <details>
+                        <summary>{format!("{} earlier results", more.len())}</summary>
+                        <ul class="cards">{more.iter().map(card).collect_view()}</ul>
+                    </details>
+                })}
+            }
+            .into_any()
         }
-        .into_any(),
         Some(Err(error)) => view! {
             <p class="note note-warn">
                 {format!("The list of the runs published with this page could not be read. {error}")}
@@ -140,5 +87,37 @@ pub fn PublishedRunsSection() -> impl IntoView {
         .into_any(),
     }
     };
-    view! { {body} }.into_any()
+    view! {
+        <section class="published" aria-labelledby="published-title">
+            <h2 id="published-title">"Published results"</h2>
+            {cards}
+            {has_drop_zone.then(|| view! { <FileDropHint /> })}
+        </section>
+    }
+    .into_any()
+}
+
+/// `thumbnail` has bar heights from 0 to 100.
+fn render_card(
+    href: String,
+    name: String,
+    text: String,
+    about: String,
+    thumbnail: &[u8],
+) -> impl IntoView + use<> {
+    let bars: Vec<String> = (0..)
+        .zip(thumbnail.iter().take(100))
+        .map(|(x, height): (u8, _)| format!("M{x} 100v-{height}h0.8v{height}z"))
+        .collect();
+    let picture = (!bars.is_empty()).then(|| view! {
+        <svg viewBox=format!("0 0 {} 100", bars.len()) preserveAspectRatio="none" aria-hidden="true">
+            <path d=bars.concat() />
+        </svg>
+    });
+    view! { <li><a href=href><strong>{name}</strong> <span>{text}</span> {picture} <small>{about}</small></a></li> }
+}
+
+/// Whether this page has a list of published runs.
+pub fn is_hosted_page() -> bool {
+    document::meta_content("fwit-runs").is_some()
 }

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
+use super::actions::PageActions;
 use super::blocks::{DocumentInteraction, render_blocks};
-use super::components::{Icon, StatisticalMethodLink};
+use super::components::{MenuItem, StatisticalMethodLink};
 use super::state::NoticeQueue;
 use crate::browser::environment::format_date_time_with_offset;
 use crate::browser::files;
@@ -14,14 +15,14 @@ use fwit_export::ExportFormat;
 use fwit_view_model::document::{Document, Section};
 use fwit_view_model::page::view_state::ResultTab;
 
-/// Renders the metadata line below a title, with the start in local time.
+/// The line below a title, with the start in local time.
+pub fn metadata_line(document: &Document) -> String {
+    let start = document.started_at.as_deref().map(format_date_time_with_offset);
+    document.facts.iter().cloned().chain(start).collect::<Vec<_>>().join(" · ")
+}
+
 pub fn render_document_metadata_line(document: Memo<Document>) -> impl IntoView {
-    let text = move || {
-        let document = document.read();
-        let start = document.started_at.as_deref().map(format_date_time_with_offset);
-        document.facts.iter().cloned().chain(start).collect::<Vec<_>>().join(" · ")
-    };
-    view! { <p class="hint">{text}</p> }
+    view! { <p class="hint">{move || document.with(metadata_line)}</p> }
 }
 
 /// Renders a document with one tab visible at a time. A tab is built when it is first opened, or
@@ -91,26 +92,25 @@ pub fn DocumentView(
     }
 }
 
-/// Buttons that download a document as an HTML report or as Markdown. `name` is the file name
-/// without its extension.
+/// Menu items that download a document as an HTML report or as Markdown. `name` is the file name
+/// without its extension, and `files` returns the JSON files that the report contains.
 #[component]
-pub fn SaveDocumentButtons(document: Memo<Document>, name: &'static str) -> impl IntoView {
-    let notices = expect_context::<NoticeQueue>();
-    let button = move |label: &'static str,
-                       format: ExportFormat,
-                       write: fn(&Document) -> String| {
-        let save = move |_| {
-            let name = format!("{name}{}", format.file_suffix());
-            notices.ok_or_show_error(files::download_text_file(
-                &name,
-                format.mime_type(),
-                &document.with_untracked(write),
-            ));
-        };
-        view! { <button type="button" class="button" on:click=save><Icon name="down" />{label}</button> }
+pub fn SaveDocumentItems(
+    document: Memo<Document>,
+    name: &'static str,
+    files: Callback<(), Vec<String>>,
+) -> impl IntoView {
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let save_report =
+        move |_| actions.save_html_report(name, &document.read_untracked(), files.run(()));
+    let save_markdown = move |_| {
+        let (format, text) =
+            (ExportFormat::Markdown, document.with_untracked(fwit_export::render_markdown_summary));
+        let name = format!("{name}{}", format.file_suffix());
+        notices.ok_or_show_error(files::download_text_file(&name, format.mime_type(), &text));
     };
-    [
-        button("Save report (HTML)", ExportFormat::HtmlReport, fwit_export::render_html_report),
-        button("Save Markdown", ExportFormat::Markdown, fwit_export::render_markdown_summary),
-    ]
+    view! {
+        <MenuItem label="Save report (HTML)" about="One file, which this page can open again" on_click=save_report />
+        <MenuItem label="Save Markdown" about="A summary for a pull request" on_click=save_markdown />
+    }
 }

@@ -10,7 +10,7 @@ use crate::browser::environment::{format_local_date_time, local_epoch_seconds};
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::search::LibraryQuery;
-use fwit_view_model::library::trend::{LocalTime, RunTrend, TrendRun};
+use fwit_view_model::library::trend::{LocalTime, MetricStep, RunTrend, TrendRun};
 use fwit_view_model::number_format::{format_ms, format_percent};
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::statistical_methods::SECTIONS;
@@ -130,9 +130,10 @@ fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
         <section class="panel">
             <h2>"From run to run"</h2>
             {summary}
+            {move || trend.with(render_steps)}
             <p class="hint">
                 "A click on a point opens its run, and so does Enter. Vertical bars are 95 % \
-                 intervals of the noise within each run."
+                 confidence intervals."
                 <StatisticalMethodLink method=SECTIONS />
             </p>
             <div class="charts">
@@ -157,6 +158,29 @@ fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
             </div>
         </section>
     }
+}
+
+/// One line for each run at which metrics stepped to a new level, the latest first.
+fn render_steps(trend: &RunTrend) -> impl IntoView + use<> {
+    let line = |steps: &[MetricStep]| {
+        let (before, after) =
+            (trend.runs.get(steps.first()?.run_before)?, trend.runs.get(steps.first()?.run_after)?);
+        let href =
+            Route::Compare(vec![before.card.id.clone(), after.card.id.clone()].into()).to_string();
+        let is_worse = steps.iter().any(MetricStep::is_regression);
+        let (class, verdict) =
+            if is_worse { ("badge badge-bad", "worse") } else { ("badge badge-good", "better") };
+        let changes = steps.iter().map(MetricStep::label).collect::<Vec<_>>().join(", ");
+        Some(view! {
+            <li>
+                <span class=class>{verdict}</span>
+                {format!(" New level from “{}” ({}): {changes}. ", after.card.name, after.start_time.text)}
+                <a href=href>"Compare before and after"</a>
+            </li>
+        })
+    };
+    let by_run = trend.steps.chunk_by(|a, b| a.run_after == b.run_after).rev();
+    view! { <ul class="trend-steps">{by_run.filter_map(line).collect_view()}</ul> }
 }
 
 /// The table of the runs, the latest first.

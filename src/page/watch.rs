@@ -137,8 +137,11 @@ fn watched_run_blocks(watched: &RemoteProgressWithHistory) -> Vec<Block> {
         tile("Errors", errors, ""),
         tile("In flight", in_flight, ""),
     ];
-    let charts = [charts::throughput_chart, charts::concurrency_chart]
-        .map(|chart| chart(&watched.seconds, TimelineMarks::default()));
+    let (seconds, marks) = (&watched.seconds, TimelineMarks::default());
+    let charts = [
+        charts::live_throughput_chart(seconds, marks, 0.0),
+        charts::concurrency_chart(seconds, marks),
+    ];
     let heads =
         ["browser", "state"].map(text_column).into_iter().chain(WATCH_HEADINGS.map(number_column));
     let rows = watched_browser_rows(&watched.now).into_iter().map(|browser| {

@@ -24,7 +24,7 @@ const cannotLoad = async (reason) => {
   const cause = files.filter(Boolean).join("; ") || String(reason);
   notice.textContent = `fwit could not be loaded. ${cause}. Reload the page; if that does not help, perhaps not all its files are of one build.`;
   // A link's result may already be shown, and stays readable.
-  if (main.querySelector(".result")) main.prepend(notice);
+  if (main.querySelector(".preview")) main.prepend(notice);
   else main.replaceChildren(notice);
 };
 // Load errors do not bubble, so listen in the capture phase.

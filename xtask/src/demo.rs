@@ -63,13 +63,19 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
         ClusterProcess::start(&program, &cluster_args(options), CLUSTER_READY_TIMEOUT)
     })?;
 
-    let page = page_url(server.origin(), cluster.nodes());
+    let has_slow_leader = !options.cluster_flags.iter().any(is_latency_flag);
+    let mut page = page_url(server.origin(), cluster.nodes());
+    if has_slow_leader {
+        page += &format!("&demo_rtt={LEADER_RTT_MS}");
+    }
     for node in cluster.nodes() {
         println!("node: {} {} {}", node.name, node.url, node.role);
     }
     println!("page: {page}");
-    if !options.cluster_flags.iter().any(is_latency_flag) {
-        eprintln!("n1 is {LEADER_RTT_MS} ms away on purpose, like a node on another continent.");
+    if has_slow_leader {
+        eprintln!(
+            "n1 has a round-trip time of {LEADER_RTT_MS} ms on purpose, like a node on another continent."
+        );
     }
     println!(
         "Ready after {:.1} s. Ctrl-C stops the page and the cluster.",

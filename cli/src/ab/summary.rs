@@ -4,7 +4,7 @@ use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::experiment::view::{
     ExperimentView, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
 };
-use fwit_quantities::ratio::{describe_ratio, is_shown_as_multiple};
+use fwit_quantities::ratio::{describe_ratio, format_ratio_range, is_shown_as_multiple};
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::experiment::format_metric_value;
 use fwit_view_model::run::checks::describe_worst_problem;
@@ -137,10 +137,7 @@ fn describe_difference_briefly(m: &MetricComparison) -> String {
 }
 
 fn format_confidence_interval(m: &MetricComparison) -> String {
-    m.ci95.map_or_else(
-        || "–".into(),
-        |[low, high]| m.unit.ratio_wording().describe_ratio_range(low, high),
-    )
+    m.ci95.map_or_else(|| "–".into(), |[low, high]| format_ratio_range(low, high))
 }
 
 /// The machine-readable result. docs/ab.md describes it.
@@ -237,16 +234,16 @@ mod tests {
         let slower = || metric_with_ratio("write p50", 1.08, Different);
         assert_eq!(
             summary_for_metrics(vec![metric_with_ratio("read p50", 1.01, Inconclusive), slower()]),
-            "B is 8.00 % slower (+5.0 % to +11 %): write p50 is 41.0 ms instead of 38.0 ms."
+            "B is 8.0 % slower (+5.0 % to +11 %): write p50 is 41.0 ms instead of 38.0 ms."
         );
         assert!(
             summary_for_metrics(vec![metric_with_ratio("read p50", 2.0, Different)])
-                .starts_with("B takes 2.00 times as")
+                .starts_with("B takes 2.0× as")
         );
         let both =
             summary_for_metrics(vec![metric_with_ratio("read p50", 0.9, Different), slower()]);
         assert!(
-            both.ends_with("38.0 ms. But read p50 is 10.0 % faster (−13 % to −7.0 %)."),
+            both.ends_with("38.0 ms. But read p50 is 10 % faster (−13 % to −7.0 %)."),
             "{both}"
         );
         let same = || metric_with_ratio("read p50", 1.0, NoRelevantDifference);

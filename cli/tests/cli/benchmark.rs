@@ -47,7 +47,11 @@ fn a_lower_rate_fails_the_gate_and_the_file_opens() {
     assert!((json["metrics"][0]["ratio"].as_f64().unwrap() - 0.8).abs() < 0.01);
     assert!(!fs::read_to_string(folder.path().join("ab.json")).unwrap().contains("secret"));
     let show_output = fwit_command(&folder, &["show", "ab.json"]).output().unwrap().stdout;
-    assert!(String::from_utf8(show_output).unwrap().contains("B is worse: put is 19."));
+    let text = String::from_utf8(show_output).unwrap();
+    assert!(
+        ["19", "20"].iter().any(|n| text.contains(&format!("B is worse: put is {n} % lower"))),
+        "{text}"
+    );
     assert_eq!(
         fwit_command(&folder, &["experiment", "ab.json", "--sim"]).output().unwrap().status.code(),
         Some(1)

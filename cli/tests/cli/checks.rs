@@ -136,7 +136,11 @@ fn checks_of_saved_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
 }
 
 fn checks_after_link_round_trip(plan: &Value, defect: ServerDefect) -> Vec<Check> {
-    let link = link::encode_run_link(&run_plan(parse_plan(plan), defect, None)).unwrap();
+    let link = link::encode_run_link(
+        &run_plan(parse_plan(plan), defect, None),
+        &link::LinkOptions::default(),
+    )
+    .unwrap();
     summary::build_run_view(&link::decode_run_link(&link).unwrap()).file.checks
 }
 

@@ -124,7 +124,10 @@ fn low_open_file_limit_is_reported_as_client_limit() {
     let load = json!({ "entities": 60, "think_ms": 0, "think_jitter_ms": 0, "failover": false });
     let slow = ServerFault::Slow(Duration::from_millis(20));
     let (_, text, saved, _) = run_against_faulty_server("ulimit -n 60", slow, &load);
-    assert!(text.contains("Client-limited") && text.contains("open file limit"), "{text}");
+    assert!(
+        text.contains("Limited by the load generator") && text.contains("open file limit"),
+        "{text}"
+    );
     assert_eq!(count_outcomes(&saved, &ERROR_OUTCOMES), 0, "{text}");
     assert!(count_outcomes(&saved, &["ok"]) > 0, "{text}");
 }

@@ -148,7 +148,7 @@ fn baseline_rule_fails_only_a_worse_run() {
         run_fwit(dir, &[&["compare", "before.fwit.json", "other.json"], extra_args].concat())
     };
     let unpaired = other(&[]).1;
-    assert!(unpaired.contains("--pair") && unpaired.contains("GET / p50"), "{unpaired}");
+    assert!(unpaired.contains("--pair") && unpaired.contains("\nGET / "), "{unpaired}");
     let paired: Value =
         serde_json::from_str(&other(&["--json", "--pair", "GET /", "get"]).1).unwrap();
     assert_eq!(paired["metrics"], json["metrics"]);
@@ -216,7 +216,7 @@ fn converts_runs_to_other_formats() {
     assert_eq!(run_fwit(dir, &["report", "run.fwit.json", "-o", "report.html"]).0, Some(0));
     assert!(fs::read_to_string(dir.join("report.html")).unwrap().starts_with("<!doctype html>"));
     let (code, _, stderr) = run_fwit(&fixtures, &["convert", "oha/get.json", "--to", "hgrm"]);
-    assert!(code == Some(1) && stderr.contains("no distribution"), "{stderr}");
+    assert!(code == Some(1) && stderr.contains("no latency distribution"), "{stderr}");
 }
 
 #[test]

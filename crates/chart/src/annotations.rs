@@ -6,7 +6,8 @@ use super::colour::{ColourName, Fill};
 use super::number::AxisQuantity;
 use super::scale::PlotFrame;
 use super::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline, TextSize,
+    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor,
+    TextBaseline, TextSize,
 };
 
 /// Height of one lane below the axis.
@@ -22,6 +23,10 @@ pub enum HighlightKind {
     /// Timing may be inaccurate because the browser was overloaded or throttled. Drawn as a thin
     /// line above the data, without a label.
     InaccurateTiming,
+    /// Requests did not succeed. Labelled inside the plot.
+    Outage,
+    /// A moment, such as a leader change. A vertical line at `from`, labelled inside the plot.
+    Moment(ColourName),
 }
 
 /// A highlighted time range.
@@ -110,9 +115,27 @@ impl TimeAnnotations {
     ) -> Vec<SceneItem> {
         let plot = frame.plot;
         let mut items = Vec::new();
+        let mut labels = Vec::new();
         for r in &self.highlights {
             let Some(rect) = time_range_rect(frame, r.from, r.to) else { continue };
             match r.kind {
+                HighlightKind::Outage => {
+                    let rects = vec![Rect::new(rect.x, rect.y, rect.w.max(2.0), rect.h)];
+                    items.push(SceneItem::Rects {
+                        rects,
+                        fill: Fill::translucent(ColourName::Bad, 0.16),
+                    });
+                    labels.push((rect.x, r.label.as_str(), ColourName::Bad));
+                }
+                HighlightKind::Moment(colour) => {
+                    let ends = vec![[
+                        PixelPoint::new(rect.x, plot.y),
+                        PixelPoint::new(rect.x, plot.bottom()),
+                    ]];
+                    let stroke = Stroke::solid(colour, 1.0).with_dash(DashPattern::Dashed);
+                    items.push(SceneItem::Segments { ends, stroke });
+                    labels.push((rect.x, r.label.as_str(), colour));
+                }
                 HighlightKind::InaccurateTiming => {
                     let line = Rect::from_corners(rect.x, plot.y, rect.right(), plot.y + 3.0);
                     let fill = Fill::translucent(ColourName::Muted, 0.6);
@@ -151,8 +174,15 @@ impl TimeAnnotations {
                 ));
             }
         }
+        out_unclipped.extend(stacked_labels(labels, plot, measure));
         self.draw_lanes(frame, measure, out_unclipped);
         items
+    }
+
+    /// The labels of the events, outages and moments that overlap a time range.
+    pub fn labels_between(&self, from: f64, to: f64) -> impl Iterator<Item = &str> {
+        let overlapping = self.highlights.iter().filter(move |r| r.from < to && r.to > from);
+        overlapping.filter(|r| r.kind != HighlightKind::Excluded).map(|r| r.label.as_str())
     }
 
     /// Describes the annotations for the chart's text summary.
@@ -177,6 +207,36 @@ impl TimeAnnotations {
         }
         out
     }
+}
+
+/// Labels at the top of the plot, each right of its x and in the first row that has room. Those
+/// that would cover more than half of the plot's height are left out.
+pub(crate) fn stacked_labels(
+    mut labels: Vec<(f64, &str, ColourName)>,
+    plot: Rect,
+    measure: MeasureText<'_>,
+) -> Vec<SceneItem> {
+    const ROW_HEIGHT_PX: f64 = 14.0;
+    labels.sort_by(|a, b| a.0.total_cmp(&b.0));
+    // The right end of each row's last label.
+    let mut row_ends = vec![f64::NEG_INFINITY; (plot.h / 2.0 / ROW_HEIGHT_PX) as usize];
+    let mut items = Vec::new();
+    for (x, label, colour) in labels {
+        let text = axis::truncate_to_width(label, TextSize::Small, plot.w, measure);
+        let width = measure(&text, TextSize::Small);
+        let left = (x + 4.0).min(plot.right() - width).max(plot.x);
+        let free_row = row_ends.iter().position(|end| end + 6.0 <= left);
+        let Some(row) = free_row.filter(|_| !text.is_empty()) else { continue };
+        row_ends[row] = left + width;
+        let top = plot.y + 2.0 + ROW_HEIGHT_PX * row as f64;
+        items.push(SceneItem::Rects {
+            rects: vec![Rect::new(left - 2.0, top - 1.0, width + 4.0, ROW_HEIGHT_PX)],
+            fill: Fill::translucent(ColourName::Surface, 0.8),
+        });
+        let at = PixelPoint::new(left, top);
+        items.push(axis::text_item(at, text, TextAnchor::Start, TextBaseline::Top, colour));
+    }
+    items
 }
 
 /// The part of the plot between two times. `None` if it has no width.

@@ -10,8 +10,7 @@ use super::figure::{
 use super::number::AxisQuantity;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
-    TextBaseline, TextSize,
+    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke,
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
@@ -134,41 +133,15 @@ impl HistogramChart {
     }
 
     fn value_mark_items(&self, frame: &PlotFrame, measure: MeasureText<'_>) -> Vec<SceneItem> {
-        let mut items = Vec::new();
-        let plot = frame.plot;
-        let mut rows: Vec<f64> = Vec::new(); // right end of the last label of each row
-        let mut marks: Vec<&ValueMark> =
-            self.marks.iter().filter(|m| frame.x.contains(m.value)).collect();
-        marks.sort_by(|a, b| a.value.total_cmp(&b.value));
-        for m in marks {
-            let x = frame.x.to_px(m.value);
+        let (plot, mut items, mut labels) = (frame.plot, Vec::new(), Vec::new());
+        for mark in self.marks.iter().filter(|mark| frame.x.contains(mark.value)) {
+            let x = frame.x.to_px(mark.value);
             let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
-            let stroke = Stroke::solid(m.colour, 1.0).with_dash(DashPattern::Dashed);
+            let stroke = Stroke::solid(mark.colour, 1.0).with_dash(DashPattern::Dashed);
             items.push(SceneItem::Segments { ends, stroke });
-            let text = axis::truncate_to_width(&m.label, TextSize::Small, plot.w, measure);
-            let w = measure(&text, TextSize::Small);
-            let left = (x + 4.0).min(plot.right() - w).max(plot.x);
-            let row = rows.iter().position(|end| *end + 6.0 <= left).unwrap_or(rows.len());
-            if row == rows.len() {
-                rows.push(0.0);
-            }
-            rows[row] = left + w;
-            let y = plot.y + 2.0 + 14.0 * row as f64;
-            if y + 12.0 <= plot.bottom() && !text.is_empty() {
-                let background = Rect::new(left - 2.0, y - 1.0, w + 4.0, 14.0);
-                items.push(SceneItem::Rects {
-                    rects: vec![background],
-                    fill: Fill::translucent(ColourName::Surface, 0.8),
-                });
-                items.push(axis::text_item(
-                    PixelPoint::new(left, y),
-                    text,
-                    TextAnchor::Start,
-                    TextBaseline::Top,
-                    m.colour,
-                ));
-            }
+            labels.push((x, mark.label.as_str(), mark.colour));
         }
+        items.extend(crate::annotations::stacked_labels(labels, plot, measure));
         items
     }
 }

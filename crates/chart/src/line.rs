@@ -47,11 +47,15 @@ pub struct LineChart {
     series: Vec<LineSeries>,
     annotations: TimeAnnotations,
     y_from_zero: bool,
+    /// Start of the x axis, if it is before the first value.
+    x_start: Option<f64>,
     /// End of the period that the last value represents.
     x_end: Option<f64>,
     min_y_range: Option<[f64; 2]>,
     /// For each series, the index of its marker style. If empty, markers follow from the colours.
     style_indices: Vec<usize>,
+    /// Indices of the series that are dashed.
+    secondary_series: Vec<usize>,
     /// Ascending indices into `x` at which the lines are interrupted.
     breaks: Vec<usize>,
     /// Whether intervals are drawn as error bars at each value, instead of a band along the line.
@@ -77,9 +81,11 @@ impl LineChart {
             series: Vec::new(),
             annotations: TimeAnnotations::default(),
             y_from_zero: false,
+            x_start: None,
             x_end: None,
             min_y_range: None,
             style_indices: Vec::new(),
+            secondary_series: Vec::new(),
             breaks: Vec::new(),
             has_error_bars: false,
             x_labels: Vec::new(),
@@ -128,6 +134,14 @@ impl LineChart {
         self
     }
 
+    /// Lets the x axis begin before the first value, for a chart that has values only where it is
+    /// zoomed in.
+    #[must_use]
+    pub fn with_x_start(mut self, start: f64) -> Self {
+        self.x_start = Some(start);
+        self
+    }
+
     /// Extends the y axis to include these values, so that several charts have the same scale.
     pub fn with_y_range_including(mut self, span: Option<[f64; 2]>) -> Self {
         self.min_y_range = span;
@@ -147,6 +161,22 @@ impl LineChart {
     pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
         self.style_indices = style_indices;
         self
+    }
+
+    /// Draws these series dashed, so that they can share their colour and
+    /// marker with another series.
+    #[must_use]
+    pub fn with_secondary_series(mut self, indices: Vec<usize>) -> Self {
+        self.secondary_series = indices;
+        self
+    }
+
+    fn dash_pattern(&self, series: usize) -> DashPattern {
+        if self.secondary_series.contains(&series) {
+            DashPattern::Dashed
+        } else {
+            DashPattern::Solid
+        }
     }
 
     /// Interrupts the lines at these ascending indices into `x`, because the values on either side
@@ -175,6 +205,12 @@ impl LineChart {
             .get(n)
             .cloned()
             .unwrap_or_else(|| self.x_axis.quantity.format_value(self.x[n]))
+    }
+
+    /// The end of the time that the n-th value represents.
+    fn period_end(&self, n: usize) -> f64 {
+        let step = || n.checked_sub(1).map_or(1.0, |before| self.x[n] - self.x[before]);
+        self.x.get(n + 1).copied().unwrap_or_else(|| self.x[n] + step())
     }
 
     fn marker_shape(&self, series: usize) -> MarkerShape {
@@ -235,7 +271,12 @@ impl CursorNavigation for LineChart {
         match (self.x.first(), self.x.last()) {
             (Some(a), Some(b)) => {
                 let end = self.x_end.unwrap_or(*b).max(*b);
-                AxisScale::new(self.x_axis.kind, [*a, end], [0.0, 1.0]).domain()
+                AxisScale::new(
+                    self.x_axis.kind,
+                    [self.x_start.unwrap_or(*a).min(*a), end],
+                    [0.0, 1.0],
+                )
+                .domain()
             }
             _ => [0.0, 1.0],
         }
@@ -252,7 +293,7 @@ impl CursorNavigation for LineChart {
 
     fn extend_to_period_end(&self, [from, to]: [f64; 2]) -> [f64; 2] {
         let next = self.x.partition_point(|x| *x <= to);
-        let until = self.x_end.map(|end| self.x.get(next).copied().unwrap_or(end));
+        let until = self.x_end.zip(next.checked_sub(1)).map(|(end, n)| self.period_end(n).min(end));
         [from, until.unwrap_or(to)]
     }
 }
@@ -293,7 +334,7 @@ impl Chart for LineChart {
         let is_multi_series = self.series.len() > 1;
         let sign = |i| {
             if is_multi_series {
-                LegendSymbol::LineWithMarker(DashPattern::Solid, self.marker_shape(i))
+                LegendSymbol::LineWithMarker(self.dash_pattern(i), self.marker_shape(i))
             } else {
                 LegendSymbol::Line(DashPattern::Solid)
             }
@@ -373,13 +414,14 @@ impl Chart for LineChart {
             }
             data.push(SceneItem::Path {
                 points,
-                stroke: Stroke { width: weight, ..Stroke::hairline(s.colour) },
+                stroke: Stroke { width: weight, ..Stroke::hairline(s.colour) }
+                    .with_dash(self.dash_pattern(i)),
             });
             let (shape, fill) = (self.marker_shape(i), Fill::solid(s.colour));
             data.push(SceneItem::Markers {
                 points: marked,
                 shape,
-                radius: 3.5,
+                radius: 2.75,
                 fill,
                 hollow: false,
             });
@@ -440,10 +482,13 @@ impl Chart for LineChart {
             }
             _ => self.y_axis.quantity.format_value(s.y[i]),
         };
-        let values = self
+        let mut values: Vec<ReadoutValue> = self
             .visible_series(view)
             .map(|(n, s)| ReadoutValue { series: Some(n), label: s.label.clone(), value: value(s) })
             .collect();
+        values.extend(self.annotations.labels_between(self.x[i], self.period_end(i)).map(
+            |label| ReadoutValue { series: None, label: "event".into(), value: label.into() },
+        ));
         CursorReadout { position_label: self.x_label(i), values }
     }
 

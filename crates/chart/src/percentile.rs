@@ -252,9 +252,10 @@ impl Chart for PercentileChart {
             }
         }
         for (i, c) in self.visible_curves(view) {
-            let [solid, grey] = Self::split_at_reliable_rank(c, &frame);
-            let stroke = Stroke::solid(ColourName::Muted, 1.25).with_dash(DashPattern::Dotted);
-            data.push(SceneItem::Path { points: grey, stroke });
+            let [solid, uncertain] = Self::split_at_reliable_rank(c, &frame);
+            let stroke =
+                Stroke::solid(c.colour, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
+            data.push(SceneItem::Path { points: uncertain, stroke });
             if self.style_indices.get(i).is_some() {
                 let points = spaced_marker_positions(&solid, &frame, i);
                 let (shape, fill) =

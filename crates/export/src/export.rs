@@ -27,7 +27,8 @@ pub fn export_run(
     let document = || run::run_document(view, document::RunFilters::default());
     let text = match format {
         ExportFormat::HtmlReport => {
-            html::embed_run_in_report(&html::render_html_report(&document()), file)
+            let packed = html::pack_file_for_report(&fwit_plan::json::to_compact_string(file));
+            html::embed_files_in_report(&html::render_html_report(&document()), &[packed])
         }
         ExportFormat::Markdown => markdown::render_markdown_summary(&document()),
         ExportFormat::SecondsCsv => seconds_csv::export_seconds_csv(file, view)?,

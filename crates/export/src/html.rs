@@ -8,11 +8,10 @@ use flate2::write::GzEncoder;
 use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
-use fwit_plan::json;
 use fwit_plan::secret::redact_headers_in_json_text;
-use fwit_run_file::format::RunFile;
 use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
 use fwit_view_model::document::{Block, ChartPanel, Document, DocumentTable};
+use fwit_view_model::page::view_state::ResultViewState;
 use maud::{Markup, PreEscaped, html};
 use std::io::Write as _;
 
@@ -33,20 +32,47 @@ const FULL_CHART_WIDTH_PX: f64 = 1_240.0;
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
                       base-uri 'none'; form-action 'none'";
 
-/// Embeds the run file in a report, so that fwit can import the report. Secrets in the plan's
-/// headers are removed.
-pub(crate) fn embed_run_in_report(report: &str, run: &RunFile) -> String {
-    let run = redact_headers_in_json_text(&json::to_compact_string(run)).into_owned();
+/// Packs a run or experiment file for [`embed_files_in_report`]. Secrets in the plan's headers are
+/// removed.
+pub fn pack_file_for_report(json: &str) -> String {
     let mut packed = GzEncoder::new(Vec::new(), Compression::best());
     // Writing to memory does not fail.
-    let packed = packed.write_all(run.as_bytes()).and_then(|()| packed.finish());
-    let data = BASE64.encode(packed.unwrap_or_default());
-    let template = html! { template id="fwit-run" { (data) } }.into_string();
-    report.replacen("</body>", &format!("{template}\n</body>"), 1)
+    let packed = packed
+        .write_all(redact_headers_in_json_text(json).as_bytes())
+        .and_then(|()| packed.finish());
+    BASE64.encode(packed.unwrap_or_default())
+}
+
+const VIEW_TAG_START: &str = "<meta name=\"fwit-view\" content=\"";
+
+/// Stores the filter of a report's view near its beginning, for [`view_state_of_report`].
+pub fn embed_view_state_in_report(report: &str, state: &ResultViewState) -> String {
+    // A query is percent-encoded, so `&` is the only character to escape.
+    let tag = format!(
+        "{VIEW_TAG_START}{}\">\n<title>",
+        state.apply_to_fragment("").replace('&', "&amp;")
+    );
+    report.replacen("<title>", &tag, 1)
+}
+
+/// Reads the filter from the beginning of a report.
+pub fn view_state_of_report(head: &str) -> Option<ResultViewState> {
+    let (query, _) = head.split_once(VIEW_TAG_START)?.1.split_once('"')?;
+    Some(ResultViewState::from_fragment(&query.replace("&amp;", "&")))
+}
+
+/// Embeds packed files in a report, so that fwit can import the report.
+pub fn embed_files_in_report(report: &str, packed_files: &[String]) -> String {
+    let templates = html! {
+        @for (index, data) in packed_files.iter().enumerate() {
+            template id={ "fwit-run" @if index > 0 { "-" (index + 1) } } { (data) } "\n"
+        }
+    };
+    report.replacen("</body>", &format!("{}</body>", templates.into_string()), 1)
 }
 
 pub fn render_html_report(document: &Document) -> String {
-    let mut renderer = HtmlRenderer::default();
+    let mut renderer = HtmlRenderer { time_range: document.time_range, ..HtmlRenderer::default() };
     let lead = renderer.render_blocks(&document.lead);
     let sections: Vec<_> = document
         .sections
@@ -104,6 +130,7 @@ fn render_head(title: &str) -> Markup {
 struct HtmlRenderer {
     /// The number of charts so far. It keeps the IDs inside each chart unique in the file.
     chart_count: usize,
+    time_range: Option<[f64; 2]>,
 }
 
 impl HtmlRenderer {
@@ -127,7 +154,7 @@ impl HtmlRenderer {
                     html! { (block_html::render_leaf_block(block)) "\n" }
                 }
                 reasons => html! {
-                    details class=(block_html::note_css_class(note)) open[note.are_reasons_initially_expanded()] {
+                    details class=(block_html::note_css_class(note)) open[note.is_expanded] {
                         summary { (block_html::render_note_line(note)) } "\n"
                         div.blocks { (reasons) }
                     } "\n"
@@ -169,12 +196,17 @@ impl HtmlRenderer {
         };
         self.chart_count += 1;
         let size = ChartSize::new(width, panel.height);
-        let scene = chart.draw(&Viewport::default(), size, &estimate_text_width).scene;
+        let x_range =
+            self.time_range.filter(|_| panel.link == fwit_view_model::document::ChartSync::Time);
+        let scene = chart
+            .draw(&Viewport { x_range, ..Viewport::default() }, size, &estimate_text_width)
+            .scene;
         let id_prefix = format!("c{}", self.chart_count);
         let svg = svg::render_inline(&scene, &id_prefix, &chart.summary_text());
         html! {
             figure {
                 figcaption { (UntrustedText(chart.title())) } "\n"
+                (render_paragraph(Some("hint"), &panel.note))
                 div.scroll tabindex="0" { (PreEscaped(svg)) } "\n"
                 ul.parts-legend {
                     @for key in chart.legend() {

@@ -31,5 +31,8 @@ mod timestamps;
 pub use error::ExportError;
 pub use export::export_run;
 pub use format::{ExportFormat, ExportSelection, RunExportFile};
-pub use html::render_html_report;
+pub use html::{
+    embed_files_in_report, embed_view_state_in_report, pack_file_for_report, render_html_report,
+    view_state_of_report,
+};
 pub use markdown::{escape_markdown, render_markdown_summary};

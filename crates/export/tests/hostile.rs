@@ -153,6 +153,8 @@ fn hostile_names_are_escaped_in_every_format() {
         [0, 1].map(|i| RunStyle { name: HOSTILE_NAME.into(), ..RunStyle::default_for_index(i) }),
     );
     let document = comparison_document(ComparisonInput {
+        selection: &fwit_analysis::run::select::RunSelection::default(),
+        percentile: fwit_analysis::run::view::Percentile::P50,
         comparison: &c,
         runs: &runs,
         whole_runs: &runs,

@@ -108,7 +108,7 @@ fn verdicts_come_before_numbers() {
         .text;
     let tiles = html.find("<dl class=\"tiles\">").unwrap();
     for expected_text in [
-        "Client-limited.",
+        "Limited by the load generator.",
         "Timers were late.",
         "failed",
         "p99 &lt; 5 ms: 9.00 ms",
@@ -119,9 +119,10 @@ fn verdicts_come_before_numbers() {
     let markdown =
         export_run(ExportFormat::Markdown, &file, &view, &ExportSelection::default()).unwrap().text;
     let table = markdown.find("| operation | ").unwrap();
-    for expected_text in
-        ["**Client-limited.** Timers were late.", "- **failed**: p99 &lt; 5 ms: 9.00 ms"]
-    {
+    for expected_text in [
+        "**Limited by the load generator.** Timers were late.",
+        "- **failed**: p99 &lt; 5 ms: 9.00 ms",
+    ] {
         assert!(markdown.find(expected_text).is_some_and(|at| at < table), "{expected_text}");
     }
 }

@@ -162,8 +162,11 @@ fn parse_file_content(
         ]));
     }
     if is_fwit_html_report(input.head()) {
-        let run = extract_run_from_report(&input.read_remaining_bytes()?)?;
-        return Ok(ParsedFileContent::Items(vec![FwitFileKind::Run.parse_item(run)]));
+        let files = extract_files_from_report(&input.read_remaining_bytes()?)?;
+        let parse = |file: Vec<u8>| {
+            FwitFileKind::from_first_field(&file).unwrap_or(FwitFileKind::Run).parse_item(file)
+        };
+        return Ok(ParsedFileContent::Items(files.into_iter().map(parse).collect()));
     }
     let (mut importer, mut warnings) = (tools::detect_importer(input.head()), Vec::new());
     let mut ambiguous_separator = None;
@@ -328,23 +331,30 @@ fn is_fwit_html_report(head: &[u8]) -> bool {
     head.starts_with("<!doctype html>") && head.contains("name=\"generator\" content=\"fwit ")
 }
 
-/// Extracts the run file that is embedded in an HTML report.
-fn extract_run_from_report(report: &[u8]) -> Result<Vec<u8>, ImportError> {
-    const RUN_TEMPLATE_TAG: &str = "<template id=\"fwit-run\">";
+/// Extracts the run and experiment files that are embedded in an HTML report.
+fn extract_files_from_report(report: &[u8]) -> Result<Vec<Vec<u8>>, ImportError> {
     let text = String::from_utf8_lossy(report);
-    let data =
-        text.split_once(RUN_TEMPLATE_TAG).and_then(|(_, rest)| rest.split_once("</template>"));
-    let (data, _) = data.ok_or_else(|| {
-        ImportError::Unsupported(
-            "This report has no run in it: it is a comparison's, or an older one. Open the runs' \
-             own files."
-                .into(),
-        )
-    })?;
-    let broken = |reason: String| ImportError::malformed("fwit report", "its run", reason);
-    let packed = BASE64.decode(data.trim()).map_err(|error| broken(error.to_string()))?;
-    gzip::decompress_gzip(&packed, MAX_TEXT_BYTES as usize)
-        .map_err(|error| broken(error.to_string()))
+    let (mut files, mut bytes_left) = (Vec::new(), MAX_TEXT_BYTES as usize);
+    for template in text.split("<template id=\"fwit-run").skip(1).take(MAX_RUNS_PER_FILE + 1) {
+        let location = format!("its run {}", files.len() + 1);
+        let broken = |reason: String| ImportError::malformed("fwit report", &location, reason);
+        let data = template.split_once('>').and_then(|(_, rest)| rest.split_once("</template>"));
+        let (data, _) = data.ok_or_else(|| broken("the file is truncated".into()))?;
+        let packed = BASE64.decode(data.trim()).map_err(|error| broken(error.to_string()))?;
+        let file = gzip::decompress_gzip(&packed, bytes_left)
+            .map_err(|error| broken(error.to_string()))?;
+        bytes_left = bytes_left.saturating_sub(file.len());
+        files.push(file);
+    }
+    if files.is_empty() {
+        return Err(ImportError::Unsupported(
+            "This report has no run in it: it is truncated, or an earlier release wrote it. Open the runs' own files.".into(),
+        ));
+    }
+    if !text.contains("</html>") {
+        return Err(ImportError::malformed("fwit report", "its end", "the file is truncated"));
+    }
+    Ok(files)
 }
 
 /// fwit's own files.

@@ -222,7 +222,7 @@ impl RunDraft {
                 ..PerSecondRecord::default()
             });
         }
-        TimeSeriesRecord { interval_s: 1, seconds }
+        TimeSeriesRecord::new(seconds)
     }
 
     fn build_client_records(&self, nodes: &[String]) -> Vec<ClientRecord> {

@@ -152,7 +152,7 @@ impl RunFile {
             reported: Vec::new(),
             censored: Vec::new(),
             parts: Vec::new(),
-            series: TimeSeriesRecord { interval_s: 1, seconds: Vec::new() },
+            series: TimeSeriesRecord::new(Vec::new()),
             clients: Vec::new(),
             subscribers: SubscriberResults::default(),
             deliveries: None,
@@ -203,6 +203,10 @@ impl RunFile {
             source: self.source.clone(),
             browsers: self.browsers.clone(),
             left_out: self.left_out.clone(),
+            series: TimeSeriesRecord {
+                coarse: self.series.coarse,
+                ..TimeSeriesRecord::new(Vec::new())
+            },
             ..RunFile::new(self.plan.clone())
         }
     }
@@ -423,7 +427,33 @@ pub struct LatencyBreakdownRecord {
 pub struct TimeSeriesRecord {
     /// Always 1.
     pub interval_s: u32,
+    /// Present if the run came from a link that has coarser histograms.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coarse: Option<SeriesResolution>,
     pub seconds: Vec<PerSecondRecord>,
+}
+
+impl TimeSeriesRecord {
+    pub fn new(seconds: Vec<PerSecondRecord>) -> TimeSeriesRecord {
+        TimeSeriesRecord { interval_s: 1, coarse: None, seconds }
+    }
+
+    pub fn resolution(&self) -> SeriesResolution {
+        self.coarse.unwrap_or(SeriesResolution::FULL)
+    }
+}
+
+/// The resolution of the seconds' histograms. Each second's total of requests is always exact.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeriesResolution {
+    /// The histograms of up to this many seconds are merged into the first of them.
+    pub histogram_s: u32,
+    /// This many adjacent buckets are merged into the middle one.
+    pub bucket_step: u16,
+}
+
+impl SeriesResolution {
+    pub const FULL: SeriesResolution = SeriesResolution { histogram_s: 1, bucket_step: 1 };
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -33,6 +33,15 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
     if file.series.interval_s != 1 {
         return implausible_error("series.interval_s", "it is not 1");
     }
+    let resolution = file.series.resolution();
+    if !(1..=3_600).contains(&resolution.histogram_s)
+        || !(1..=128).contains(&resolution.bucket_step)
+    {
+        return implausible_error(
+            "series.coarse",
+            "histogram_s is not 1 to 3600, or bucket_step not 1 to 128",
+        );
+    }
     let end = window.warmup_s + window.measured_s + MAX_OVERRUN_S;
     let mut last = None;
     for (i, second) in file.series.seconds.iter().enumerate() {

@@ -250,7 +250,7 @@ fn connection_limit_warning(input: &HealthInput) -> Option<String> {
         let all =
             if whole { format!("{active:.0}") } else { format_three_significant_digits(active) };
         format!(
-            "{} of {all} clients waited for a connection on average: {limit} limited the load. \
+            "{} of {all} clients waited for a connection on average, because of {limit}. \
              There were {} requests in flight. {remedy}, or take the wait into account.",
             format_three_significant_digits(waiting),
             format_three_significant_digits(effective),

@@ -44,6 +44,9 @@ fn old_run_versions_open_without_data_loss() {
     assert_eq!((second.file.nodes.len(), second.file.thresholds.len()), (3, 1));
     let linked = decode_run_link(as_utf8(fixture!("link-1.txt")).trim()).unwrap();
     assert_eq!(run::summary::build_run_view(&linked).total.outcomes, second.total.outcomes);
+    let coarse = decode_run_link(as_utf8(fixture!("link-2.txt")).trim()).unwrap();
+    let seconds = run::summary::build_run_view(&coarse).seconds;
+    assert!(seconds.len() > 600 && seconds[100..600].iter().all(|second| second.successes > 0));
 }
 
 #[test]

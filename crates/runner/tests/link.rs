@@ -2,15 +2,18 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use crate::hashed_run;
-use fwit_analysis::run::link::{LinkError, MAX_LINK_CHARS, decode_run_link, encode_run_link};
+use fwit_analysis::run::link::{
+    LinkError, LinkOptions, MAX_LINK_CHARS, decode_run_link, encode_run_link,
+};
+use fwit_analysis::run::select::{RunSelection, build_selection_view};
 use fwit_analysis::run::summary::build_run_view;
-use fwit_analysis::run::view::{Measure, StatsRow};
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile, StatsRow};
 use fwit_run_file::read_run_file;
 
 #[test]
 fn link_preserves_tables_and_verdicts() {
     let file = hashed_run::simulate_run_file("fixed");
-    let link = encode_run_link(&file).unwrap();
+    let link = encode_run_link(&file, &LinkOptions::default()).unwrap();
     assert!(link.len() <= MAX_LINK_CHARS && link.ends_with(|c: char| c.is_ascii_alphanumeric()));
     let back = decode_run_link(&link).unwrap();
     println!("{} characters; left out: {:?}", link.len(), back.left_out);
@@ -61,12 +64,13 @@ fn link_preserves_tables_and_verdicts() {
     // The result is a file like any other, and can be converted to a link again.
     let again = read_run_file(&serde_json::to_vec(&back).unwrap()).unwrap();
     assert_eq!(again, back);
-    assert!(encode_run_link(&again).is_ok());
+    assert!(encode_run_link(&again, &LinkOptions::default()).is_ok());
 }
 
 #[test]
 fn damaged_link_gives_specific_error() {
-    let link = encode_run_link(&hashed_run::simulate_run_file("fixed")).unwrap();
+    let link =
+        encode_run_link(&hashed_run::simulate_run_file("fixed"), &LinkOptions::default()).unwrap();
     for cut in (2..link.len()).step_by(97).chain([link.len() - 1]) {
         assert!(
             matches!(decode_run_link(&link[..cut]), Err(LinkError::Truncated(_))),
@@ -76,8 +80,53 @@ fn damaged_link_gives_specific_error() {
     let mut changed = link.clone().into_bytes();
     changed[900] = if changed[900] == b'a' { b'b' } else { b'a' };
     assert_eq!(decode_run_link(std::str::from_utf8(&changed).unwrap()), Err(LinkError::Corrupted));
-    assert_eq!(decode_run_link(&link.replacen("1.", "2.", 1)), Err(LinkError::TooNew("2".into())));
+    assert_eq!(decode_run_link(&link.replacen("1.", "3.", 1)), Err(LinkError::TooNew("3".into())));
     for foreign in ["", "x", "eJyrVkrLz1eyUkpKLFKqBQAdegQ0"] {
         assert_eq!(decode_run_link(foreign), Err(LinkError::NoRun), "{foreign}");
     }
+}
+
+/// A link for a comparison keeps the selected seconds exact, however coarse the others are.
+#[test]
+fn link_of_a_long_run_keeps_time_charts_and_their_filters() {
+    let file = fwit_test_support::simulated::sample_run_file(600.0);
+    let selection = RunSelection {
+        seconds: Some((107, 333)),
+        kind: Some(OperationKind::Write),
+        ..RunSelection::default()
+    };
+    let options = LinkOptions {
+        selection: selection.clone(),
+        is_for_comparison: true,
+        ..LinkOptions::default()
+    };
+    let link = encode_run_link(&file, &options).unwrap();
+    let back = decode_run_link(&link).unwrap();
+    assert!(back.series.resolution().histogram_s > 1, "the run must be too long for full detail");
+
+    let [before, after] = [&file, &back].map(|file| build_selection_view(file, &selection).run);
+    assert_eq!(
+        (after.total.completed, after.total.cluster.count),
+        (before.total.completed, before.total.cluster.count)
+    );
+    for (a, b) in before.total.cluster.at_us.into_iter().zip(after.total.cluster.at_us) {
+        assert!((a as f64 / b as f64 - 1.0).abs() < 0.07, "{a} {b}");
+    }
+    assert!(
+        after
+            .buckets
+            .list
+            .iter()
+            .all(|b| b.percentile_us(Measure::Cluster, Percentile::P95).is_some())
+    );
+    let totals = |file| {
+        build_run_view(file).seconds.iter().map(|s| (s.successes, s.errors)).collect::<Vec<_>>()
+    };
+    assert_eq!(totals(&back), totals(&file));
+    assert_eq!(build_run_view(&back).outages, build_run_view(&file).outages);
+    // Merged seconds would hide the noise.
+    assert!(build_run_view(&file).intervals.is_some() && build_run_view(&back).intervals.is_none());
+
+    let too_short = LinkOptions { max_chars: 4_000, ..options };
+    assert_eq!(encode_run_link(&file, &too_short), Err(LinkError::TooLong));
 }

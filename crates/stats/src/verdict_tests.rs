@@ -45,9 +45,8 @@ fn produces_each_verdict_and_its_text() {
     let j = evaluate(0.10, 0.02);
     assert_eq!(j.verdict, MarginVerdict::LargerThanMargin);
     assert!(
-        j.text.starts_with(
-            "read p50: sticky is 10.5 % slower than random (95 % confidence interval +"
-        ),
+        j.text
+            .starts_with("read p50: sticky is 11 % slower than random (95 % confidence interval +"),
         "{}",
         j.text
     );
@@ -78,15 +77,15 @@ fn produces_each_verdict_and_its_text() {
     assert!(j.text.contains("; about ") && j.text.contains("would show a difference of 7.6 %"));
     // Differences of more than 50 % are described as factors, in both directions.
     let twice = evaluate(std::f64::consts::LN_2, 0.02);
-    assert!(twice.text.contains("sticky takes 2.00 times as long as random"), "{}", twice.text);
+    assert!(twice.text.contains("sticky takes 2.0× as long as random"), "{}", twice.text);
     let half = evaluate(-std::f64::consts::LN_2, 0.02);
-    assert!(half.text.contains("sticky is 2.00 times as fast as random"), "{}", half.text);
+    assert!(half.text.contains("sticky is 50 % faster than random"), "{}", half.text);
     let rate = evaluate_single_metric(
         &ComparedMetric::throughput(),
         &evenly_spread_comparison(-3.0, 0.02, 10),
         InferenceDesign::FIXED_SAMPLE,
     );
-    assert!(rate.text.contains("sticky is 0.05 times as high") || rate.text.contains("1/20"));
+    assert!(rate.text.contains("sticky is 95 % lower than random"));
 }
 
 #[test]

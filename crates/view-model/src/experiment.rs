@@ -352,7 +352,7 @@ pub fn stickiness_recommendation(
     };
     match (faster("read.p50"), faster("write.p50")) {
         (Some(false), Some(true) | None) => {
-            Some("Send reads to a nearby node, and writes to the leader.")
+            Some("Stick to the leader for writes, but not for reads.")
         }
         (Some(true) | None, Some(true)) | (Some(true), None) => {
             Some("Let clients stick to the leader.")
@@ -503,7 +503,7 @@ mod tests {
         view.variants[0].changes = vec![(sticky.clone(), "true".into())];
         view.variants[1].changes = vec![(sticky, "false".into())];
         for (reads, writes, expected) in [
-            (20.0, 0.9, Some("Send reads to a nearby node, and writes to the leader.")),
+            (20.0, 0.9, Some("Stick to the leader for writes, but not for reads.")),
             (1.0, 0.9, Some("Let clients stick to the leader.")),
             (1.0, 2.0, Some("Don't let clients stick to the leader.")),
             (1.0, 1.0, None),
@@ -597,7 +597,7 @@ mod tests {
         let m = sample_latency_metric("read p50", 0.9, ReportedVerdict::Different);
         assert_eq!(
             (format_ratio_change(1.042).as_str(), format_ratio_change(2.0).as_str()),
-            ("+4.2 %", "2.00 times")
+            ("+4.2 %", "2.0×")
         );
         assert_eq!(format_ratio_interval(None), "–");
         assert_eq!((verdict_label(&m).as_str(), verdict_tone(&m)), ("better", ColorTone::Good));

@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 
 use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_analysis::run::intervals::ComparisonIntervals;
-use fwit_analysis::run::operation_aliases::OperationAliases;
-use fwit_analysis::run::select::{RunSelection, SelectionView};
+use fwit_analysis::run::link::LinkOptions;
+use fwit_analysis::run::select::{ComparedPart, RunSelection, SelectionView};
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, LiveSnapshot, Measure, RunView,
 };
@@ -202,26 +202,30 @@ define_queries! {
         json: Option<String>,
         selection: RunSelection,
     } -> Box<SelectionView>;
-    /// Make a run from a part of a run.
-    ExtractPartialRun {
+    /// Make a run from the compared part of a run, with the baseline's names for its operations.
+    ExtractComparedPart {
         run: RunKey,
         /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
-        selection: RunSelection,
+        part: ComparedPart,
     } -> Box<OpenedRun>;
-    /// Give a run's operations the names that they have in the baseline of a comparison.
-    RenameOperations {
+    /// Encode a run as part of a URL.
+    EncodeLink {
         run: RunKey,
         /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
-        pairs: OperationAliases,
-    } -> Box<OpenedRun>;
+        options: LinkOptions,
+    } -> String;
+    /// Compress a run or experiment file for an HTML report.
+    PackForReport {
+        json: String,
+    } -> String;
     /// Write a run in another format.
     ExportRun {
         run: RunKey,
         /// The run's file, as in [`SummarizeSelection`].
         json: Option<String>,
-        /// The format's name (`fwit_export::ExportFormat`), or [`LINK_FORMAT`].
+        /// The format's name (`fwit_export::ExportFormat`).
         form: String,
     } -> Box<ExportedFile>;
 }
@@ -246,9 +250,6 @@ impl RunKey {
         RunKey { id: run.view.file.id.clone(), content_hash: run.content_hash }
     }
 }
-
-/// The format of [`ExportRun`] that is not a file: the run encoded as part of a URL.
-pub const LINK_FORMAT: &str = "link";
 
 /// A run in another format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

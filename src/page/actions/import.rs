@@ -6,15 +6,20 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};
+use crate::browser::document;
 use crate::browser::fetch::fetch_blob;
 use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
 use crate::browser::run_store::RunStoreError;
 use crate::page::state::ImportItemResult;
-use crate::page::state::{AmbiguousImportFile, LibraryItem, navigate_to};
+use crate::page::state::{
+    AmbiguousImportFile, LibraryItem, navigate_to, published_url, remember_published_url,
+    with_current_filters,
+};
 use fwit_plan::plan::serialization;
 use fwit_run_file::relabel::{
     is_same_run_ignoring_labels, replace_id_in_json, replace_name_in_json, unused_run_id,
 };
+use fwit_view_model::comparison::compared_runs::{MAX_COMPARED_RUNS, RunSource};
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::edit::LibraryEdit;
 use fwit_view_model::page::route::{PlanPrefill, Route};
@@ -22,9 +27,6 @@ use fwit_worker_protocol::{OpenedItem, OpenedRun};
 
 /// Maximum number of files whose errors are shown individually.
 const MAX_ERRORS_SHOWN: usize = 5;
-/// Maximum number of imported runs that are compared directly. With more, the library is shown.
-const MAX_RUNS_TO_COMPARE: usize = 12;
-
 /// The outcome of importing files.
 #[derive(Default)]
 pub struct ImportOutcome {
@@ -50,9 +52,32 @@ impl PageActions {
             ));
         }
         leptos::task::spawn_local(async move {
-            let opened = self.import_files(InputFile::bundle_by_run(&files), &[], &[]).await;
-            self.show_import_outcome(opened, false);
+            let mut opened = self.import_files(InputFile::bundle_by_run(&files), &[], &[]).await;
+            // Separate files come in any order, so the oldest run becomes the baseline.
+            if files.len() > 1 {
+                opened.routes.sort_by_cached_key(|route| self.start_time_of(route));
+            }
+            let Some(route) = self.report_import_outcome(opened) else { return };
+            let state = match files.as_slice() {
+                [file] => fwit_export::view_state_of_report(&file.read_beginning().await),
+                _ => None,
+            };
+            match state {
+                Some(state) => {
+                    document::navigate_to_hash(&state.apply_to_fragment(&route.to_string()));
+                }
+                None => navigate_to(&route),
+            }
         });
+    }
+
+    fn start_time_of(self, route: &Route) -> Option<String> {
+        let cards = self.library.cards.read_untracked();
+        let card = cards
+            .iter()
+            .flatten()
+            .find(|card| matches!(route, Route::Result(id) if *id == card.id))?;
+        Some(card.started_at.clone())
     }
 
     /// Imports a run's source file again with an additional import option, and replaces the run
@@ -74,32 +99,72 @@ impl PageActions {
                 let old: Vec<LibraryCard> = cards.into_iter().filter(is_replaced).collect();
                 self.notices.ok_or_show_error(self.library.delete_items(&old).await);
             }
-            self.show_import_outcome(opened, false);
+            self.report_import_outcome(opened).inspect(navigate_to);
         });
     }
 
     /// Downloads, imports and shows the files at these URLs. `titles` may give a name for each.
     pub async fn import_urls(self, links: &[String], titles: &[String]) {
-        let (mut files, mut names) = (Vec::new(), Vec::new());
-        let mut opened = ImportOutcome::default();
-        for (i, link) in links.iter().enumerate() {
-            match fetch_blob(link).await {
-                Ok(blob) => {
-                    let path = link.split(['?', '#']).next().unwrap_or(link);
-                    let last = path.rsplit('/').find(|part| !part.is_empty()).unwrap_or(link);
-                    // The last segment of a `data:` URL is file content, not a name.
-                    let name = if link.starts_with("data:") { "link" } else { last };
-                    files.push(InputFile::from_blob(name, blob));
-                    names.push(titles.get(i).cloned().unwrap_or_default());
+        let hash = document::location_hash();
+        let outcome = self.download_and_import(links, titles).await;
+        let route = self.report_import_outcome(outcome).unwrap_or(Route::LIBRARY);
+        // A comparison's address names the published files, so that it can be sent as it is.
+        let route = match route {
+            Route::Compare(runs) => {
+                let mut sources = Vec::new();
+                for id in runs.ids() {
+                    let url = self
+                        .library
+                        .open_run(&id)
+                        .await
+                        .ok()
+                        .and_then(|run| published_url(&run.view.file));
+                    sources.push(url.map_or(RunSource::Library, RunSource::Published));
                 }
-                Err(error) => opened.errors.push((link.clone(), error)),
+                Route::Compare(runs.with_sources(sources))
+            }
+            other => other,
+        };
+        // Replaces the history entry, because Back would otherwise import the files again.
+        if document::location_hash() == hash {
+            document::replace_hash(&with_current_filters(&route));
+            self.route.sync_from_url();
+        }
+    }
+
+    pub(super) async fn download_and_import(
+        self,
+        links: &[String],
+        titles: &[String],
+    ) -> ImportOutcome {
+        let mut outcome = ImportOutcome::default();
+        for (i, link) in links.iter().enumerate() {
+            let blob = match fetch_blob(link).await {
+                Ok(blob) => blob,
+                Err(error) => {
+                    outcome.errors.push((link.clone(), error));
+                    continue;
+                }
+            };
+            let path = link.split(['?', '#']).next().unwrap_or(link);
+            let last = path.rsplit('/').find(|part| !part.is_empty()).unwrap_or(link);
+            // The last segment of a `data:` URL is file content, not a name.
+            let name = if link.starts_with("data:") { "link" } else { last };
+            let title = titles.get(i..=i).unwrap_or_default();
+            let imported =
+                self.import_files(vec![InputFile::from_blob(name, blob)], title, &[]).await;
+            if let [Route::Result(id)] = imported.routes.as_slice()
+                && let Ok(run) = self.library.open_run(id).await
+            {
+                remember_published_url(&run.view.file, link);
+            }
+            outcome.errors.extend(imported.errors);
+            outcome.routes.extend(imported.routes);
+            if imported.cancelled {
+                return ImportOutcome { cancelled: true, ..outcome };
             }
         }
-        let imported = self.import_files(files, &names, &[]).await;
-        opened.errors.extend(imported.errors);
-        opened.routes = imported.routes;
-        opened.cancelled = imported.cancelled;
-        self.show_import_outcome(opened, true);
+        outcome
     }
 
     /// Imports files and saves their items. A non-empty title names the first run of its file.
@@ -170,8 +235,8 @@ impl PageActions {
         opened
     }
 
-    /// Navigates to the imported items and reports the errors.
-    fn show_import_outcome(self, outcome: ImportOutcome, is_from_link: bool) {
+    /// Reports the errors, and returns the view that shows the imported items.
+    fn report_import_outcome(self, outcome: ImportOutcome) -> Option<Route> {
         let ImportOutcome { routes, errors, cancelled } = outcome;
         if cancelled {
             self.notices
@@ -184,32 +249,19 @@ impl PageActions {
             let more = errors.len() - MAX_ERRORS_SHOWN;
             self.notices.show_error(format!("{more} more files were not opened."));
         }
-        let distinct: BTreeSet<String> = routes.iter().map(ToString::to_string).collect();
-        let runs: Vec<String> = routes
-            .iter()
-            .filter_map(|route| match route {
-                Route::Result(id) => Some(id.clone()),
-                _ => None,
-            })
-            .collect();
-        match routes.as_slice() {
-            [] if is_from_link => navigate_to(&Route::LIBRARY),
-            [] => {}
-            [route, ..] if distinct.len() == 1 => navigate_to(route),
-            many => {
-                let text = format!("{} runs opened.", distinct.len());
-                if runs.len() != many.len() || runs.len() > MAX_RUNS_TO_COMPARE {
-                    self.notices.show_success(text);
-                    navigate_to(&Route::LIBRARY);
-                } else if is_from_link {
-                    self.notices.show_success(text);
-                    navigate_to(&Route::Compare(runs.into()));
-                } else {
-                    let compare =
-                        Callback::new(move |()| navigate_to(&Route::Compare(runs.clone().into())));
-                    self.notices.show_success_with_action(text, ("Compare them".into(), compare));
-                    navigate_to(&Route::LIBRARY);
-                }
+        let mut seen = BTreeSet::new();
+        let mut distinct: Vec<Route> =
+            routes.into_iter().filter(|route| seen.insert(route.to_string())).collect();
+        let id =
+            |route: &Route| if let Route::Result(id) = route { Some(id.clone()) } else { None };
+        match distinct.iter().map(id).collect::<Option<Vec<String>>>() {
+            _ if distinct.len() <= 1 => distinct.pop(),
+            Some(ids) if ids.len() <= MAX_COMPARED_RUNS && !cancelled => {
+                Some(Route::Compare(ids.into()))
+            }
+            _ => {
+                self.notices.show_success(format!("{} runs opened.", distinct.len()));
+                Some(Route::LIBRARY)
             }
         }
     }

@@ -12,8 +12,9 @@ use web_sys::{Element, KeyboardEvent, PointerEvent};
 use super::hidden_series::HiddenSeries;
 use super::legend::ChartLegend;
 use super::plot::{CanvasPlot, FigureSignals, MountedPlotHolder};
-use super::table::ChartDataTable;
+use super::table::PaginatedTable;
 use crate::browser::describe_js_error;
+use crate::page::components::{DropdownMenu, MenuItem};
 use fwit_chart::figure::{Chart, CursorReadout};
 use fwit_chart::scene::PixelPoint;
 use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
@@ -219,6 +220,7 @@ pub fn ChartFigure(
             )));
         }
     };
+    let shows_data = RwSignal::new(false);
     let zoomed = Memo::new(move |_| view.with(|v| v.x_range.is_some()));
     // A box beside the cursor, on the side with more space. Charts that only follow another chart's
     // cursor have none.
@@ -268,28 +270,16 @@ pub fn ChartFigure(
                                 }
                             }
                         >
-                            "Show all"
+                            "Reset zoom"
                         </button>
                     </Show>
-                    {(!small)
-                        .then(|| {
-                            view! {
-                                <button
-                                    type="button"
-                                    title="Save as SVG"
-                                    on:click=move |_| export(CanvasPlot::save_svg)
-                                >
-                                    "SVG"
-                                </button>
-                                <button
-                                    type="button"
-                                    title="Save as PNG"
-                                    on:click=move |_| export(CanvasPlot::save_png)
-                                >
-                                    "PNG"
-                                </button>
-                            }
-                        })}
+                    {(!small).then(|| view! {
+                        <DropdownMenu label="Chart options" is_compact=true>
+                            <MenuItem label="Save as SVG" on_click=move |_| export(CanvasPlot::save_svg) />
+                            <MenuItem label="Save as PNG" on_click=move |_| export(CanvasPlot::save_png) />
+                            <MenuItem label="Show or hide data" on_click=move |_| shows_data.update(|shows| *shows = !*shows) />
+                        </DropdownMenu>
+                    })}
                 </div>
             </div>
             <p class="chart-sentence" id=format!("chart-{id}-text")>{description}</p>
@@ -324,7 +314,7 @@ pub fn ChartFigure(
             <Show when=move || failure.get().is_some()>
                 <p class="chart-failure" role="alert">{move || failure.get()}</p>
             </Show>
-            {(!small).then(|| view! { <ChartDataTable chart=chart /> })}
+            {move || shows_data.get().then(|| view! { <div class="chart-data"><PaginatedTable chart /></div> })}
         </figure>
     }
 }

@@ -22,7 +22,7 @@ pub fn ChartDataTable(#[prop(into)] chart: Signal<Arc<dyn Chart>>) -> impl IntoV
 }
 
 #[component]
-fn PaginatedTable(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
+pub(super) fn PaginatedTable(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
     let requested_start = RwSignal::new(0usize);
     let len = Memo::new(move |_| chart.with(|c| c.data_table().len));
     // If the chart has become shorter, its last page is shown.

@@ -1,139 +1,185 @@
-//! The comparison of opened runs: findings, plans, numbers, charts, and export.
+//! The comparison of opened runs: its dashboard, tabs and actions.
 
-use leptos::prelude::*;
-
-use super::time_range::RunsInTimeRange;
-use crate::page::blocks::{DocumentInteraction, memo_without_eq};
-use crate::page::components::LatencyMeasureSwitch;
-use crate::page::intervals::IntervalComputationStatus;
-use crate::page::intervals::{ConfidenceIntervalComputation, OpenedComparisonRuns};
-use crate::page::sections::{DocumentView, SaveDocumentButtons};
-use crate::page::state::CurrentRoute;
+use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::intervals::add_intervals_to_comparison;
-use fwit_analysis::run::view::{Measure, RunView, available_measures};
-use fwit_view_model::comparison::compared_runs::RunStyle;
-use fwit_view_model::document::PageControl;
+use fwit_analysis::run::view::{Measure, RunView};
+use fwit_plan::plan::validate_plan;
+use fwit_view_model::comparison::compared_runs::{RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
+use fwit_view_model::document::{Document, PageControl};
+use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
-use fwit_view_model::page::view_state::ResultTab;
-use fwit_view_model::run::selection::describe_compared_time_range;
 use fwit_view_model::run::table_cells::StatColumn;
+use leptos::prelude::*;
+
+use super::filtered_runs::FilteredRuns;
+use crate::page::actions::PageActions;
+use crate::page::blocks::{DocumentInteraction, memo_without_eq};
+use crate::page::components::{DropdownMenu, MenuItem};
+use crate::page::filter_bar::FilterBar;
+use crate::page::intervals::{
+    ConfidenceIntervalComputation, IntervalComputationStatus, OpenedComparisonRuns,
+};
+use crate::page::sections::{DocumentView, SaveDocumentItems};
+use crate::page::share::ShareButton;
+use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, navigate_to};
 
 /// The comparison of these runs. The first one is the baseline.
 #[component]
 pub(super) fn ComparisonBody(
     runs: OpenedComparisonRuns,
     styles: Memo<Vec<RunStyle>>,
-    measure: RwSignal<Measure>,
+    filters: ResultFilters,
 ) -> impl IntoView {
+    let route = expect_context::<CurrentRoute>();
+    let whole = StoredValue::new(runs.clone());
     // Runs with times from different clocks have only one kind of latency in common.
     let common = build_run_comparison(&run_views(&runs), &[], Measure::Cluster).measure;
-    if common != Measure::Cluster {
-        measure.set(common);
-    }
-    // Runs of other tools have only one kind of latency.
-    let all_by_fwit = runs.iter().all(|run| run.view.file.source.is_none());
-    let labels = Memo::new(move |_| {
-        styles.with(|styles| styles.iter().map(|style| style.name.clone()).collect::<Vec<_>>())
+    let measure =
+        Memo::new(move |_| if common == Measure::Cluster { filters.measure.get() } else { common });
+    let names = Memo::new(move |_| {
+        styles.read().iter().map(|style| style.name.clone()).collect::<Vec<_>>()
     });
-    let compared = RunsInTimeRange::new(runs.clone());
+    let filtered = FilteredRuns::new(runs.clone(), filters);
     let base_comparison = Memo::new(move |_| {
-        let (runs, seconds) = (compared.runs.get(), compared.seconds.get_untracked());
         let mut comparison =
-            labels.with(|labels| build_run_comparison(&run_views(&runs), labels, measure.get()));
-        if seconds.is_some() {
+            build_run_comparison(&run_views(&filtered.runs.read()), &names.read(), measure.get());
+        if filtered.selection.read().seconds.is_some() {
             // Run files do not record this metric per second.
             comparison.metrics.retain(|metric| metric.id != StatColumn::Redirected.id());
         }
         comparison
     });
     let own_control = base_comparison.with_untracked(|c| c.control.is_some());
-    let is_partial = Signal::derive(move || compared.seconds.get().is_some());
+    let is_partial = Signal::derive(move || !filtered.selection.read().is_whole_run());
     let intervals =
-        ConfidenceIntervalComputation::new(compared.runs, is_partial, own_control, measure);
-    let comparison = Memo::new(move |_| {
-        let mut comparison = base_comparison.get();
+        ConfidenceIntervalComputation::new(filtered.runs, is_partial, own_control, measure);
+    let document = memo_without_eq(move || {
+        let (mut comparison, selection) = (base_comparison.get(), filtered.selection.get());
         let control = intervals.resolve_control_run(comparison.control.clone());
-        match intervals.latest.get() {
-            Some(intervals) => add_intervals_to_comparison(&mut comparison, &intervals, control),
+        // Intervals come from the seconds, which are not split by node.
+        let latest = intervals.latest.get().filter(|_| selection.nodes.is_empty());
+        match &latest {
+            Some(latest) => add_intervals_to_comparison(&mut comparison, latest, control),
             None => comparison.control = control,
         }
-        comparison
-    });
-    let measures = available_measures(&runs.iter().map(|run| &run.view.total).collect::<Vec<_>>());
-    let ids = runs.iter().map(|run| run.view.file.id.clone()).collect();
-    let trend = Route::Trend(TrendQuery { ids, ..TrendQuery::default() }).to_string();
-    let (original_runs, route) = (runs.clone(), expect_context::<CurrentRoute>());
-    let document = memo_without_eq(move || {
         let mut document = comparison_document(ComparisonInput {
-            comparison: &comparison.read(),
-            runs: &run_views(&compared.runs.read()),
-            whole_runs: &run_views(&runs),
+            comparison: &comparison,
+            runs: &run_views(&filtered.runs.read()),
+            whole_runs: &run_views(&whole.read_value()),
             styles: &styles.read(),
-            intervals: intervals.latest.read().as_deref(),
+            intervals: latest.as_deref(),
+            selection: &selection,
+            percentile: filters.percentile.get(),
         });
-        document.facts.extend(compared.seconds.get().map(describe_compared_time_range));
         let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
         document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
         document
     });
-    let control = move |control| match control {
-        PageControl::Measure if common == Measure::Cluster && all_by_fwit => {
-            view! { <LatencyMeasureSwitch measure measures=measures.clone() /> }.into_any()
+    let control = move |control| {
+        let runs = whole.get_value();
+        match control {
+            PageControl::Filter => {
+                let options = FilterOptions::for_comparison(&run_views(&runs), common);
+                view! { <FilterBar filters options>{computation_status(filtered, intervals)}</FilterBar> }.into_any()
+            }
+            PageControl::PairOperations => super::operation_pairing::operation_pairing_menus(&runs),
+            PageControl::Repeat => repeat_as_experiment_button(&runs, names).into_any(),
+            _ => ().into_any(),
         }
-        PageControl::Selection => {
-            view! { <TimeRangeAndIntervalStatus compared intervals /> }.into_any()
-        }
-        PageControl::PairOperations => {
-            super::operation_pairing::operation_pairing_menus(&original_runs)
-        }
-        _ => ().into_any(),
     };
-    let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));
     let interaction = DocumentInteraction {
-        control,
-        cursor,
-        time_range: Some(compared.time_range),
+        control: Some(Callback::new(control)),
+        cursor: Some(filters.cursor),
+        time_range: Some(filters.time_range),
         on_client: None,
     };
     view! {
-        <div class="row acts compare-out">
-            <SaveDocumentButtons document name="comparison" />
-            <a class="button" href=trend>"Trend"</a>
+        <ComparisonActions runs styles filters measure document />
+        <div class="dashboard" class:is-part=is_partial aria-busy=move || filtered.is_outdated.get().to_string()>
+            <DocumentView document tab=filters.tab interaction />
         </div>
-        <DocumentView document tab=RwSignal::new(ResultTab::default()) interaction />
     }
 }
 
-/// Shows the selected time range and the progress of the confidence intervals.
 #[component]
-fn TimeRangeAndIntervalStatus(
-    compared: RunsInTimeRange,
-    intervals: ConfidenceIntervalComputation,
+fn ComparisonActions(
+    runs: OpenedComparisonRuns,
+    styles: Memo<Vec<RunStyle>>,
+    filters: ResultFilters,
+    measure: Memo<Measure>,
+    document: Memo<Document>,
 ) -> impl IntoView {
-    let error_view = |text: String| view! { <p class="wrong" role="alert">{text}</p> }.into_any();
-    let progress_view = |done: f64| {
-        let text = format!("Computing intervals: {:.0} %", 100.0 * done);
-        view! { <p class="hint busy-line">{text}</p> }.into_any()
+    let (route, actions) = (expect_context::<CurrentRoute>(), expect_context::<PageActions>());
+    let sources = untrack(|| route.compared_runs()).locations();
+    let has_embedded_run =
+        sources.iter().any(|(_, source)| matches!(source, RunSource::Embedded(_)));
+    let stored = StoredValue::new(runs.clone());
+    let files =
+        Callback::new(move |()| stored.read_value().iter().map(|run| run.json.clone()).collect());
+    let show_trend = move |_| {
+        let ids = stored.read_value().iter().map(|run| run.view.file.id.clone()).collect();
+        navigate_to(&Route::Trend(TrendQuery { ids, ..TrendQuery::default() }));
     };
     view! {
-        <Show when=move || compared.time_range.get().is_some()>
-            <p class="row">
-                <span>{move || compared.seconds.get().map(describe_compared_time_range)}</span>
-                <button type="button" class="button" on:click=move |_| compared.time_range.set(None)>
-                    "Compare the whole runs"
-                </button>
-            </p>
-        </Show>
-        {move || compared.error.get().map(error_view)}
-        {move || match intervals.state.get() {
-            IntervalComputationStatus::NotStarted => progress_view(0.0),
-            IntervalComputationStatus::InProgress(done) => progress_view(done),
-            IntervalComputationStatus::Failed(error) => error_view(format!("There are no intervals. {error}")),
-            IntervalComputationStatus::Done => ().into_any(),
-        }}
+        <div class="row acts">
+            <ShareButton runs filters measure styles document is_primary=true />
+            <DropdownMenu label="More">
+                <SaveDocumentItems document name="comparison" files />
+                {if has_embedded_run {
+                    let keep = move |_| actions.save_compared_runs(stored.get_value());
+                    view! { <MenuItem label="Keep these runs" about="Adds them to Runs" on_click=keep /> }.into_any()
+                } else {
+                    view! { <MenuItem label="Show trend" on_click=show_trend /> }.into_any()
+                }}
+            </DropdownMenu>
+        </div>
     }
+}
+
+/// Errors of the filter and the confidence intervals, and the progress of the latter.
+fn computation_status(
+    filtered: FilteredRuns,
+    intervals: ConfidenceIntervalComputation,
+) -> impl IntoView {
+    let error = |text: String| view! { <span class="wrong" role="alert">{text}</span> }.into_any();
+    move || match (filtered.error.get(), intervals.state.get()) {
+        (Some(text), _) => error(format!("The filter was not applied. {text}")),
+        (_, IntervalComputationStatus::Failed(text)) => {
+            error(format!("There are no confidence intervals. {text}"))
+        }
+        (_, IntervalComputationStatus::Done) => ().into_any(),
+        _ => view! { <span class="hint busy-line">"Computing…"</span> }.into_any(),
+    }
+}
+
+/// Opens the experiment form with the runs' plans. `None` if a plan is unknown.
+fn repeat_as_experiment_button(
+    runs: &OpenedComparisonRuns,
+    names: Memo<Vec<String>>,
+) -> Option<impl IntoView + use<>> {
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let plan =
+        |view: &RunView| validate_plan(&view.file.plan).ok().filter(|_| view.file.source.is_none());
+    let plans: Vec<_> = runs
+        .iter()
+        .map(|run| plan(&run.view))
+        .collect::<Option<_>>()
+        .filter(|_| runs.len() <= MAX_VARIANTS)?;
+    let open = move |_| {
+        let named: Vec<_> = names.get_untracked().into_iter().zip(plans.clone()).collect();
+        if let Some(file) = experiment_from_plans(&named) {
+            notices.ok_or_show_error(
+                actions.open_in_experiment_form(&fwit_plan::json::to_compact_string(&file)),
+            );
+        }
+    };
+    Some(view! {
+        <button type="button" class="button" title="Alternates between these settings" on:click=open>
+            "Repeat as an experiment"
+        </button>
+    })
 }
 
 fn run_views(runs: &OpenedComparisonRuns) -> Vec<&RunView> {

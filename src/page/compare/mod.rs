@@ -2,50 +2,56 @@
 //! and the style of each.
 
 mod body;
+mod filtered_runs;
 mod operation_pairing;
 mod run_list;
-mod time_range;
 
 use std::sync::Arc;
 
 use futures_util::future::join_all;
+use fwit_chart::figure::LegendSymbol;
+use fwit_chart::legend_symbol::render_symbol_svg;
+use fwit_chart::scene::MarkerShape;
 use leptos::prelude::*;
 
 use self::body::ComparisonBody;
 use self::run_list::ComparedRunList;
+use super::actions::PageActions;
+use super::chart::HiddenSeries;
 use super::intervals::OpenedComparisonRuns;
 use super::resource::run_to_completion_resource;
-use super::state::{CurrentRoute, RunLibrary};
-use fwit_analysis::run::view::Measure;
+use super::state::{CurrentRoute, ResultFilters};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
+use fwit_view_model::comparison::run_names::distinguishing_names;
 use fwit_view_model::page::route::{Route, TrendQuery};
 
 /// Opens the runs named in the URL and compares them.
 #[component]
 pub fn CompareView() -> impl IntoView {
-    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
+    let (route, actions) = (expect_context::<CurrentRoute>(), expect_context::<PageActions>());
     let compared_runs = Memo::new(move |_| route.compared_runs());
     let ids = Memo::new(move |_| compared_runs.with(ComparedRuns::ids));
-    let measure = RwSignal::new(Measure::Cluster);
+    let locations = Memo::new(move |_| compared_runs.with(ComparedRuns::locations));
     let opened_count = RwSignal::new(0);
     let loaded = run_to_completion_resource(move || {
-        let requested_ids = ids.get();
+        let mut locations = locations.get();
+        if locations.len() > MAX_COMPARED_RUNS {
+            locations.clear();
+        }
         async move {
-            if requested_ids.len() > MAX_COMPARED_RUNS {
-                return Ok(OpenedComparisonRuns::default());
-            }
             opened_count.try_set(0);
             // Open them concurrently, so that the store reads the next run while the worker
             // analyses one.
-            let runs = join_all(requested_ids.iter().map(async |id| {
-                let run = library.open_run(id).await;
+            let runs = join_all(locations.iter().map(async |(id, source)| {
+                let run = actions.open_compared_run(id, source).await;
                 opened_count.try_update(|count| *count += 1);
                 run
             }));
-            runs.await.into_iter().collect::<Result<Vec<_>, _>>().map(Arc::new)
+            let runs: Result<Vec<_>, _> = runs.await.into_iter().collect();
+            runs.map(|runs| (locations.into_iter().map(|(id, _)| id).collect(), Arc::new(runs)))
         }
     });
-    let runs = Signal::derive(move || loaded.get().and_then(Result::ok).unwrap_or_default());
+    let opened = Signal::derive(move || loaded.get().and_then(Result::ok).unwrap_or_default());
     // The list of runs stays in the page while the runs change.
     let state = Memo::new(move |_| match loaded.get() {
         _ if ids.with(|ids| ids.len() > MAX_COMPARED_RUNS) => CompareViewState::TooMany,
@@ -72,7 +78,7 @@ pub fn CompareView() -> impl IntoView {
             </section>
         }
         .into_any(),
-        CompareViewState::Ready => view! { <ComparisonLayout compared_runs runs measure /> }.into_any(),
+        CompareViewState::Ready => view! { <ComparisonLayout compared_runs opened /> }.into_any(),
     }
     }
 }
@@ -111,43 +117,60 @@ fn TooManyRunsMessage(ids: Vec<String>) -> impl IntoView {
     }
 }
 
-/// Returns the name, colour and line style of each run.
-fn run_styles(compared_runs: &ComparedRuns, runs: &OpenedComparisonRuns) -> Vec<RunStyle> {
-    let name =
-        |id: &String| runs.iter().find(|run| run.view.file.id == *id).map(|r| &*r.view.file.name);
-    let ids = compared_runs.ids();
-    compared_runs.styles_with_run_names(&ids.iter().filter_map(name).collect::<Vec<_>>())
-}
-
 /// The list of runs, which stays in the page while they change, and their comparison.
 #[component]
 fn ComparisonLayout(
     compared_runs: Memo<ComparedRuns>,
-    #[prop(into)] runs: Signal<OpenedComparisonRuns>,
-    measure: RwSignal<Measure>,
+    /// The opened runs, and the ids in the URL that they were opened for.
+    opened: Signal<(Vec<String>, OpenedComparisonRuns)>,
 ) -> impl IntoView {
-    // The runs' names, colours and line styles. Their order changes only once all runs are open.
-    let styles = Memo::new(move |before: Option<&Vec<RunStyle>>| {
-        let open_ids =
-            runs.with(|runs| runs.iter().map(|r| r.view.file.id.clone()).collect::<Vec<_>>());
-        match before {
-            Some(before) if compared_runs.with(|compared_runs| compared_runs.ids() != open_ids) => {
-                before.clone()
-            }
-            _ => runs
-                .with(|runs| compared_runs.with(|compared_runs| run_styles(compared_runs, runs))),
-        }
+    let filters = ResultFilters::synced_with_url();
+    provide_context(HiddenSeries(filters.hidden));
+    let runs = Signal::derive(move || opened.get().1);
+    let names = Memo::new(move |_| {
+        distinguishing_names(&runs.read().iter().map(|run| &run.view).collect::<Vec<_>>())
+    });
+    // The order of the styles changes only once all runs are open.
+    let styles = Memo::new(move |before: Option<&Vec<RunStyle>>| match before {
+        Some(before) if compared_runs.read().ids() != opened.read().0 => before.clone(),
+        _ => compared_runs.read().styles_with_default_names(&names.read()),
     });
     view! {
         <article class="compare">
-            <div class="view-head">
-                <h1>"Comparison"</h1>
-                <details>
-                    <summary class="hint">"Baseline, names and colours"</summary>
-                    <ComparedRunList compared_runs runs />
-                </details>
-            </div>
-            {move || view! { <ComparisonBody runs=runs.get() styles measure /> }}
+            <ComparisonHeading styles>
+                <ComparedRunList compared_runs runs styles />
+            </ComparisonHeading>
+            {move || view! { <ComparisonBody runs=runs.get() styles filters /> }}
         </article>
+    }
+}
+
+/// The title and the runs' names. The children edit the runs, and are collapsed.
+#[component]
+fn ComparisonHeading(
+    #[prop(into)] styles: Signal<Vec<RunStyle>>,
+    children: Children,
+) -> impl IntoView {
+    let entry = |(index, style): (usize, RunStyle)| {
+        let marker = LegendSymbol::Marker(MarkerShape::for_series(style.line_style));
+        view! {
+            <span>
+                <span class="run-sign" aria-hidden="true" inner_html=render_symbol_svg(marker, style.colour())></span>
+                {style.name.clone()}
+                {(index == 0 && style.name != "baseline").then_some(" (baseline)")}
+            </span>
+        }
+    };
+    view! {
+        <div class="compare-head">
+            <h1>"Comparison"</h1>
+            <details>
+                <summary>
+                    {move || styles.get().into_iter().enumerate().map(entry).collect_view()}
+                    <span class="compare-edit">"Edit runs"</span>
+                </summary>
+                {children()}
+            </details>
+        </div>
     }
 }

@@ -8,7 +8,6 @@ use crate::page::state::CurrentRoute;
 use fwit_analysis::run::operation_aliases::{
     OperationAliases, suggest_aliases, unmatched_operations,
 };
-use fwit_view_model::page::route::Route;
 
 /// Renders one menu per operation that the baseline lacks. `runs` must have their original
 /// operation names.
@@ -22,7 +21,7 @@ pub(super) fn operation_pairing_menus(runs: &OpenedComparisonRuns) -> AnyView {
     let change = move |change: &dyn Fn(&mut OperationAliases)| {
         let mut compared = untrack(|| route.compared_runs());
         change(&mut compared.pairs);
-        route.replace_route(Route::Compare(compared));
+        route.replace_compared_runs(compared);
     };
     let suggested = suggest_aliases(&unpaired);
     let suggestion = (!suggested.is_empty()).then(|| {

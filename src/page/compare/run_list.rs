@@ -3,18 +3,19 @@
 
 use leptos::prelude::*;
 
-use super::run_styles;
 use crate::browser::document;
 use crate::browser::environment::format_local_date_time;
 use crate::page::components::{Icon, SimulatedBadge};
 use crate::page::intervals::OpenedComparisonRuns;
-use crate::page::state::{CurrentRoute, navigate_to};
+use crate::page::state::{CurrentRoute, RunLibrary, with_current_filters};
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::LegendSymbol;
 use fwit_chart::legend_symbol;
+use fwit_view_model::comparison::compared_runs::RunSource;
 use fwit_view_model::comparison::compared_runs::{
     COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunStyle, line_style_label,
 };
+use fwit_view_model::library::LibraryCardKind;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
 
@@ -30,15 +31,44 @@ pub(super) fn run_legend_symbol(run_style: &RunStyle) -> impl IntoView + use<> {
 pub(super) fn ComparedRunList(
     compared_runs: Memo<ComparedRuns>,
     #[prop(into)] runs: Signal<OpenedComparisonRuns>,
+    styles: Memo<Vec<RunStyle>>,
 ) -> impl IntoView {
     let count = Memo::new(move |_| compared_runs.with(|compared_runs| compared_runs.runs().len()));
     let editing = RwSignal::new(None::<usize>);
     view! {
         <ol class="sides" aria-label="Runs compared, the baseline first">
             <For each=move || 0..count.get() key=|position| *position let:position>
-                <ComparedRunRow position compared_runs runs count editing />
+                <ComparedRunRow position compared_runs runs styles count editing />
             </For>
         </ol>
+        <AddRunMenu compared_runs />
+    }
+}
+
+/// Adds one of the library's other runs to the comparison.
+#[component]
+fn AddRunMenu(compared_runs: Memo<ComparedRuns>) -> impl IntoView {
+    let library = expect_context::<RunLibrary>();
+    let others = Memo::new(move |_| {
+        let ids = compared_runs.with(ComparedRuns::ids);
+        let cards = library.cards.read();
+        let runs = cards.iter().flatten().filter(|card| card.kind == LibraryCardKind::Run);
+        let others = runs.filter(|card| ids.len() < MAX_COMPARED_RUNS && !ids.contains(&card.id));
+        others.map(|card| (card.id.clone(), card.name.clone())).collect::<Vec<_>>()
+    });
+    let add = move |id: String| {
+        let runs = compared_runs.with_untracked(|runs| runs.with_run_added(id));
+        document::navigate_to_hash(&with_current_filters(&Route::Compare(runs)));
+    };
+    move || {
+        let options =
+            others.get().into_iter().map(|(id, name)| view! { <option value=id>{name}</option> });
+        (options.len() > 0).then(|| view! {
+            <select class="button" aria-label="Add a run" on:change:target=move |event| add(event.target().value())>
+                <option value="">"Add a run…"</option>
+                {options.collect_view()}
+            </select>
+        })
     }
 }
 
@@ -47,6 +77,7 @@ fn ComparedRunRow(
     position: usize,
     compared_runs: Memo<ComparedRuns>,
     runs: Signal<OpenedComparisonRuns>,
+    styles: Memo<Vec<RunStyle>>,
     count: Memo<usize>,
     editing: RwSignal<Option<usize>>,
 ) -> impl IntoView {
@@ -55,40 +86,39 @@ fn ComparedRunRow(
         compared_runs.with(|compared_runs| compared_runs.runs().get(position).cloned())
     });
     let run_style = Memo::new(move |_| {
-        let styles =
-            runs.with(|runs| compared_runs.with(|compared_runs| run_styles(compared_runs, runs)));
+        let styles = styles.read();
         styles.get(position).cloned().unwrap_or_else(|| RunStyle::default_for_index(position))
     });
     let name = move || run_style.with(|run_style| run_style.name.clone());
     let update_style = move |change: &dyn Fn(&mut RunStyle)| {
         let new = compared_runs
             .with_untracked(|compared_runs| compared_runs.with_style(position, change));
-        route.replace_route(Route::Compare(new));
+        route.replace_compared_runs(new);
     };
     let move_to = move |new_index: usize, focus: &str| {
         let new = compared_runs
             .with_untracked(|compared_runs| compared_runs.with_run_moved(position, new_index));
         editing.set(None);
-        route.replace_route(Route::Compare(new));
+        route.replace_compared_runs(new);
         document::focus_when_rendered(&format!("{focus}-{new_index}"));
     };
     let remove = move |_| {
         editing.set(None);
         // Add a history entry, so that Back restores the run.
-        navigate_to(&Route::Compare(
-            compared_runs.with_untracked(|compared_runs| compared_runs.without_run(position)),
-        ));
+        let remaining =
+            compared_runs.with_untracked(|compared_runs| compared_runs.without_run(position));
+        document::navigate_to_hash(&with_current_filters(&Route::Compare(remaining)));
         document::focus_when_rendered(&format!(
             "side-look-{}",
             position.min(count.get_untracked() - 2)
         ));
     };
     let run = move || {
-        let id = side.get()?.id;
-        let run = runs.with(|runs| runs.iter().find(|run| run.view.file.id == id).cloned())?;
+        let is_saved = !matches!(side.get()?.source, RunSource::Embedded(_));
+        let run = runs.with(|runs| runs.get(position).cloned())?;
         let view = &run.view;
         Some(view! {
-            <a href=format!("#/run/{}", view.file.id) title=view.file.name.clone()>
+            <a href=is_saved.then(|| format!("#/run/{}", view.file.id)) title=view.file.name.clone()>
                 {view.file.name.clone()}
             </a>
             <span class="row hint">

@@ -2,14 +2,14 @@
 
 use leptos::prelude::*;
 
-use super::Icon;
-
 /// The children are [`MenuItem`]s. Choosing an item or pressing Escape closes the menu and returns
 /// the focus to its button.
 #[component]
 pub fn DropdownMenu(
     label: &'static str,
-    #[prop(optional)] icon: Option<&'static str>,
+    /// Shows three dots in place of the label.
+    #[prop(optional)]
+    is_compact: bool,
     children: Children,
 ) -> impl IntoView {
     let open = RwSignal::new(false);
@@ -23,6 +23,16 @@ pub fn DropdownMenu(
             let _ = button.focus();
         }
     };
+    // A click elsewhere closes the menu.
+    let outside = window_event_listener(leptos::ev::pointerdown, move |event| {
+        let menu = button.get_untracked().and_then(|button| button.parent_element());
+        if menu.is_some_and(|menu| !menu.contains(Some(&event_target(&event))))
+            && open.get_untracked()
+        {
+            open.set(false);
+        }
+    });
+    on_cleanup(move || outside.remove());
     view! {
         <details
             class="menu"
@@ -34,9 +44,8 @@ pub fn DropdownMenu(
                 }
             }
         >
-            <summary class="button" node_ref=button>
-                {icon.map(|name| view! { <Icon name /> })}
-                {label}
+            <summary class=if is_compact { "button-icon" } else { "button" } aria-label=label title=label node_ref=button>
+                {if is_compact { "⋯" } else { label }}
             </summary>
             <ul class="menu-list" on:click=move |_| close()>
                 {children()}
@@ -50,10 +59,13 @@ pub fn MenuItem(
     label: &'static str,
     #[prop(optional, into)] about: String,
     #[prop(optional, into)] disabled: Signal<bool>,
+    /// For an action that has its own button in a wide window.
+    #[prop(optional)]
+    is_narrow_only: bool,
     on_click: impl Fn(leptos::ev::MouseEvent) + 'static,
 ) -> impl IntoView {
     view! {
-        <li>
+        <li class:narrow-only=is_narrow_only>
             <button type="button" class="menu-item" disabled=move || disabled.get() on:click=on_click>
                 <span>{label}</span>
                 {(!about.is_empty()).then(|| view! { <small>{about}</small> })}

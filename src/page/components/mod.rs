@@ -5,8 +5,8 @@ mod failures;
 mod file_picker;
 mod help_links;
 mod icon;
-mod measure_switch;
 mod menu;
+mod radio_switch;
 mod rename;
 
 pub use badge::{Badge, BadgeTone, SimulatedBadge};
@@ -14,6 +14,6 @@ pub use failures::render_error_list;
 pub use file_picker::FilePicker;
 pub use help_links::{ManualLink, StatisticalMethodLink};
 pub use icon::Icon;
-pub use measure_switch::LatencyMeasureSwitch;
 pub use menu::{DropdownMenu, MenuItem};
+pub use radio_switch::RadioSwitch;
 pub use rename::RenameForm;

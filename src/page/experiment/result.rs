@@ -8,10 +8,10 @@ use super::add_pairs::AddPairsPanel;
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::blocks::{DocumentInteraction, memo_without_eq};
-use crate::page::components::Icon;
+use crate::page::components::{DropdownMenu, Icon, MenuItem};
 use crate::page::labels::TagsAndNoteLine;
 use crate::page::resource::run_to_completion_resource;
-use crate::page::sections::{DocumentView, SaveDocumentButtons, render_document_metadata_line};
+use crate::page::sections::{DocumentView, SaveDocumentItems, render_document_metadata_line};
 use crate::page::state::{NoticeQueue, RunLibrary, navigate_to};
 use fwit_view_model::document::Document;
 use fwit_view_model::document::experiment::experiment_document;
@@ -74,26 +74,24 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) ->
     // If no pair counted, repeating with a lighter load is the primary action.
     let has_no_pairs = opened.view.pairs_used == 0;
     let (for_download, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
-    let (for_setup, for_delete) = (opened.clone(), opened);
+    let (for_setup, for_report, for_delete) = (opened.clone(), opened.clone(), opened);
+    let save = move |_| {
+        let name = run_file_name(&for_download.view.name, &for_download.view.id);
+        let for_download = for_download.clone();
+        leptos::task::spawn_local(async move {
+            let stored = library.load_json_preferring_store(&for_download.view.id).await;
+            let json = stored.unwrap_or_else(|_| for_download.json.clone());
+            notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
+        });
+    };
+    let delete = move |_| {
+        let card = LibraryCard::from_experiment(&for_delete.view, for_delete.json.len() as u64);
+        actions.delete_with_undo(vec![card]);
+        navigate_to(&Route::LIBRARY);
+    };
+    let files = Callback::new(move |()| vec![for_report.json.clone()]);
     view! {
         <div class="row acts">
-            <button
-                type="button"
-                class="button"
-                on:click=move |_| {
-                    let name = run_file_name(&for_download.view.name, &for_download.view.id);
-                    let for_download = for_download.clone();
-                    leptos::task::spawn_local(async move {
-                        let stored = library.load_json_preferring_store(&for_download.view.id).await;
-                        let json = stored.unwrap_or_else(|_| for_download.json.clone());
-                        notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
-                    });
-                }
-            >
-                <Icon name="down" />
-                "Save JSON"
-            </button>
-            <SaveDocumentButtons document name="experiment" />
             <button
                 type="button"
                 class="button"
@@ -121,19 +119,11 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) ->
                         </button>
                     }
                 })}
-            <span class="spacer"></span>
-            <button
-                type="button"
-                class="button-quiet"
-                on:click=move |_| {
-                    let card = LibraryCard::from_experiment(&for_delete.view, for_delete.json.len() as u64);
-                    actions.delete_with_undo(vec![card]);
-                    navigate_to(&Route::LIBRARY);
-                }
-            >
-                <Icon name="trash" />
-                "Delete"
-            </button>
+            <DropdownMenu label="More">
+                <MenuItem label="Save JSON" on_click=save />
+                <SaveDocumentItems document name="experiment" files />
+                <MenuItem label="Delete" on_click=delete />
+            </DropdownMenu>
         </div>
     }
 }

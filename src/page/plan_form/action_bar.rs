@@ -127,6 +127,12 @@ pub fn PlanActionBar(
         ));
     };
     let capacity = RwSignal::new(false);
+    let open_sticky_experiment = move |_| {
+        if plan_or_show_problems(form).is_some() {
+            experiment_form.open_with_template(form, ExperimentTemplate::Sticky);
+        }
+    };
+    let toggle_capacity = move |_| capacity.update(|open| *open = !*open);
     let exported = RwSignal::new(None);
     let export_k6 = move |_| {
         if let Some(plan) = plan_or_show_problems(form) {
@@ -148,6 +154,7 @@ pub fn PlanActionBar(
         <CapacitySearchPanel open=capacity />
         <div class="actions">
             {children()}
+            <super::load_fields::StickinessSwitch form />
             <p class="actions-sentence">{description}</p>
             <div class="row">
                 <button
@@ -161,24 +168,20 @@ pub fn PlanActionBar(
                 </button>
                 <button
                     type="button"
-                    class="button"
+                    class="button wide-only"
                     disabled=move || busy.get()
                     title="An experiment: this plan with leader stickiness and without, in turn"
-                    on:click=move |_| {
-                        if plan_or_show_problems(form).is_some() {
-                            experiment_form.open_with_template(form, ExperimentTemplate::Sticky);
-                        }
-                    }
+                    on:click=open_sticky_experiment
                 >
                     <Icon name="swap" />
                     "Sticky or not?"
                 </button>
                 <button
                     type="button"
-                    class="button"
+                    class="button wide-only"
                     disabled=move || busy.get()
                     title="The highest rate at which a limit is met"
-                    on:click=move |_| capacity.update(|open| *open = !*open)
+                    on:click=toggle_capacity
                 >
                     <Icon name="gauge" />
                     "Find capacity…"
@@ -195,6 +198,8 @@ pub fn PlanActionBar(
                 </button>
                 <span class="spacer"></span>
                 <DropdownMenu label="More">
+                    <MenuItem label="Sticky or not?" is_narrow_only=true disabled=busy on_click=open_sticky_experiment />
+                    <MenuItem label="Find capacity…" is_narrow_only=true disabled=busy on_click=toggle_capacity />
                     <MenuItem
                         label="Send one of each"
                         about="One request of each operation, to see that protocol and nodes fit"

@@ -4,6 +4,8 @@
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
+use crate::page::import::FileDropHint;
+use crate::page::published::is_hosted_page;
 use crate::page::state::{NoticeQueue, RunStartOptions};
 use fwit_analysis::experiment::{Experiment, stickiness_experiment};
 use fwit_engine::load::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
@@ -14,7 +16,7 @@ type StartExampleFn = fn(PageActions, Plan) -> Result<(), String>;
 
 /// Each example's question, its simulation preset, and the function that starts it.
 const EXAMPLES: [(&str, &str, StartExampleFn); 4] = [
-    ("What does a far leader cost?", "three regions", start_example_run),
+    ("What does a far leader cost?", "three regions", start_near_and_far_leader),
     ("Should clients stick to the leader?", "three regions", start_example_experiment),
     ("How much load does a cluster sustain?", "busy leader", start_example_capacity_search),
     ("Does this database lose values?", "loses values", start_example_run),
@@ -25,8 +27,21 @@ fn start_example_run(actions: PageActions, mut plan: Plan) -> Result<(), String>
     actions.start_run(plan, None, None, false)
 }
 
+/// Compares the preset, whose first node leads, with the same cluster led by its last node.
+fn start_near_and_far_leader(actions: PageActions, mut plan: Plan) -> Result<(), String> {
+    plan.load.duration = Micros::from_secs(60.0);
+    let mut near = Plan { name: "Near leader".into(), ..plan.clone() };
+    if let Some(sim) = &mut near.cluster.sim {
+        sim.leader = sim.nodes.last().map(|node| node.name.clone()).unwrap_or_default();
+    }
+    actions.run_both_and_compare(near, Plan { name: "Far leader".into(), ..plan })
+}
+
 fn start_example_experiment(actions: PageActions, plan: Plan) -> Result<(), String> {
-    let experiment = Experiment::from_file(&stickiness_experiment(&plan));
+    let mut file = stickiness_experiment(&plan);
+    // Sticky comes first, so that it has the colour that it has in comparisons of runs.
+    file.variants.reverse();
+    let experiment = Experiment::from_file(&file);
     let experiment =
         experiment.map_err(|all| all.iter().map(ToString::to_string).collect::<String>())?;
     actions.start_experiment(&experiment, None, None, false)
@@ -62,10 +77,10 @@ pub fn ExamplesPanel() -> impl IntoView {
     };
     view! {
         <aside class="panel examples" aria-labelledby="examples-title">
-            <h2 id="examples-title">"No cluster yet?"</h2>
-            <p class="hint">"A simulated cluster answers these in seconds. Nothing is sent."</p>
+            <h2 id="examples-title">"Try a simulated cluster"</h2>
+            <p class="hint">"Each example takes seconds and sends nothing."</p>
             {EXAMPLES.map(button)}
-            <p class="hint">"Results of fwit, k6, JMeter and others: drop them here, or "<a href="#/runs">"open files"</a>"."</p>
+            {(!is_hosted_page()).then(|| view! { <FileDropHint /> })}
         </aside>
     }
 }

@@ -71,35 +71,42 @@ fn render_toggle_field(form: PlanFormState, field: &'static PlanField) -> impl I
     }
 }
 
-/// Clients, duration, name, stickiness.
+/// Clients, duration and name.
 #[component]
 pub fn EssentialLoadFields(form: PlanFormState) -> impl IntoView {
-    let sticky =
-        Signal::derive(move || form.draft.with(|d| !d.is_switch_on(DISABLE_STICKINESS_FIELD)));
-    let no_leader = Memo::new(move |_| {
-        form.draft.with(|d| d.resolve_protocol().is_some_and(|d| !d.supports_leader_discovery()))
-    });
     view! {
         <fieldset class="panel">
             <legend>{SECTION_LOAD}</legend>
             {render_section_fields(form, SECTION_LOAD)}
-            <ToggleField
-                id=control_id("f", DISABLE_STICKINESS_FIELD)
-                label="Leader-sticky"
-                on=sticky
-                set=move |on: bool| form.edit_draft(|d| d.set_field_text(DISABLE_STICKINESS_FIELD, (!on).to_string()))
-            >
-                "On: after its first redirect a client sends everything to the leader, until \
-                 that fails. Off: it keeps asking the node it chose, and every write to a \
-                 follower is redirected again."
-            </ToggleField>
-            <Show when=move || no_leader.get()>
-                <p class="hint">
-                    "This protocol does not report a leader, so each client stays with its first \
-                     node."
-                </p>
-            </Show>
         </fieldset>
+    }
+}
+
+#[component]
+pub fn StickinessSwitch(form: PlanFormState) -> impl IntoView {
+    let sticky =
+        Signal::derive(move || form.draft.with(|d| !d.is_switch_on(DISABLE_STICKINESS_FIELD)));
+    let has_no_leader = Memo::new(move |_| {
+        form.draft.with(|d| d.resolve_protocol().is_some_and(|d| !d.supports_leader_discovery()))
+    });
+    let explanation = move || match (has_no_leader.get(), sticky.get()) {
+        (true, _) => {
+            "This protocol does not report a leader, so each client stays with its first node."
+        }
+        (_, true) => "After its first redirect, a client sends all requests to the leader.",
+        (_, false) => {
+            "Each client keeps its own node, so writes to followers are redirected every time."
+        }
+    };
+    view! {
+        <ToggleField
+            id=control_id("f", DISABLE_STICKINESS_FIELD)
+            label="Leader-sticky"
+            on=sticky
+            set=move |on: bool| form.edit_draft(|d| d.set_field_text(DISABLE_STICKINESS_FIELD, (!on).to_string()))
+        >
+            {explanation}
+        </ToggleField>
     }
 }
 

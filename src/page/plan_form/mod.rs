@@ -36,7 +36,8 @@ use self::nodes::ClusterSection;
 use self::start::RunStarter;
 use self::start_prompt::UnavailableNodesPrompt;
 use self::trial::ProtocolTrialReport;
-use super::published::SampleResultLinks;
+use super::actions::PageActions;
+use super::published::PublishedRunsSection;
 use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
 use fwit_plan::plan::{Plan, PlanDraft};
@@ -61,7 +62,11 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
         }
     });
     on_cleanup(move || key_listener.remove());
+    // A link to a plan, or “Run again”, is about the form.
+    let shows_results = prefill.is_empty()
+        && expect_context::<PageActions>().pending_baseline.get_untracked().is_none();
     view! {
+        {shows_results.then(|| view! { <PublishedRunsSection has_drop_zone=true /> })}
         <form
             class="plan"
             novalidate
@@ -74,10 +79,10 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             <div class="view-head">
                 <h1>"New run"</h1>
                 <p class="lead">
-                    "Clients in this page send a random mix of operations to a cluster, and \
-                     the page measures how long each takes."
+                    "Concurrent clients in this page send requests to a cluster and measure latency \
+                     and throughput."
                 </p>
-                <SampleResultLinks />
+                <PendingComparisonNote />
             </div>
             <FormErrorSummary
                 form
@@ -97,6 +102,20 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
                 <UnavailableNodesPrompt prompt=starter.prompt choose />
             </PlanActionBar>
         </form>
+    }
+}
+
+/// Says which run the next one will be compared with, and lets the user cancel that.
+#[component]
+fn PendingComparisonNote() -> impl IntoView {
+    let pending = expect_context::<PageActions>().pending_baseline;
+    move || {
+        pending.get().map(|baseline| view! {
+            <p class="note">
+                {format!("Check the nodes and press Start. The result will be compared with “{}”. ", baseline.name)}
+                <button type="button" class="button-link" on:click=move |_| pending.set(None)>"Don't compare"</button>
+            </p>
+        })
     }
 }
 

@@ -127,6 +127,7 @@ fn OwnClusterFields(form: PlanFormState) -> impl IntoView {
     view! {
         <NodeAddressesField form typing />
         <NodeStatusList form typing />
+        {move || describe_slow_demo_node(form).map(|text| view! { <p class="note demo-note">{text}</p> })}
         <ApiKeyField form />
         <ProtocolPicker form />
         <NetworkAccessNotes form />
@@ -152,6 +153,16 @@ fn OwnClusterFields(form: PlanFormState) -> impl IntoView {
             <TrustedOriginsField form />
         </details>
     }
+}
+
+fn describe_slow_demo_node(form: PlanFormState) -> Option<String> {
+    let (url, rtt_ms) = form.slow_demo_node.get()?;
+    let draft = form.draft.read();
+    let name = &draft.nodes.iter().find(|node| node.url == url)?.name;
+    Some(format!(
+        "In this demo, {name} is slow on purpose: its round-trip time is {rtt_ms} ms, like a leader on \
+         another continent. Press Start, then run again with stickiness off."
+    ))
 }
 
 /// A single field for all nodes. It accepts a list of addresses in any format.

@@ -9,17 +9,19 @@ use super::header::sticky_experiment_click_handler;
 use super::small_multiples::SmallMultiplesPanel;
 use crate::browser::{files, prefs};
 use crate::page::actions::PageActions;
-use crate::page::components::{Icon, LatencyMeasureSwitch, ManualLink};
+use crate::page::components::{Icon, ManualLink};
+use crate::page::filter_bar::FilterBar;
 use crate::page::plan_form::find_addresses_on_user_request;
-use crate::page::selection::SelectionPanel;
 use crate::page::state::{
     EngineClient, EngineStatus, NoticeQueue, PlanFormState, ResultFilters, navigate_to,
 };
-use fwit_analysis::run::view::{RunView, available_measures};
+use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::validate_plan;
 use fwit_view_model::document::PageControl;
+use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::run::import_source::reimport_button_label;
+use fwit_view_model::run::slowest_requests::describe_slowest_in_second;
 use fwit_worker_protocol::OpenedRun;
 
 /// Number of connections that a browser opens to a node without extra addresses.
@@ -55,18 +57,26 @@ pub fn render_control(
             view! { <ReimportButtons id=view.file.id.clone() interpretations=interpretations.unwrap_or_default() /> }
                 .into_any()
         }
-        PageControl::Measure => {
-            let measures = available_measures(&[&view.total]);
-            view! { <LatencyMeasureSwitch measure=filters.measure measures /> }.into_any()
+        PageControl::Filter => {
+            view! { <FilterBar filters options=FilterOptions::for_run(view)>""</FilterBar> }
+                .into_any()
         }
-        PageControl::Selection => view! { <SelectionPanel run filters /> }.into_any(),
+        PageControl::SlowestAtCursor => {
+            let text = move || {
+                describe_slowest_in_second(&run.view, filters.cursor.get()?.max(0.0) as u32)
+            };
+            view! { <p class="hint pointed">{text}</p> }.into_any()
+        }
         PageControl::Clients => view! { <SelectedClientsPanel run filters /> }.into_any(),
         PageControl::SmallMultiples => view! { <SmallMultiplesPanel run filters /> }.into_any(),
         PageControl::TraceViewer => {
             view! { <TraceViewerField viewer=trace_viewer_url /> }.into_any()
         }
         PageControl::Contradiction(i) => render_save_contradiction_button(view, i).into_any(),
-        PageControl::MorePairs | PageControl::PairOperations | PageControl::Load => ().into_any(),
+        PageControl::MorePairs
+        | PageControl::Repeat
+        | PageControl::PairOperations
+        | PageControl::Load => ().into_any(),
     }
 }
 
@@ -123,6 +133,8 @@ fn NearReadsExperimentButton(plan: fwit_plan::plan::Plan) -> impl IntoView {
 fn AdjustAndRerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
     let (engine, notices) = (expect_context::<EngineClient>(), expect_context::<NoticeQueue>());
+    // Extra addresses can be made only for nodes on this computer.
+    let can_add_connections = plan.cluster.nodes.iter().all(|node| node.url.is_loopback());
     let plan = StoredValue::new(plan);
     let start = move || {
         let plan = form.draft.with_untracked(fwit_plan::plan::PlanDraft::to_plan);
@@ -158,11 +170,11 @@ fn AdjustAndRerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
         move || engine.is_searching_addresses.get() || engine.status.with(EngineStatus::is_busy);
     view! {
         <p class="row">
-            <button type="button" class="button" disabled=busy on:click=with_addresses>
+            <button type="button" class="button" hidden=!can_add_connections disabled=busy on:click=with_addresses>
                 <Icon name="add" />
                 "Add connections and run again"
             </button>
-            <button type="button" class="button" disabled=busy on:click=with_fewer_clients>
+            <button type="button" class="button" hidden=can_add_connections disabled=busy on:click=with_fewer_clients>
                 <Icon name="play" />
                 {format!("Run again with {CONNECTIONS_PER_ORIGIN} clients")}
             </button>

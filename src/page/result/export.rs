@@ -5,14 +5,14 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::browser::files;
-use crate::page::components::{DropdownMenu, MenuItem};
+use crate::page::components::MenuItem;
 use crate::page::state::{NoticeQueue, RunLibrary};
 use fwit_export::ExportFormat;
 use fwit_worker_protocol::OpenedRun;
 
-/// A button that opens a list of formats. Each one saves the run as a file.
+/// One menu item per format. Each one saves the run as a file.
 #[component]
-pub fn ExportMenu(run: Arc<OpenedRun>) -> impl IntoView {
+pub fn ExportItems(run: Arc<OpenedRun>) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let item = |format: ExportFormat| {
         let unavailable_reason = format.unavailable_reason(&run.view);
@@ -32,10 +32,5 @@ pub fn ExportMenu(run: Arc<OpenedRun>) -> impl IntoView {
         };
         view! { <MenuItem label=format.label() about disabled=is_unavailable on_click=save /> }
     };
-    let items = ExportFormat::ALL.map(item).collect_view();
-    view! {
-        <DropdownMenu label="Export as…" icon="down">
-            {items}
-        </DropdownMenu>
-    }
+    ExportFormat::ALL.map(item).collect_view()
 }

@@ -4,14 +4,16 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::export::ExportMenu;
-use super::linked::{ShareLinkButton, UnsavedRunMarker};
+use super::export::ExportItems;
+use super::linked::{LinkedRunNotice, UnsavedRunMarker};
 use crate::browser::environment::{format_local_date, format_local_date_time};
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::components::{DropdownMenu, Icon, MenuItem, RenameForm};
 use crate::page::labels::TagsAndNoteLine;
 use crate::page::sections::render_document_metadata_line;
+use crate::page::share::ShareButton;
+use crate::page::state::ResultFilters;
 use crate::page::state::{
     EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
     RunStartOptions, navigate_to,
@@ -37,10 +39,11 @@ pub fn ResultHeader(
         <header class="view-head">
             <div class="view-head-row">
                 <EditableRunName run=run.clone() renamed />
-                <RunActionButtons run=run.clone() plan />
+                <RunActionButtons run=run.clone() plan document />
             </div>
             <div class="row byline">
                 {render_document_metadata_line(document)}
+                <LinkedRunNotice run=run.clone() />
                 <CompareWithPreviousLink run=run.clone() />
                 {id.map(|id| view! { <TagsAndNoteLine id /> })}
             </div>
@@ -172,7 +175,7 @@ fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
         previous.get().map(|(route, started_at)| {
             view! {
                 <p class="run-before">
-                    <a href=route>{format!("Compare with the run before, of {started_at}")}</a>
+                    <a href=route title=started_at>"Compare with the previous run"</a>
                 </p>
             }
         })
@@ -184,6 +187,7 @@ fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
 pub(super) fn RunActionButtons(
     run: Arc<OpenedRun>,
     plan: Option<fwit_plan::plan::Plan>,
+    document: Memo<Document>,
 ) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
@@ -233,12 +237,27 @@ pub(super) fn RunActionButtons(
     let (is_in_library, for_link) = (use_context::<UnsavedRunMarker>().is_none(), run.clone());
     let (engine, run_id) = (expect_context::<EngineClient>(), run.view.file.id.clone());
     let capacity_result = run.view.file.capacity.clone();
+    let busy = move || engine.status.with(EngineStatus::is_busy);
+    let filters = expect_context::<ResultFilters>();
+    let has_leader =
+        |plan: &fwit_plan::plan::Plan| plan.cluster.protocol.supports_leader_discovery();
+    let toggled = plan.clone().filter(|plan| has_leader(plan) && capacity_result.is_none()).map(|plan| {
+        let label = if plan.disable_leader_stickiness { "Run again with stickiness on" } else { "Run again with stickiness off" };
+        let baseline = run.clone();
+        let start = move |_| actions.run_and_compare(baseline.clone(), plan.clone().with_stickiness_toggled());
+        view! {
+            <button type="button" class="button button-main" disabled=busy title="Then compares both runs" on:click=start>
+                <Icon name="swap" />
+                {label}
+            </button>
+        }
+    });
+    let (has_toggle, is_share_primary) = (toggled.is_some(), plan.is_none());
     let run_again = plan.clone().map(|plan| {
         let capacity =
             capacity_result.map(|found| CapacityOptions::for_repeating_search(&found, &plan));
         // A run from a file or a link may name nodes that this user does not want to send load to.
-        let busy = move || engine.status.with(EngineStatus::is_busy);
-        let run_again = move |_| {
+        let run_again = move |()| {
             if engine.was_run_in_this_tab(&run_id) {
                 form.fill_from_plan(&plan);
                 let mode =
@@ -254,25 +273,22 @@ pub(super) fn RunActionButtons(
                 form.open_with_plan(&plan);
             }
         };
-        view! {
-            <button type="button" class="button button-main" disabled=busy on:click=run_again>
-                <Icon name="play" />
-                "Run again"
-            </button>
-        }
+        Callback::new(run_again)
+    });
+    let run_again_button = run_again.map(|start| view! {
+        <button type="button" class="button" class:button-main=!has_toggle class:wide-only=has_toggle disabled=busy on:click=move |_| start.run(())>
+            <Icon name="play" />
+            "Run again"
+        </button>
     });
     view! {
         <div class="row acts">
-            {run_again}
-            <button type="button" class="button" on:click=save>
-                <Icon name="down" />
-                "Save JSON"
-            </button>
-            <ExportMenu run=for_export />
-            <ShareLinkButton run=for_link />
+            {toggled}
+            {run_again_button}
+            <ShareButton runs=Arc::new(vec![for_link]) filters measure=filters.measure document is_primary=is_share_primary />
             <Show when=move || is_in_library && others.with(|o| !o.is_empty())>
                 <select
-                    class="button"
+                    class="button wide-only"
                     aria-label="Compare with another run"
                     on:change:target={
                         let compare = compare.clone();
@@ -294,6 +310,11 @@ pub(super) fn RunActionButtons(
                 </select>
             </Show>
             <DropdownMenu label="More">
+                {run_again.filter(|_| has_toggle).map(|start| view! {
+                    <MenuItem label="Run again" is_narrow_only=true disabled=Signal::derive(busy) on_click=move |_| start.run(()) />
+                })}
+                <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
+                <ExportItems run=for_export />
                 {plan
                     .map(|plan| {
                         let used = plan.clone();

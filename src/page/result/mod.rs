@@ -16,14 +16,12 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use self::header::ResultHeader;
-use self::linked::{LinkedRunNotice, UnsavedRunMarker};
+use self::linked::UnsavedRunMarker;
 use super::blocks::{DocumentInteraction, memo_without_eq};
 use super::chart::HiddenSeries;
-use super::resource::run_to_completion_resource;
+use super::resource::{compute_latest, run_to_completion_resource};
 use super::sections::DocumentView;
-use super::state::{ResultFilters, RunLibrary};
-use fwit_analysis::run::link::decode_run_link;
-use fwit_analysis::run::summary;
+use super::state::{NoticeQueue, ResultFilters, RunLibrary};
 use fwit_view_model::document::RunFilters;
 use fwit_view_model::document::run::run_document;
 use fwit_view_model::run::client_selection::toggle_clients;
@@ -51,13 +49,9 @@ pub fn RunResultView(id: String) -> impl IntoView {
 /// Shows a run that is encoded in a link and is not in the library.
 #[component]
 pub fn LinkEncodedRunView(run: String) -> impl IntoView {
-    match decode_run_link(&run) {
-        Err(error) => view! { <RunUnavailableMessage message=error.to_string() /> }.into_any(),
-        Ok(file) => {
-            let run = Arc::new(OpenedRun::new(
-                fwit_plan::json::to_compact_string(&file),
-                summary::build_run_view(&file),
-            ));
+    match super::actions::open_embedded_run(&run) {
+        Err(message) => view! { <RunUnavailableMessage message /> }.into_any(),
+        Ok(run) => {
             // Provide the context inside a closure, so that it ends with this view. The component's
             // own owner is reused for the next view.
             let body = move || {
@@ -88,6 +82,21 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
     provide_context(filters);
     provide_context(HiddenSeries(filters.hidden));
     let (run, viewer) = (StoredValue::new(run), controls::trace_viewer_url_signal());
+    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let is_outdated =
+        compute_latest(Memo::new(move |_| filters.selection()), move |selection| async move {
+            let part = match run.try_get_value().filter(|_| !selection.is_whole_run()) {
+                Some(run) => notices.ok_or_show_error(
+                    library.analysis_client().compute_selection(&run, selection).await,
+                ),
+                None => None,
+            };
+            if part.is_some()
+                || filters.selection_metrics.try_with_untracked(Option::is_some) == Some(true)
+            {
+                filters.selection_metrics.try_set(part.map(Arc::new));
+            }
+        });
     let document = memo_without_eq(move || {
         let (part, clients, viewer) =
             (filters.selection_metrics.get(), filters.clients.get(), viewer.get());
@@ -95,6 +104,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
         let run_filters = RunFilters {
             measure,
             selection: part.as_deref(),
+            percentile: Some(filters.percentile.get()),
             clients: &clients,
             trace_viewer: &viewer,
         };
@@ -113,9 +123,10 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
     };
     view! {
         <article class="result" class:is-part=move || filters.selection_metrics.with(Option::is_some)>
-            <LinkedRunNotice run=run.get_value() />
             <ResultHeader run=run.get_value() renamed document />
-            <DocumentView document tab=filters.tab interaction />
+            <div class="dashboard" aria-busy=move || is_outdated.get().to_string()>
+                <DocumentView document tab=filters.tab interaction />
+            </div>
         </article>
     }
 }

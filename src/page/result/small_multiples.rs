@@ -5,6 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::page::chart::{ChartDataTable, ChartFigure};
+use crate::page::components::RadioSwitch;
 use crate::page::state::ResultFilters;
 use fwit_chart::figure::Chart;
 use fwit_chart::legend_symbol;
@@ -33,13 +34,13 @@ pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, filters: ResultFilters) -> impl 
     view! {
         <div>
             <div class="chart-options">
-                {(choices.len() > 1).then(|| view! { <RadioSwitch name="multiples-by" legend="Charts" choices chosen=by /> })}
-                <RadioSwitch
-                    name="multiples-over"
-                    legend="What they show"
-                    choices=vec![(SmallMultiplesMetric::Latency, "latency"), (SmallMultiplesMetric::Rate, "rate")]
-                    chosen=over
-                />
+                {(choices.len() > 1).then(|| choice_switch("multiples-by", "Charts", choices, by))}
+                {choice_switch(
+                    "multiples-over",
+                    "Metric",
+                    vec![(SmallMultiplesMetric::Latency, "latency"), (SmallMultiplesMetric::Rate, "rate")],
+                    over,
+                )}
                 <span class="hint">"One scale, the slowest first."</span>
             </div>
             {move || match drawn.get() {
@@ -51,33 +52,19 @@ pub fn SmallMultiplesPanel(run: Arc<OpenedRun>, filters: ResultFilters) -> impl 
     .into_any()
 }
 
-#[component]
-fn RadioSwitch<T: Copy + PartialEq + Send + Sync + 'static>(
-    /// The `name` attribute of the radio buttons.
+fn choice_switch<T: Copy + PartialEq + Send + Sync + 'static>(
     name: &'static str,
     legend: &'static str,
     choices: Vec<(T, &'static str)>,
-    chosen: RwSignal<T>,
+    value: RwSignal<T>,
 ) -> impl IntoView {
-    let radio = |(value, label): (T, &'static str)| {
-        view! {
-            <label>
-                <input
-                    type="radio"
-                    name=name
-                    prop:checked=move || chosen.get() == value
-                    on:change=move |_| chosen.set(value)
-                />
-                <span>{label}</span>
-            </label>
-        }
-    };
-    view! {
-        <fieldset class="switch">
-            <legend class="visually-hidden">{legend}</legend>
-            {choices.into_iter().map(radio).collect_view()}
-        </fieldset>
-    }
+    let labels = choices.iter().map(|(_, label)| label.to_string()).collect();
+    let choices = StoredValue::new(choices);
+    let chosen = Signal::derive(move || {
+        choices.read_value().iter().position(|(choice, _)| *choice == value.get())
+    });
+    let on_choice = Callback::new(move |index: usize| value.set(choices.read_value()[index].0));
+    view! { <RadioSwitch name legend labels chosen on_choice /> }
 }
 
 #[component]

@@ -14,14 +14,14 @@ use super::item::LibraryItem;
 use crate::browser::worker_link::WorkerLink;
 use crate::browser::worker_module;
 use fwit_analysis::run::intervals::ComparisonIntervals;
-use fwit_analysis::run::operation_aliases::OperationAliases;
-use fwit_analysis::run::select::{RunSelection, SelectionView};
+use fwit_analysis::run::link::LinkOptions;
+use fwit_analysis::run::select::{ComparedPart, RunSelection, SelectionView, build_selection_view};
 use fwit_analysis::run::view::Measure;
 use fwit_worker_protocol::OpenedItem;
 use fwit_worker_protocol::run_cache::RunCache;
 use fwit_worker_protocol::{
-    ExportRun, ExportedFile, ExtractPartialRun, FromWorker, OpenFile, OpenedRun, RecoverRun,
-    RenameOperations, RunKey, SummarizeSelection, ToWorker, WorkerQuery,
+    EncodeLink, ExportRun, ExportedFile, ExtractComparedPart, FromWorker, OpenFile, OpenedRun,
+    PackForReport, RecoverRun, RunKey, SummarizeSelection, ToWorker, WorkerQuery,
 };
 
 /// A message about a comparison of separate runs.
@@ -94,6 +94,9 @@ impl AnalysisWorkerClient {
         run: &OpenedRun,
         selection: RunSelection,
     ) -> Result<SelectionView, String> {
+        if let Some(file) = parse_small_run_without_worker(run) {
+            return Ok(build_selection_view(&file, &selection));
+        }
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
         let result =
@@ -101,30 +104,37 @@ impl AnalysisWorkerClient {
         self.invalidate_cache_on_error(&key, result).map(|selected| *selected)
     }
 
-    /// Creates a new run from a selected part of a run.
-    pub async fn slice_run(
+    /// Creates a new run from the compared part of a run.
+    pub async fn extract_compared_part(
         &self,
         run: &OpenedRun,
-        selection: RunSelection,
+        part: ComparedPart,
     ) -> Result<Arc<OpenedRun>, String> {
+        if let Some(file) = parse_small_run_without_worker(run) {
+            let (file, view) = part.extract_from(&file);
+            return Ok(Arc::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view)));
+        }
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
-        let result =
-            self.send_request(ExtractPartialRun { run: key.clone(), json, selection }).await;
+        let result = self.send_request(ExtractComparedPart { run: key.clone(), json, part }).await;
         self.invalidate_cache_on_error(&key, result).map(Arc::from)
     }
 
-    /// Renames a run's operations to those of the baseline that they are paired with.
-    pub async fn rename_paired_operations(
+    /// Encodes a run as part of a URL.
+    pub async fn encode_link(
         &self,
         run: &OpenedRun,
-        aliases: OperationAliases,
-    ) -> Result<Arc<OpenedRun>, String> {
+        options: LinkOptions,
+    ) -> Result<String, String> {
         let key = RunKey::from_run(run);
         let json = self.json_unless_cached(run, &key);
-        let result =
-            self.send_request(RenameOperations { run: key.clone(), json, pairs: aliases }).await;
-        self.invalidate_cache_on_error(&key, result).map(Arc::from)
+        let result = self.send_request(EncodeLink { run: key.clone(), json, options }).await;
+        self.invalidate_cache_on_error(&key, result)
+    }
+
+    /// Compresses a run or experiment file for an HTML report.
+    pub async fn pack_for_report(&self, json: String) -> Result<String, String> {
+        self.send_request(PackForReport { json }).await
     }
 
     /// Writes a run in another format.
@@ -298,4 +308,12 @@ pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
     }
     let (file, view) = fwit_analysis::run::read_run_with_view(bytes).ok()?;
     Some(OpenedItem::Run(Box::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view))))
+}
+
+/// Lets a link's filter apply before the workers' module has been downloaded. `None` once it has,
+/// and for files that would block the page.
+fn parse_small_run_without_worker(run: &OpenedRun) -> Option<fwit_run_file::format::RunFile> {
+    let is_small = run.json.len() <= MAX_MAIN_THREAD_FILE_BYTES / 6;
+    (is_small && !worker_module::is_loaded())
+        .then(|| fwit_run_file::read_run_file(run.json.as_bytes()).ok())?
 }

@@ -18,6 +18,7 @@ mod library_list;
 mod navigation;
 mod notices;
 mod plan_form;
+mod published_urls;
 mod result_filters;
 mod theme;
 
@@ -33,8 +34,9 @@ pub use self::item::LibraryItem;
 pub use self::library::RunLibrary;
 pub use self::library::edit::LibraryEditError;
 pub use self::library_list::LibraryListState;
-pub use self::navigation::{CurrentRoute, navigate_to};
+pub use self::navigation::{CurrentRoute, navigate_to, with_current_filters};
 pub use self::notices::{Notice, NoticeKind, NoticeQueue};
 pub use self::plan_form::PlanFormState;
+pub use self::published_urls::{published_url, remember_published_url};
 pub use self::result_filters::ResultFilters;
 pub use self::theme::{Theme, ThemeSetting};

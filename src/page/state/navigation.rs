@@ -5,6 +5,7 @@ use leptos::prelude::*;
 use crate::browser::document;
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::page::route::{Route, TrendQuery};
+use fwit_view_model::page::view_state::ResultViewState;
 
 /// The route that the page shows.
 #[derive(Clone, Copy)]
@@ -65,6 +66,13 @@ impl CurrentRoute {
         })
     }
 
+    /// Changes the runs of the current comparison, or their styles, and keeps its filters.
+    pub fn replace_compared_runs(self, runs: ComparedRuns) {
+        let route = Route::Compare(runs);
+        document::replace_hash(&with_current_filters(&route));
+        self.0.set(route);
+    }
+
     /// Replaces the current route, without a new entry in the browser's history.
     pub fn replace_route(self, route: Route) {
         document::replace_hash(&route.to_string());
@@ -75,4 +83,9 @@ impl CurrentRoute {
 /// Navigates to a route and adds a history entry.
 pub fn navigate_to(route: &Route) {
     document::navigate_to_hash(&route.to_string());
+}
+
+/// Returns the URL fragment of a route, with the filters of the current URL.
+pub fn with_current_filters(route: &Route) -> String {
+    ResultViewState::from_fragment(&document::location_hash()).apply_to_fragment(&route.to_string())
 }

@@ -45,6 +45,8 @@ pub struct PlanFormState {
     /// Whether the user has typed, pasted or linked addresses, or pressed a button that uses them.
     /// Until then, the page contacts no node.
     pub may_probe: RwSignal<bool>,
+    /// The URL of the node that the demo slows down, and its round-trip time, ms.
+    pub slow_demo_node: RwSignal<Option<(String, u32)>>,
     /// The draft from before a simulated cluster replaced it.
     own_cluster: StoredValue<Option<PlanDraft>>,
 }
@@ -92,6 +94,7 @@ impl PlanFormState {
             api_key: RwSignal::new(String::new()),
             validation: FormValidation::new("f", problems),
             may_probe: RwSignal::new(false),
+            slow_demo_node: RwSignal::new(None),
             own_cluster: StoredValue::new(None),
         }
     }
@@ -184,6 +187,8 @@ impl PlanFormState {
                 notices.show_error(format!("The link names an unknown preset: “{name}”."));
             }
         }
+        self.slow_demo_node
+            .set(prefill.nodes.first().map(|(_, url)| url.clone()).zip(prefill.demo_rtt_ms));
         prefill.node_problems().into_iter().for_each(|problem| notices.show_error(problem));
         if !prefill.nodes.is_empty() && !prefill.has_too_many_nodes() {
             if self.draft.with_untracked(PlanDraft::is_simulated) {

@@ -10,7 +10,7 @@ use leptos::prelude::*;
 use crate::browser::document;
 use crate::browser::listener::EventListener;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
-use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
 use fwit_view_model::page::view_state::{ResultTab, ResultViewState};
 use fwit_view_model::run::selection::round_out_to_seconds;
 
@@ -24,6 +24,9 @@ pub struct ResultFilters {
     pub tab: RwSignal<ResultTab>,
     /// The latency measure in tables and charts.
     pub measure: RwSignal<Measure>,
+    pub percentile: RwSignal<Percentile>,
+    /// Only reads, or only writes.
+    pub kind: RwSignal<Option<OperationKind>>,
     /// The time range of the time charts, in seconds since the start. `None` for the whole run.
     pub time_range: RwSignal<Option<[f64; 2]>>,
     /// The selection's metrics. `None` without a selection, and until they are computed. Not in the
@@ -41,17 +44,24 @@ pub struct ResultFilters {
     pub hidden: RwSignal<BTreeMap<String, Vec<String>>>,
 }
 
-fn hash_without_query(hash: &str) -> &str {
-    hash.split('?').next().unwrap_or_default()
+/// The part of a URL fragment that identifies a view. A comparison stays while its runs change.
+fn view_path_of(hash: &str) -> &str {
+    const COMPARISON: &str = "#/compare/";
+    if hash.starts_with(COMPARISON) {
+        COMPARISON
+    } else {
+        hash.split('?').next().unwrap_or_default()
+    }
 }
 
 impl ResultFilters {
-    /// Reads the filters from the URL, and keeps the two in sync as long as the calling view
-    /// exists.
-    pub fn synced_with_url() -> ResultFilters {
+    /// Reads the filters from the URL once.
+    fn from_url() -> ResultFilters {
         let filters = ResultFilters {
             tab: RwSignal::new(ResultTab::default()),
             measure: RwSignal::new(Measure::Cluster),
+            percentile: RwSignal::new(Percentile::P50),
+            kind: RwSignal::new(None),
             selection_metrics: RwSignal::new(None),
             time_range: RwSignal::new(None),
             cursor: RwSignal::new(None),
@@ -61,13 +71,20 @@ impl ResultFilters {
 
             hidden: RwSignal::new(BTreeMap::new()),
         };
-        let view_path = hash_without_query(&document::location_hash()).to_string();
         filters.apply_view_state(ResultViewState::from_fragment(&document::location_hash()));
+        filters
+    }
+
+    /// Reads the filters from the URL, and keeps the two in sync as long as the calling view
+    /// exists.
+    pub fn synced_with_url() -> ResultFilters {
+        let filters = ResultFilters::from_url();
+        let view_path = view_path_of(&document::location_hash()).to_string();
         let listener_path = view_path.clone();
         let hash_listener = EventListener::on_window("hashchange", move |_| {
             let hash = document::location_hash();
             let state = ResultViewState::from_fragment(&hash);
-            if hash_without_query(&hash) == listener_path
+            if view_path_of(&hash) == listener_path
                 && filters.view_state_untracked().is_some_and(|current| current != state)
             {
                 filters.apply_view_state(state);
@@ -81,8 +98,7 @@ impl ResultFilters {
             let later = Timeout::new(URL_DEBOUNCE_MS, move || {
                 let (hash, state) = (document::location_hash(), state);
                 // The user may have left the page in the meantime.
-                if hash_without_query(&hash) == view_path && state.apply_to_fragment(&hash) != hash
-                {
+                if view_path_of(&hash) == view_path && state.apply_to_fragment(&hash) != hash {
                     document::replace_hash(&state.apply_to_fragment(&hash));
                 }
             });
@@ -95,12 +111,15 @@ impl ResultFilters {
         let ResultViewState {
             tab,
             measure,
-            selection: RunSelection { seconds, ops, nodes },
+            percentile,
+            selection: RunSelection { seconds, kind, ops, nodes },
             hidden,
         } = state;
         self.tab.set(tab);
         self.measure.set(measure);
         self.time_range.set(seconds.map(|(from, to)| [f64::from(from), f64::from(to)]));
+        self.percentile.set(percentile);
+        self.kind.set(kind);
         self.ops.set(ops);
         self.nodes.set(nodes);
         self.hidden.set(hidden);
@@ -111,6 +130,7 @@ impl ResultFilters {
         ResultViewState {
             tab: self.tab.get(),
             measure: self.measure.get(),
+            percentile: self.percentile.get(),
             selection: self.selection(),
             hidden: self.hidden.get(),
         }
@@ -123,6 +143,7 @@ impl ResultFilters {
 
     pub fn clear_selection(self) {
         self.time_range.set(None);
+        self.kind.set(None);
         self.ops.set(Vec::new());
         self.nodes.set(Vec::new());
     }
@@ -131,6 +152,7 @@ impl ResultFilters {
     pub fn selection(self) -> RunSelection {
         RunSelection {
             seconds: self.time_range.get().map(round_out_to_seconds),
+            kind: self.kind.get(),
             ops: self.ops.get(),
             nodes: self.nodes.get(),
         }

@@ -70,7 +70,7 @@ fn main() -> Result<()> {
 /// Saves the screenshots for the manual: results of simulated clusters.
 fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) -> Result<()> {
     let compare = "const ids = [];
-        for (const sticky of [false, true]) {
+        for (const sticky of [true, false]) {
             const plan = { ...fwit.preset('three regions'), name: sticky ? 'sticky' : 'not sticky' };
             Object.assign(plan.load, { duration_s: 60 });
             plan.disable_leader_stickiness = !sticky;
@@ -78,7 +78,11 @@ fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &P
         }
         location.hash = `#/compare/${ids}`;";
     for (name, route, script) in [
-        ("result", "#/run/", "document.querySelectorAll('.examples button')[0].click();"),
+        (
+            "result",
+            "#/run/",
+            "await fwit.start({ ...fwit.preset('three regions'), name: 'Three regions' });",
+        ),
         (
             "experiment",
             "#/experiment/",

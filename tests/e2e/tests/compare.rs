@@ -28,7 +28,7 @@ fn operations_with_different_names_are_paired() {
         await fwit.open(text.replaceAll('\"get\"', '\"GET /a,b/get\"'));
         location.hash = `#/compare/${args[0]},copy`;";
     browser.eval(copy, &[json!(first)]).unwrap();
-    let row = "[...document.querySelectorAll('#operations tr')].find((row) => row.innerText.startsWith('get p50'))";
+    let row = "[...document.querySelectorAll('.first-screen tr')].find((row) => row.cells[0].innerText === 'get')";
     browser
         .wait_for(
             &format!(
@@ -38,9 +38,7 @@ fn operations_with_different_names_are_paired() {
         )
         .unwrap();
     click_button(&browser, "Pair similar names");
-    let paired = format!(
-        "{row}?.cells[2].innerText.includes('the same') && {row}.querySelector('.interval')"
-    );
+    let paired = format!("{row}?.cells[2].innerText === '0 % ○'");
     browser.wait_for(&paired, RUN_TIMEOUT).unwrap();
     browser.eval("window.old = true; location.reload();", &[]).unwrap();
     let is_persisted =
@@ -90,7 +88,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     browser.wait_for("document.querySelector('#numbers table')", RUN_TIMEOUT).unwrap();
 
     // The third run gets a name and a colour, and becomes the baseline. This survives a reload.
-    browser.eval("document.querySelector('.view-head details').open = true;", &[]).unwrap();
+    browser.eval("document.querySelector('.compare-head details').open = true;", &[]).unwrap();
     fill_field(&browser, "side-name-2", "forty");
     browser.eval("document.getElementById('side-look-2').click();", &[]).unwrap();
     let wine = "document.querySelector('.signs input[aria-label=wine]')";
@@ -131,7 +129,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
 
     // A time range selected with the keyboard restricts the comparison, and the chart keeps the
     // focus.
-    let keys = "const plot = document.querySelector('#time .chart-plot');
+    let keys = "const plot = document.querySelector('.first-screen .chart-plot');
         const key = (key, shiftKey = false) =>
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
         plot.scrollIntoView(); plot.focus();
@@ -143,14 +141,14 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
         for (let i = 0; i < 4; i++) key('ArrowRight', true);
         key('Enter');";
     browser.eval(keys, &[]).unwrap();
-    let part = "document.querySelector('.compare').innerText.includes('seconds 0 to 5, counted')";
+    let part = "location.hash.includes('at=0-5')";
     browser.wait_for(part, RUN_TIMEOUT).unwrap();
     browser.wait_for("document.activeElement.matches('.chart-plot')", RUN_TIMEOUT).unwrap();
-    click_button(&browser, "Compare the whole runs");
+    click_button(&browser, "Reset");
     browser.wait_for(&format!("!{part}"), RUN_TIMEOUT).unwrap();
 
     // The trend shows that the plan changed, and selecting a point with the keyboard opens its run.
-    browser.eval("document.querySelector('.compare-out a').click();", &[]).unwrap();
+    click_button(&browser, "Show trend");
     browser
         .wait_for("document.querySelectorAll('.trend .chart-plot').length === 3", RUN_TIMEOUT)
         .unwrap();

@@ -110,7 +110,7 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     go("#/experiment", "document.querySelector('main form')");
     go("#/runs", "document.querySelector('.table-runs tbody tr')");
     browser
-        .wait_for("document.querySelectorAll('.published tbody tr').length === 3", RUN_TIMEOUT)
+        .wait_for("document.querySelectorAll('.published .cards a').length === 4", RUN_TIMEOUT)
         .unwrap();
     assert_no_console_errors();
 
@@ -125,9 +125,9 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     browser.wait_for("navigator.serviceWorker.ready.then(() => true)", RUN_TIMEOUT).unwrap();
     browser.eval("location.reload();", &[]).unwrap();
     browser
-        .wait_for("window.fwit && document.querySelector('.published tbody a')", RUN_TIMEOUT)
+        .wait_for("window.fwit && document.querySelector('.published .cards a')", RUN_TIMEOUT)
         .unwrap();
-    browser.eval("document.querySelector('.published tbody a').click();", &[]).unwrap();
+    browser.eval("document.querySelector('.published .cards a').click();", &[]).unwrap();
     browser.wait_for(&format!("location.hash.startsWith('#/run/{id}')"), RUN_TIMEOUT).unwrap();
     assert_no_console_errors();
 
@@ -214,18 +214,33 @@ fn visitor_without_a_cluster_can_open_sample_runs() {
         let ready = "window.fwit && document.querySelector('.examples button')";
         browser.wait_for(ready, RUN_TIMEOUT).unwrap();
         assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
-        let link = "[...document.querySelectorAll('.see-first a')]
-                .find((a) => a.textContent.trim() === 'Side by side')";
+        let link = "document.querySelector('.published .cards a')";
         browser.wait_for(link, RUN_TIMEOUT).unwrap();
         browser.eval(&format!("({link}).click();"), &[]).unwrap();
         browser.wait_for("location.hash.startsWith('#/compare/')", RUN_TIMEOUT).unwrap();
         browser
             .wait_for("document.querySelectorAll('main table').length > 1", RUN_TIMEOUT)
             .unwrap();
-        // The experiment can be opened too.
-        browser.eval("location.hash = '#/runs';", &[]).unwrap();
-        let experiment = "[...document.querySelectorAll('.published tbody tr')]
-                .find((row) => row.innerText.includes('Experiment'))?.querySelector('a')";
+        let warnings = "return document.querySelectorAll('.verdict-warn, .verdict-bad, [data-tone=bad]').length;";
+        assert_eq!(browser.eval(warnings, &[]).unwrap(), 0, "the samples must have no warnings");
+        // The address names the published files, so it works in a browser without the runs.
+        crate::clicks::click_button(&browser, "Share");
+        let link =
+            browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
+        let link = link.as_str().unwrap();
+        assert!(link.len() < 400 && link.ends_with("not-sticky.json.gz"), "{link}");
+        let other = Browser::start().unwrap();
+        other.open(link).unwrap();
+        other
+            .wait_for(
+                "document.querySelector('.answer')?.innerText.startsWith('Not sticky:')",
+                RUN_TIMEOUT,
+            )
+            .unwrap();
+        // The published results stay on the start screen, and the experiment can be opened too.
+        browser.eval("location.hash = '#/';", &[]).unwrap();
+        let experiment = "[...document.querySelectorAll('.published .cards a')]
+                .find((card) => card.innerText.includes('Experiment'))";
         browser.wait_for(experiment, RUN_TIMEOUT).unwrap();
         browser.eval(&format!("({experiment}).click();"), &[]).unwrap();
         browser.wait_for("location.hash.startsWith('#/experiment/')", RUN_TIMEOUT).unwrap();

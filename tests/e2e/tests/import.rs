@@ -28,9 +28,9 @@ fn drag_and_drop_files(browser: &Browser, paths: &[&Path]) {
 
 /// Waits until the library has this number of runs, and returns their names.
 fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
-    browser.eval("location.hash = '#/runs';", &[]).unwrap();
     let rows = "[...document.querySelectorAll('.table-runs tbody th a')].map((a) => a.innerText)";
-    let condition = format!("{rows}.length === {count} && {rows}");
+    // An import that ends later opens its own view, so return to the list until it is complete.
+    let condition = format!("(location.hash = '#/runs') && {rows}.length === {count} && {rows}");
     serde_json::from_value(browser.wait_for(&condition, WAIT_TIMEOUT).unwrap()).unwrap()
 }
 
@@ -64,6 +64,9 @@ fn dropped_files_and_folders_import_with_correct_totals() {
         &browser,
         &[&fixture_path(k6), json, &fixture_path(jtl), failures, history],
     );
+    let is_compared =
+        "location.hash.startsWith('#/compare/') && location.hash.split(',').length === 3";
+    browser.wait_for(is_compared, WAIT_TIMEOUT).unwrap();
     let names = wait_for_run_names(&browser, 3);
     assert!(names.iter().any(|n| n.starts_with("k6: ")), "{names:?}");
 

@@ -42,8 +42,7 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
         )
         .unwrap();
     wait_for_focused_view(&browser, "by keyboard");
-    let has_responses =
-        "Number(document.querySelector('.tile-note').innerText.replace(/\\D/g, '')) > 300";
+    let has_responses = "fwit.live()?.answers > 300";
     browser.wait_for(has_responses, RUN_TIMEOUT).unwrap();
     keys.tab_to("Stop").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
@@ -55,11 +54,11 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.press_combination(&[Key::Home]).unwrap();
     keys.press_combination(&[Key::Shift, Key::Right]).unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
-    browser.wait_for("document.querySelector('.selection tbody tr')", RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('.result.is-part')", RUN_TIMEOUT).unwrap();
     let catch = "window.saved = []; const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { saved.push(blob); return make.call(URL, blob); };";
     browser.eval(catch, &[]).unwrap();
-    keys.tab_to("Export").unwrap();
+    keys.tab_to("More").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
     keys.tab_to("Markdown").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();

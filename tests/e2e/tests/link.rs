@@ -3,17 +3,14 @@
 
 use fwit_e2e::{Browser, PageServer};
 
-use crate::clicks::click_button;
+use crate::clicks::{click_button, fill_field};
 use crate::runs::RUN_TIMEOUT;
 
 /// The rows of the table of operations.
 const OPERATION_ROWS_JS: &str = "[...document.querySelector('#operations table').rows].map((row) => \
                      [...row.cells].map((cell) => cell.textContent.trim()))";
 
-/// The selected operations.
-const SELECTED_OPERATIONS_JS: &str =
-    "[...document.querySelectorAll('.selection .chip[aria-pressed=true]')]
-    .map((chip) => chip.textContent).join()";
+const SELECTED_OPERATIONS_JS: &str = "document.getElementById('filter-op')?.value";
 
 #[test]
 fn shared_link_reproduces_result_and_selection() {
@@ -29,16 +26,16 @@ fn shared_link_reproduces_result_and_selection() {
     let id = browser.eval(simulate, &[]).unwrap();
     let id = id.as_str().unwrap();
     let op = browser
-        .wait_for("document.querySelector('.selection .chip')?.textContent", RUN_TIMEOUT)
+        .wait_for("document.getElementById('filter-op')?.options[1].value", RUN_TIMEOUT)
         .unwrap();
     let op = op.as_str().unwrap();
 
     // The address changes without a new history entry, and a reload shows the same selection.
     let before = browser.eval("return history.length;", &[]).unwrap();
     click_button(&browser, "All");
-    let change_selection = "document.querySelector('.selection .chip').click();
-        const measure = document.querySelector('.result .switch input:not(:checked)');
-        measure.click();
+    fill_field(&browser, "filter-op", op);
+    fill_field(&browser, "filter-measure", "response");
+    let change_selection = "await new Promise(requestAnimationFrame);
         const series = document.querySelector('.chart-key[aria-pressed=true]');
         series.click();";
     browser.eval(change_selection, &[]).unwrap();
@@ -60,7 +57,7 @@ fn shared_link_reproduces_result_and_selection() {
     browser.wait_for(&format!("{SELECTED_OPERATIONS_JS} === '{op}'"), RUN_TIMEOUT).unwrap();
 
     // The page shows what the link contains before it is copied.
-    click_button(&browser, "Link to this result");
+    click_button(&browser, "Share");
     let link =
         browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
     let link = link.as_str().unwrap().to_string();

@@ -52,8 +52,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     // With so few clients, the page is never the bottleneck.
     fill_field(&browser, "f-load-entities", "20");
     click_button(&browser, "Start");
-    let has_responses =
-        "Number(document.querySelector('.tile-note')?.innerText.replace(/\\D/g, '')) > 100";
+    let has_responses = "fwit.live()?.answers > 100 && Number(document.querySelector('.tile-value')?.innerText) > 0";
     browser.wait_for(has_responses, WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Stop");
     browser.wait_for("location.hash.startsWith('#/run/')", WAIT_TIMEOUT).unwrap();

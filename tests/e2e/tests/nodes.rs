@@ -31,7 +31,7 @@ fn form_requires_api_key_and_validates_it() {
 fn simulated_examples_run_without_contacting_a_node() {
     let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
     browser.open(&page.url("#/")).unwrap();
-    wait_for_text(&browser, ".examples", "No cluster yet?");
+    wait_for_text(&browser, ".examples", "Try a simulated cluster");
     // Timers fire in order, and the form's is shorter.
     let contacted_script = "await new Promise((done) => setTimeout(done, 600));
         return [document.querySelector('.node-states').textContent,
@@ -43,10 +43,10 @@ fn simulated_examples_run_without_contacting_a_node() {
     wait_for_text(&browser, ".actions", "for 20 s");
     click_button(&browser, "Does this database lose values?");
     browser.wait_for("document.querySelector('#correctness .chart-plot')", RUN_TIMEOUT).unwrap();
-    wait_for_text(&browser, ".answer", "The cluster loses");
+    wait_for_text(&browser, ".answer", "The cluster rolls values back");
     for (question, headline) in [
-        ("What does a far leader cost?", "Reads take"),
-        ("Should clients stick to the leader?", "Send reads to a nearby node"),
+        ("What does a far leader cost?", "Far leader: read latency"),
+        ("Should clients stick to the leader?", "Stick to the leader for writes"),
         ("How much load does a cluster sustain?", "The cluster sustains"),
     ] {
         browser.open(&page.url("#/")).unwrap();

@@ -112,7 +112,12 @@ fn first_screen_matches_in_page_html_markdown_and_terminal() {
         let save = "for (const button of document.querySelectorAll('.acts button'))
             if (/HTML|Markdown/.test(button.textContent)) button.click();";
         browser.eval(save, &[]).unwrap();
-        browser.wait_for("saved.length === 2", RUN_TIMEOUT).unwrap();
+        browser
+            .wait_for(
+                "saved.length === 2 && saved.sort((a, b) => a.type.localeCompare(b.type))",
+                RUN_TIMEOUT,
+            )
+            .unwrap();
         let parse =
             "const document = new DOMParser().parseFromString(await saved[0].text(), 'text/html');";
         assert_eq!(

@@ -4,21 +4,16 @@
 use std::process::Command;
 
 use fwit_analysis::run::select::{RunSelection, build_selection_view};
-use fwit_analysis::run::view::{Measure, RunView};
+use fwit_analysis::run::view::RunView;
 use fwit_e2e::{Browser, PageServer, PythonEnv, npm};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_plan::plan::{preset_plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_view_model::run::selection::selection_table_rows;
-use serde_json::json;
+use fwit_view_model::document::{Block, lead::key_metric_tiles};
 
 use crate::clicks::click_button;
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
-
-/// The selection's table, row by row.
-const SELECTION_ROWS_JS: &str = "[...document.querySelectorAll('.selection tbody tr')].map((row) => \
-                     [...row.cells].map((cell) => cell.innerText.trim()))";
 
 #[test]
 fn selection_and_all_exports_match_native_output() {
@@ -31,7 +26,7 @@ fn selection_and_all_exports_match_native_output() {
     start_run(&browser, &serde_json::from_str(&serialization::plan_to_json(&plan)).unwrap());
     let (_, file, view) = wait_for_run(&browser);
     browser.eval(&format!("location.hash = '#/run/{}';", view.file.id), &[]).unwrap();
-    browser.wait_for("document.querySelector('.selection .chip')", RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('.filter-bar')", RUN_TIMEOUT).unwrap();
 
     // When the focused button disappears, the focus stays in the view.
     let rename = "document.querySelector('[aria-label=\"Rename this run\"]')";
@@ -61,31 +56,25 @@ fn selection_and_all_exports_match_native_output() {
         for (let i = 0; i < 4; i++) key('ArrowRight', true);
         key('Enter');";
     browser.eval(keys, &[]).unwrap();
-    let row = "document.querySelector('.selection tbody tr')";
-    browser.wait_for(row, RUN_TIMEOUT).unwrap();
-    let about =
-        browser.eval("return document.querySelector('.selection [role=status]').innerText;", &[]);
-    let about = about.unwrap().as_str().unwrap().to_string();
-    let numbers: Vec<u32> = about.split(' ').filter_map(|word| word.parse().ok()).collect();
-    let seconds = Some((numbers[0], numbers[1]));
-    let selection = RunSelection { seconds, ..RunSelection::default() };
-    let expected =
-        selection_table_rows(&build_selection_view(&file, &selection), &view, Measure::Cluster);
-    let expected: Vec<Vec<String>> = expected
-        .into_iter()
-        .map(|line| std::iter::once(line.name).chain(line.cells).collect())
-        .collect();
+    let is_filtered = "document.querySelector('.result.is-part')";
+    browser
+        .wait_for(&format!("location.hash.includes('at=2-7') && {is_filtered}"), RUN_TIMEOUT)
+        .unwrap();
+    let selection = RunSelection { seconds: Some((2, 7)), ..RunSelection::default() };
+    let Block::Tiles(tiles) = key_metric_tiles(&build_selection_view(&file, &selection).run) else {
+        panic!("no tiles")
+    };
+    let values = "return [...document.querySelectorAll('.first-screen .tile-value')].map((tile) => tile.textContent);";
     assert_eq!(
-        browser.eval(&format!("return {SELECTION_ROWS_JS};"), &[]).unwrap(),
-        json!(expected),
-        "{about}"
+        browser.eval(values, &[]).unwrap(),
+        tiles.into_iter().map(|tile| tile.value).collect::<serde_json::Value>()
     );
     // All charts over time show the selected range, also those of a tab that is opened later.
     crate::clicks::click_button(&browser, "Charts");
-    let zoomed = "[...document.querySelectorAll('.chart-tools button')].filter((b) => b.textContent === 'Show all').length";
+    let zoomed = "[...document.querySelectorAll('.chart-tools button')].filter((b) => b.textContent === 'Reset zoom').length";
     assert!(browser.eval(&format!("return {zoomed};"), &[]).unwrap().as_u64().unwrap() >= 4);
-    browser.eval("document.querySelector('.selection .row button').click();", &[]).unwrap();
-    browser.wait_for(&format!("{zoomed} === 0 && !{row}"), RUN_TIMEOUT).unwrap();
+    click_button(&browser, "Reset");
+    browser.wait_for(&format!("{zoomed} === 0 && !{is_filtered}"), RUN_TIMEOUT).unwrap();
 
     let catch = "window.saved = []; const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { saved.push(blob); return make.call(URL, blob); };";

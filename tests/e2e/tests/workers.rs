@@ -12,13 +12,18 @@ use crate::runs::RUN_TIMEOUT;
 
 const RUN_LINK: &str = include_str!("../../fixtures/formats/link-1.txt");
 
+/// Delays the second WebAssembly file until `release()` is called.
+const HOLD_SECOND_FILE_JS: &str = "const real = fetch, held = new Promise((go) => (window.release = go));
+        window.fetch = (url, ...more) => (/split_rest/.test(url) ? held : Promise.resolve()).then(() => real(url, ...more));";
+
 #[test]
 fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
     let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
-    let hold = "const real = fetch, held = new Promise((go) => (window.release = go));
-        window.fetch = (url, ...more) => (/split_rest/.test(url) ? held : Promise.resolve()).then(() => real(url, ...more));";
     browser
-        .send_devtools_command("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": hold }))
+        .send_devtools_command(
+            "Page.addScriptToEvaluateOnNewDocument",
+            &json!({ "source": HOLD_SECOND_FILE_JS }),
+        )
         .unwrap();
     browser.open(&page.url(&format!("#/link?run={}", RUN_LINK.trim()))).unwrap();
     let read_layout = || {
@@ -49,6 +54,31 @@ fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
     let printed = browser.wait_for("window.printed", RUN_TIMEOUT).unwrap();
     assert!(printed[0].as_u64() > Some(3) && printed[0] == printed[1], "{printed}");
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
+}
+
+#[test]
+fn linked_comparison_has_its_charts_before_the_second_wasm_file() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    browser.resize_viewport(1280, 800).unwrap();
+    browser
+        .send_devtools_command(
+            "Page.addScriptToEvaluateOnNewDocument",
+            &json!({ "source": HOLD_SECOND_FILE_JS }),
+        )
+        .unwrap();
+    let run = RUN_LINK.trim();
+    browser
+        .open(&page.url(&format!("#/compare/a,b?kind=writes&names=old,new&from={run},{run}")))
+        .unwrap();
+    let charts = "document.querySelector('.chart-data-canvas[width]')
+        && [...document.querySelectorAll('.chart-sentence')].slice(0, 2).map((p) => p.textContent)";
+    let first = browser.wait_for(charts, RUN_TIMEOUT).unwrap();
+    assert_eq!(
+        browser.eval("const has = !!window.fwit; release(); return has;", &[]).unwrap(),
+        false
+    );
+    browser.wait_for("document.querySelector('.dashboard[aria-busy=false]')", RUN_TIMEOUT).unwrap();
+    assert_eq!(browser.wait_for(charts, RUN_TIMEOUT).unwrap(), first);
 }
 
 #[test]

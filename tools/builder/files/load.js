@@ -32,7 +32,8 @@ const compileRest = async () => {
 
 const first = download("page_bg.wasm");
 // The first file is enough to show a link's result, so for a link it gets the whole bandwidth.
-const restMayStart = location.hash.startsWith("#/link") ? first.then(({ ended }) => ended) : Promise.resolve();
+const isLink = /^#\/(link|compare\/.*[?&]from=\d+\.)/.test(location.hash);
+const restMayStart = isLink ? first.then(({ ended }) => ended) : Promise.resolve();
 const rest = restBytes && restMayStart.then(compileRest);
 
 try {

@@ -546,10 +546,10 @@ pub(super) mod tests {
         assert!(low < 1.5 && 1.5 < high && (read.ratio - 1.5).abs() < 0.05, "{read:?}");
         assert!(read.p <= read.p_corrected && read.p_corrected < 0.05);
         assert_eq!(c.primaries[0].verdict, ReportedVerdict::NoRelevantDifference);
-        assert!(c.headline.starts_with("Sticky is worse: reads take "), "{}", c.headline);
-        assert!(read.text.contains("sticky takes 1.5"), "{}", read.text);
+        assert!(c.headline.starts_with("Sticky is worse: reads are 5"), "{}", c.headline);
+        assert!(read.text.contains("sticky is 5"), "{}", read.text);
         assert!(
-            read.text.contains("as long as not sticky (95 % confidence interval 1."),
+            read.text.contains("% slower than not sticky (95 % confidence interval +"),
             "{}",
             read.text
         );

@@ -2,7 +2,7 @@
 
 use super::model::MIN_PAIRS;
 use super::view::{MetricComparison, MetricUnit, ReportedVerdict};
-use fwit_quantities::ratio::{describe_ratio, is_shown_as_multiple};
+use fwit_quantities::ratio::{describe_ratio, format_ratio_range, is_shown_as_multiple};
 use fwit_quantities::units::capitalize;
 use fwit_stats::verdict::{VariantNames, more_pairs_label};
 
@@ -105,11 +105,9 @@ fn describe_unproven_differences(primaries: &[MetricComparison]) -> String {
         format!(" About {} would decide that.", more_pairs_label(pairs))
     });
     let with_interval = |m: &MetricComparison| match m.ci95 {
-        Some([low, high]) => format!(
-            "{} ({})",
-            describe_metric_change(m),
-            m.unit.ratio_wording().describe_ratio_range(low, high)
-        ),
+        Some([low, high]) => {
+            format!("{} ({})", describe_metric_change(m), format_ratio_range(low, high))
+        }
         None => describe_metric_change(m),
     };
     let list: Vec<String> = large.into_iter().take(2).map(with_interval).collect();
@@ -119,7 +117,7 @@ fn describe_unproven_differences(primaries: &[MetricComparison]) -> String {
     format!(" Seen, not proven: {}.{needed}", list.join(", "))
 }
 
-/// "reads are 16 % faster", "writes take 2.00 times as long", "throughput is 7.1 % higher".
+/// "reads are 16 % faster", "writes take 2.0× as long", "throughput is 7.1 % higher".
 fn describe_metric_change(m: &MetricComparison) -> String {
     if m.difference.is_some() {
         return format!("{} is {} instead of {}", m.name, m.unit.format(m.b), m.unit.format(m.a));

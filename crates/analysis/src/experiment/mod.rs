@@ -19,6 +19,7 @@ mod compare;
 mod draft;
 mod extend;
 pub mod format;
+mod from_runs;
 mod half_load;
 mod headline;
 pub(crate) mod merge;
@@ -42,6 +43,7 @@ pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, per
 pub use compare::{VariantComparisons, compare_variants_with_first};
 pub use draft::{ExperimentDraft, ExperimentTemplate, VariantDraft};
 pub use extend::{combine_experiments, extend_experiment};
+pub use from_runs::experiment_from_plans;
 pub use fwit_stats::verdict::more_pairs_label;
 pub use half_load::with_half_load;
 pub use metrics::PRIMARY_METRIC_NAMES;

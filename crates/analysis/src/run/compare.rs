@@ -18,8 +18,7 @@ use super::columns::{BetterDirection, ValueUnit};
 use crate::run::view::Percentile;
 pub use notes::{ComparedRunHeader, RealOrSimulated};
 use notes::{build_comparison_notes, classify_real_or_simulated, have_different_clocks};
-use plans::diff_run_plans;
-pub use plans::{PlanDifference, diff_plan_json};
+pub use plans::{PlanDifference, diff_plan_json, diff_run_plans};
 
 /// Whether a value improved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -45,7 +44,7 @@ pub struct MetricChange {
     /// Whether it improved.
     #[serde(rename = "tendency")]
     pub assessment: ChangeAssessment,
-    /// `12.3 % faster`, `2.08 times as fast`, `2.40 times as high`, `+2.10 points`.
+    /// `12 % faster`, `2.4× as high`, `+2.10 points`.
     #[serde(rename = "words")]
     pub description: String,
     /// 95 % confidence interval of the ratio, which covers only the noise within the two runs;
@@ -158,12 +157,14 @@ const RUN_COLUMNS: [StatColumn; 9] = [
 ];
 
 /// The columns compared for each operation. Means are included as for whole runs.
-const OPERATION_COLUMNS: [StatColumn; 6] = [
+const OPERATION_COLUMNS: [StatColumn; 8] = [
     StatColumn::Rate,
     StatColumn::Mean,
     StatColumn::Percentile(Percentile::P50),
     StatColumn::Percentile(Percentile::P90),
+    StatColumn::Percentile(Percentile::P95),
     StatColumn::Percentile(Percentile::P99),
+    StatColumn::Percentile(Percentile::P999),
     StatColumn::Errors,
 ];
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::outages::Outage;
 use super::view::{ErrorGroup, StatsRow};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
@@ -64,7 +65,24 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
             .iter_mut()
             .for_each(|second| second.pending_requests = second.pending_requests.max(1.0));
     }
+    // A gap between acknowledged writes is timed exactly, unlike the seconds without a success.
+    let longest_gap =
+        file.leadership.iter().flat_map(|leadership| &leadership.gaps).filter(|gap| {
+            let is_silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
+            let inside =
+                seconds.iter().filter(|s| (gap.from_s..gap.until_s).contains(&f64::from(s.t_s)));
+            gap.until_s + 1.0 < to && inside.filter(|s| is_silent(s)).count() >= MIN_GAP_S
+        });
+    let longest_gap =
+        longest_gap.max_by(|a, b| (a.until_s - a.from_s).total_cmp(&(b.until_s - b.from_s)));
+    if let Some(gap) = longest_gap {
+        seconds.retain(|s| !(gap.from_s..gap.until_s).contains(&f64::from(s.t_s)));
+    }
     let mut headlines = build_headline_warnings(total, &file.errors, &seconds);
+    headlines.extend(longest_gap.map(|gap| {
+        Outage { from_s: gap.from_s, until_s: gap.until_s, is_writes_only: false, is_exact: true }
+            .to_warning()
+    }));
     if mostly_not_found_warning(total).is_none() {
         headlines.extend(
             all_reads_not_found_warning(file).or_else(|| operation_not_found_warning(&file.totals)),

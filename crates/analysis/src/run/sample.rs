@@ -6,7 +6,10 @@ use fwit_quantities::sample::RequestOutcome;
 
 use super::summary;
 use super::view::{LatencySummary, OperationKind, RunView, StatsRow, TimeSourceCounts};
+use fwit_quantities::sample::Measure;
 use fwit_run_file::format::{ConcurrencyStats, RunFile, WindowDurations};
+use fwit_run_file::format::{NodeRecord, NodeSecondStats, OperationRecord, PerSecondRecord};
+use fwit_run_file::measurements::{Measurements, RunPhase};
 
 /// A run whose latencies are multiplied by `factor`.
 pub fn sample_run_view(id: &str, factor: f64) -> RunView {
@@ -57,4 +60,44 @@ pub fn sample_run_view(id: &str, factor: f64) -> RunView {
         total: row,
         ..summary::build_run_view(&run)
     }
+}
+
+/// A run with two seconds of warm-up, whose `get` goes to n1 and whose `set` goes to n2.
+/// `latencies_ms` returns the latencies of an operation's requests in a second.
+pub fn sample_run_file(
+    id: &str,
+    measured_s: u32,
+    latencies_ms: impl Fn(u32, &str) -> Vec<u64>,
+) -> RunFile {
+    let mut file = sample_run_view(id, 1.0).file;
+    file.window.measured_s = f64::from(measured_s);
+    let operations = [("get", OperationKind::Read, "n1"), ("set", OperationKind::Write, "n2")];
+    let mut sums = Measurements::default();
+    for t_s in 0..measured_s + 2 {
+        let mut second = PerSecondRecord { t_s, in_flight: 1.0, ..PerSecondRecord::default() };
+        for (op, _, node) in operations {
+            let mut node_sum = NodeSecondStats::default();
+            for us in latencies_ms(t_s, op).into_iter().map(|ms| 1_000 * ms) {
+                let stats = second.ops.entry(op.into()).or_default();
+                stats.count_outcome(RequestOutcome::Ok);
+                stats.cluster.record(us);
+                node_sum.merge(NodeSecondStats { successes: 1, errors: 0, cluster_us: us });
+                if t_s >= 2 {
+                    let stats = sums.stats_by_name_mut(op, node);
+                    stats
+                        .counts_mut(RunPhase::Measured)
+                        .add_requests_with_outcome(RequestOutcome::Ok, 1);
+                    stats.latencies_mut(false).record_exact(Measure::Cluster, us, 1);
+                }
+            }
+            second.nodes.insert(node.into(), node_sum.to_array());
+        }
+        file.series.seconds.push(second);
+    }
+    sums.write_to_run(&mut file);
+    for (op, kind, node) in operations {
+        file.operations.push(OperationRecord { name: op.into(), kind });
+        file.nodes.push(NodeRecord { name: node.into(), ..NodeRecord::default() });
+    }
+    file
 }

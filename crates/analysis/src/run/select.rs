@@ -1,47 +1,26 @@
 //! Selects a part of a run: some seconds, operations or nodes. The result is a run too, so it can
 //! be used like any other.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
+use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
+pub use super::selection::RunSelection;
 use super::summary;
+use super::time_buckets::{CommonTimeAxis, bucket_width_s, build_time_buckets};
 use super::view::{LatencySummary, Measure, RunView, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{
     LatencyBreakdownRecord, OperationSecondStats, PerSecondRecord, RunFile,
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::import_source::ReportedSummary;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
-
-/// The selected part. The default is the whole measured window.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RunSelection {
-    /// First second, and the second after the last one, since the start, warm-up included.
-    pub seconds: Option<(u32, u32)>,
-    /// Operations; if empty, all.
-    pub ops: Vec<String>,
-    /// Target nodes; if empty, all.
-    pub nodes: Vec<String>,
-}
-
-impl RunSelection {
-    /// Whether it is the whole measured window.
-    pub fn is_whole_run(&self) -> bool {
-        *self == RunSelection::default()
-    }
-
-    fn includes_op(&self, op: &str) -> bool {
-        self.ops.is_empty() || self.ops.iter().any(|o| o == op)
-    }
-
-    fn includes_node(&self, node: &str) -> bool {
-        self.nodes.is_empty() || self.nodes.iter().any(|n| n == node)
-    }
-}
 
 /// A selection with its computed view.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -54,15 +33,73 @@ pub struct SelectionView {
 
 /// Computes the view of a part of a run.
 pub fn build_selection_view(file: &RunFile, selection: &RunSelection) -> SelectionView {
-    let mut part = extract_selection(file, selection);
-    part.series.seconds.clear();
-    let mut run = summary::build_run_view(&part);
-    run.by_op.retain(|row| row.issued > 0);
-    run.by_node.retain(|row| row.issued > 0);
-    if let Some((from, to)) = selection.seconds {
-        run.by_node = node_rows_for_time_range(file, selection, from, to);
-    }
+    let (_, run) =
+        extract_selection_with_view(file, selection, bucket_width_s(file, selection.seconds));
     SelectionView { selection: selection.clone(), run }
+}
+
+/// What a comparison shows of each run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ComparedPart {
+    /// Its seconds are on `axis`, and its operations have the baseline's names.
+    pub selection: RunSelection,
+    pub axis: CommonTimeAxis,
+    pub aliases: OperationAliases,
+    /// The same for all runs.
+    pub bucket_width_s: u32,
+}
+
+impl ComparedPart {
+    pub fn new<'a>(
+        files: impl Iterator<Item = &'a RunFile> + Clone,
+        selection: RunSelection,
+        aliases: OperationAliases,
+    ) -> ComparedPart {
+        let axis = CommonTimeAxis::new(files.clone());
+        let widths = files
+            .map(|file| bucket_width_s(file, selection.shifted_by(axis.origin_s(file)).seconds));
+        ComparedPart { bucket_width_s: widths.max().unwrap_or(1), selection, axis, aliases }
+    }
+
+    /// Whether the view of a whole run already is this part of it.
+    pub fn is_whole(&self, run: &RunView) -> bool {
+        self.selection.is_whole_run()
+            && run.buckets.width_s == self.bucket_width_s
+            && applicable_aliases(&self.aliases, &run.op_names()).is_empty()
+    }
+
+    /// Returns the part as a run, and its view.
+    pub fn extract_from(&self, file: &RunFile) -> (RunFile, RunView) {
+        let mut file = Cow::Borrowed(file);
+        if !self.aliases.is_empty() {
+            rename_operations(file.to_mut(), &self.aliases);
+        }
+        extract_selection_with_view(
+            &file,
+            &self.selection.shifted_by(self.axis.origin_s(&file)),
+            self.bucket_width_s,
+        )
+    }
+}
+
+/// Returns a part of a run with its view. The view has no seconds. Its time buckets are this wide,
+/// and count from the start of the whole run.
+fn extract_selection_with_view(
+    file: &RunFile,
+    selection: &RunSelection,
+    bucket_width_s: u32,
+) -> (RunFile, RunView) {
+    let mut part = extract_selection(file, selection);
+    let seconds = std::mem::take(&mut part.series.seconds);
+    let mut view = summary::build_run_view(&part);
+    part.series.seconds = seconds;
+    view.by_op.retain(|row| row.issued > 0);
+    view.by_node.retain(|row| row.issued > 0);
+    if let Some((from, to)) = selection.seconds {
+        view.by_node = node_rows_for_time_range(file, selection, from, to);
+    }
+    view.buckets = build_time_buckets(file, selection, bucket_width_s);
+    (part, view)
 }
 
 /// Returns a part of a run, as a run file.
@@ -77,14 +114,16 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     part.thresholds.clear();
     part.checks.clear();
     part.capacity = None;
+    let ops = selection.selected_operations(file);
+    let includes_op = |op: &str| ops.as_ref().is_none_or(|ops| ops.iter().any(|name| name == op));
     for second in &mut part.series.seconds {
-        second.ops.retain(|op, _| selection.includes_op(op));
+        second.ops.retain(|op, _| includes_op(op));
         // These sums are for all operations together.
-        second.parts = if selection.ops.is_empty() { second.parts } else { [0; 9] };
+        second.parts = if ops.is_none() { second.parts } else { [0; 9] };
     }
     match selection.seconds {
         Some((from, to)) => restrict_to_time_range(&mut part, from, to),
-        None => filter_by_op_and_node(&mut part, selection),
+        None => filter_by_op_and_node(&mut part, selection, &includes_op),
     }
     part.warmup_totals.clear();
     part.totals.clear();
@@ -95,8 +134,12 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
 }
 
 /// Selects operations and nodes of the measured window.
-fn filter_by_op_and_node(part: &mut RunFile, selection: &RunSelection) {
-    let has = |op: &str, node: &str| selection.includes_op(op) && selection.includes_node(node);
+fn filter_by_op_and_node(
+    part: &mut RunFile,
+    selection: &RunSelection,
+    includes_op: &dyn Fn(&str) -> bool,
+) {
+    let has = |op: &str, node: &str| includes_op(op) && selection.includes_node(node);
     part.counts.retain(|entry| has(&entry.op, &entry.node));
     part.latency.retain(|entry| has(&entry.op, &entry.node));
     part.censored.retain(|entry| has(&entry.op, &entry.node));
@@ -104,10 +147,17 @@ fn filter_by_op_and_node(part: &mut RunFile, selection: &RunSelection) {
     if !selection.is_whole_run() {
         // Another tool's numbers are for one operation or one node. They can't be combined.
         part.reported.retain(|reported| match (&reported.op, &reported.node) {
-            (Some(op), None) => selection.nodes.is_empty() && selection.includes_op(op),
-            (None, Some(node)) => selection.ops.is_empty() && selection.includes_node(node),
+            (Some(op), None) => selection.nodes.is_empty() && includes_op(op),
+            (None, Some(node)) => !selection.filters_operations() && selection.includes_node(node),
             _ => false,
         });
+        // If only one operation is left, its numbers are the totals.
+        if let [only] = part.reported.as_slice()
+            && only.op.is_some()
+            && part.counts.iter().all(|entry| Some(&entry.op) == only.op.as_ref())
+        {
+            part.reported.push(ReportedSummary { op: None, ..only.clone() });
+        }
     }
 }
 
@@ -252,5 +302,5 @@ fn node_rows_for_time_range(
     };
     let nodes =
         file.nodes.iter().map(|node| &node.name).filter(|name| selection.includes_node(name));
-    if selection.ops.is_empty() { nodes.filter_map(row).collect() } else { Vec::new() }
+    if selection.filters_operations() { Vec::new() } else { nodes.filter_map(row).collect() }
 }

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 
 use super::log_bins::build_log_histogram;
+use super::selection::RunSelection;
+use super::time_buckets::{bucket_width_s, build_time_buckets};
 use super::view::{
     CensoredLatencies, ClientOpStats, LatencyBreakdown, LatencyPercentileCurve, LatencySummary,
     LogHistogram, Measure, OpSeries, PERCENTILES, PerSecondView, RunView, StatsRow,
@@ -80,6 +82,8 @@ pub fn build_run_view(file: &RunFile) -> RunView {
             .flat_map(|(op, _)| nodes.iter().map(|node| row(Some(op), Some(node))))
             .filter(|r| r.issued > 0)
             .collect(),
+        buckets: build_time_buckets(file, &RunSelection::default(), bucket_width_s(file, None)),
+        outages: super::outages::find_outages(file),
         op_seconds: series_by_operation(file, &used),
         node_seconds: time_series::series_by_node(file),
         seconds,

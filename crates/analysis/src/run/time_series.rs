@@ -38,7 +38,8 @@ pub(super) fn build_heat_map(
 ) -> LatencyHeatMap {
     let seconds = || file.series.seconds.iter().map(|second| second.t_s as usize);
     let length = seconds().map(|t_s| t_s + 1).max().unwrap_or_default().min(90_000);
-    let column_s = length.div_ceil(MAX_HEAT_MAP_COLUMNS).max(1);
+    let column_s =
+        length.div_ceil(MAX_HEAT_MAP_COLUMNS).max(file.series.resolution().histogram_s as usize);
     // Other tools give a latency of 0 to requests that were never sent.
     let sent = |(bucket, _): &&(_, u32)| bucket_start_and_width(*bucket).0 > 1;
     let range_from = |from_s: f64| {

@@ -11,6 +11,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 pub use super::event_impact::{EventImpact, ThroughputRecovery, TimeRangeStats};
 use super::intervals::view::RunIntervalEstimates;
 pub use super::latency_groups::view::LatencyGroupsView;
+pub use super::outages::Outage;
+pub use super::time_buckets::TimeBuckets;
 use fwit_plan::plan::serialization::PlanFile;
 pub use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
@@ -350,6 +352,11 @@ pub struct RunView {
     pub by_op_node: Vec<StatsRow>,
     /// The seconds, warm-up included.
     pub seconds: Vec<PerSecondView>,
+    /// The seconds, summed for charts.
+    #[serde(default)]
+    pub buckets: TimeBuckets,
+    #[serde(default)]
+    pub outages: Vec<Outage>,
     pub op_seconds: Vec<OpSeries>,
     /// The seconds of each target node; empty if the file does not have them.
     pub node_seconds: Vec<NodeSeries>,
@@ -389,6 +396,8 @@ impl RunView {
             by_node: Vec::new(),
             by_op_node: Vec::new(),
             seconds: Vec::new(),
+            buckets: TimeBuckets::default(),
+            outages: Vec::new(),
             op_seconds: Vec::new(),
             node_seconds: Vec::new(),
             cluster_curves: Vec::new(),

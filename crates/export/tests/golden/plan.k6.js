@@ -9,9 +9,9 @@
 // - Subscribers: events are published, but the plan's 2 do not listen, and none is accounted for.
 // - Failover: if a node can't be reached, k6 neither pauses nor uses another one.
 // - “abort: errors < 5%” ends the run as soon as the figure is past its limit, not only where that is certain.
-// - The threshold “health = healthy”: k6 does not judge itself.
-// - Who led when, elections, the nodes' vitals and the client's health are not recorded.
-// - Users share nothing: each finds the leader by itself, and rolls dice of its own.
+// - The threshold “health = healthy”: k6 does not check its own health.
+// - Leader history, elections, server metrics and load generator health are not recorded.
+// - Users share nothing: each finds the leader by itself, and has its own random numbers.
 
 import { sleep } from "k6";
 import encoding from "k6/encoding";
@@ -99,7 +99,7 @@ const PLAN = {
 const PROTOCOL = {
   "format": "fwit-dialect",
   "version": 1,
-  "title": "insi, and fwit's local cluster",
+  "title": "fwit's demo cluster, and insi",
   "auth": {
     "header": "Authorization",
     "prefix": "Bearer "

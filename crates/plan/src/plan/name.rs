@@ -85,6 +85,24 @@ pub fn upgrade_legacy_name(name: &str) -> String {
 }
 
 impl Plan {
+    /// The plan with leader stickiness switched off, or on, and a name that says so.
+    #[must_use]
+    pub fn with_stickiness_toggled(mut self) -> Plan {
+        self.disable_leader_stickiness = !self.disable_leader_stickiness;
+        self.send_to_leader &= !self.disable_leader_stickiness;
+        let label = if self.disable_leader_stickiness { "not sticky" } else { "sticky" };
+        let mut parts: Vec<&str> = self.name.split(", ").collect();
+        match parts.iter_mut().find(|part| ["sticky", "not sticky"].contains(part)) {
+            Some(part) => *part = label,
+            None if self.name.chars().count() < 80 && !is_default_name(&self.name) => {
+                parts.push(label);
+            }
+            None => {}
+        }
+        self.name = parts.join(", ");
+        self
+    }
+
     /// The plan, with an automatic name if the user has not chosen one.
     pub fn with_generated_name_if_unnamed(mut self) -> Plan {
         if is_default_name(&self.name) {
@@ -140,5 +158,15 @@ mod tests {
             plan.with_generated_name_if_unnamed().name,
             "own simulation, 50 clients, sticky"
         );
+    }
+
+    #[test]
+    fn toggling_stickiness_updates_the_name() {
+        let toggled = |name: &str| {
+            Plan { name: name.into(), ..preset_plan("quick").unwrap() }.with_stickiness_toggled()
+        };
+        assert_eq!(toggled("50 clients, sticky, 3 nodes").name, "50 clients, not sticky, 3 nodes");
+        assert_eq!(toggled("nightly").name, "nightly, not sticky");
+        assert!(toggled("").disable_leader_stickiness);
     }
 }

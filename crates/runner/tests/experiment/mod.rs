@@ -131,7 +131,7 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
     let headline = &view.comparisons[0].headline;
     assert!(
         headline.starts_with("Sticky is better: ")
-            && headline.contains("writes (p99) are 2.00 times as fast"),
+            && headline.contains("writes (p99) are 50 % faster"),
         "{headline}"
     );
     let read = primaries.iter().find(|m| m.name == "read p50").unwrap();

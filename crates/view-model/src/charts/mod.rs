@@ -3,32 +3,30 @@
 //! The functions return `Ok(None)` if there is nothing to draw, and a [`ChartError`] for invalid
 //! data.
 
+pub mod distributions;
+pub mod over_time;
 pub mod shift;
 pub mod small_multiples;
 pub(crate) mod strip_chart;
 pub(crate) mod time_series;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use self::shift::confidence_band;
 pub use self::strip_chart::{client_strip_chart, client_strip_chart_with_selection};
 pub use self::time_series::{
-    TimelineMarks, concurrency_chart, latency_time_series_chart, littles_law_chart,
-    live_latency_chart, p50_by_operation_chart, throughput_chart, time_series_measure,
-    without_partial_last_second,
+    TimelineMarks, concurrency_chart, littles_law_chart, live_latency_chart, live_throughput_chart,
+    p50_by_operation_chart, planned_rate_chart, time_series_measure, without_partial_last_second,
 };
-use self::time_series::{operation_colour, p50_and_p99_us, title_with_measure};
+use self::time_series::{operation_colour, title_with_measure};
 use crate::comparison::compared_runs::RunStyle;
 use fwit_analysis::run::intervals::ComparisonIntervals;
-use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::view::{self, Measure, PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::colour::ColourName;
 use fwit_chart::figure::{Chart, ChartError};
 use fwit_chart::heatmap::{Heatmap, HeatmapGrid, HeatmapLine};
 use fwit_chart::histogram::{BarHeightMode, HistogramChart, HistogramSeries, ValueMark};
-use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
 use fwit_chart::scene::DashPattern;
@@ -121,27 +119,6 @@ fn curve_median_us(curve: &view::LatencyPercentileCurve) -> u64 {
     curve.points.iter().find(|(rank, _)| *rank >= 0.5).map_or(0, |(_, us)| *us)
 }
 
-/// Latency by percentile, for a part of a run.
-pub fn selection_percentile_chart(
-    selected: &SelectionView,
-    run: &RunView,
-    measure: Measure,
-) -> Result<OptionalChart, ChartError> {
-    let curves = || curves_for_measure(&selected.run, measure).iter().filter(|c| c.node.is_none());
-    // With one operation, its curve is the same as that of all.
-    let one_operation = curves().count() == 2;
-    let selected_curves = curves().filter(|c| !one_operation || c.op.is_some());
-    let title = title_with_measure(
-        "Latency by percentile, of the selection",
-        run.file.source.is_some(),
-        measure,
-    );
-    build_percentile_chart(
-        &title,
-        selected_curves.map(|c| (operation_colour(run, c.op.as_deref()), c)),
-    )
-}
-
 fn build_percentile_chart<'a>(
     title: &str,
     selected_curves: impl Iterator<Item = (ColourName, &'a view::LatencyPercentileCurve)>,
@@ -192,7 +169,7 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
             points: without_partial_last_second(run).iter().filter_map(point).collect(),
         }
     };
-    let chart = Heatmap::new("Latency over time", x, y, grid, heat.counts.clone())?
+    let chart = Heatmap::new("Latency heat map", x, y, grid, heat.counts.clone())?
         .with_y_range_from_counts_after(run.file.window.warmup_s)
         .with_line(line((0, "p50", DashPattern::Solid)))
         .with_line(line((1, "p99", DashPattern::Dashed)));
@@ -202,20 +179,7 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
 /// The distribution of latencies, of all operations or of one, with its modes.
 pub fn latency_histogram(run: &RunView, op: Option<&str>) -> Result<OptionalChart, ChartError> {
     let colour = if op.is_some() { operation_colour(run, op) } else { ColourName::Muted };
-    build_histogram(run, op, colour, "How latencies are spread")
-}
-
-/// The distribution for the selection.
-pub fn selection_histogram(selected: &SelectionView) -> Result<OptionalChart, ChartError> {
-    build_histogram(&selected.run, None, ColourName::Muted, "How they are spread, of the selection")
-}
-
-fn build_histogram(
-    run: &RunView,
-    op: Option<&str>,
-    colour: ColourName,
-    title: &str,
-) -> Result<OptionalChart, ChartError> {
+    let title = "Latency distribution";
     let Some(h) = run.histograms.iter().find(|h| h.op.as_deref() == op) else { return Ok(None) };
     if h.counts.iter().all(|c| *c == 0) {
         return Ok(None);
@@ -230,7 +194,7 @@ fn build_histogram(
         let at = (h.edges_us.get(bin)? * h.edges_us.get(bin + 1)?).sqrt();
         Some(ValueMark {
             value: at,
-            label: format!("mode {}", AxisQuantity::Micros.format_value(at)),
+            label: format!("peak {}", AxisQuantity::Micros.format_value(at)),
             colour: ColourName::Text,
         })
     };
@@ -238,17 +202,15 @@ fn build_histogram(
     Ok(some_chart(marks.fold(chart, HistogramChart::with_mark)))
 }
 
-/// Percentile curves of several runs, for all operations or one, with confidence intervals if
-/// known.
+/// Percentile curves of several runs, with confidence intervals if known.
 pub fn comparison_percentile_chart(
     runs: &[&RunView],
     styles: &[RunStyle],
     measure: Measure,
-    op: Option<&str>,
     intervals: Option<&ComparisonIntervals>,
 ) -> Result<OptionalChart, ChartError> {
     let intervals = intervals.filter(|c| c.measure == time_series_measure(measure));
-    let spreads = intervals.and_then(|c| c.for_operation(op));
+    let spreads = intervals.and_then(|c| c.for_operation(None));
     let (curves, line_styles): (Vec<PercentileCurve>, Vec<usize>) = runs
         .iter()
         .zip(styles)
@@ -256,7 +218,7 @@ pub fn comparison_percentile_chart(
         .filter_map(|(i, (run, style))| {
             let measured = curves_for_measure(run, measure)
                 .iter()
-                .find(|c| c.node.is_none() && c.op.as_deref() == op)?;
+                .find(|c| c.node.is_none() && c.op.is_none())?;
             let mut curve = (measured.count > 0)
                 .then(|| percentile_curve(&style.name, style.colour(), measured))?;
             let spread = spreads.and_then(|s| s.runs.get(i)).and_then(Option::as_ref);
@@ -273,64 +235,6 @@ pub fn comparison_percentile_chart(
     Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles)))
 }
 
-/// The value that is compared over time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TimeSeriesMetric {
-    /// Successful requests per second.
-    Throughput,
-    /// p50 or p99 (0 or 1) of a latency.
-    Latency(usize, Measure),
-}
-
-/// One value of several runs over time, from the start of each measured window.
-pub fn comparison_time_series_chart(
-    runs: &[&RunView],
-    styles: &[RunStyle],
-    metric: TimeSeriesMetric,
-) -> Result<OptionalChart, ChartError> {
-    let value = |s: &PerSecondView| match metric {
-        TimeSeriesMetric::Throughput => Some(f64::from(s.successes)),
-        TimeSeriesMetric::Latency(i, measure) => {
-            p50_and_p99_us(s, measure).and_then(|l| l.get(i).map(|v| f64::from(*v)))
-        }
-    };
-    let measured = |run: &RunView| -> BTreeMap<u32, Option<f64>> {
-        let first = run.file.window.warmup_s.ceil() as u32;
-        let seconds = without_partial_last_second(run).iter().filter(|s| s.t_s >= first);
-        seconds.map(|s| (s.t_s - first, value(s))).collect()
-    };
-    let series: Vec<BTreeMap<u32, Option<f64>>> = runs.iter().map(|run| measured(run)).collect();
-    // Files of other tools may lack seconds.
-    let times: BTreeSet<u32> = series.iter().flat_map(|s| s.keys().copied()).collect();
-    let Some(last) = times.last() else { return Ok(None) };
-    let end = f64::from(*last) + 1.0;
-    let (title, axis) = match metric {
-        TimeSeriesMetric::Throughput => {
-            ("Throughput".to_string(), ChartAxis::linear("answers", AxisQuantity::PerSecond))
-        }
-        TimeSeriesMetric::Latency(i, measure) => {
-            let name = if i == 0 { "p50" } else { "p99" };
-            let has_imported_run = runs.iter().any(|run| run.file.source.is_some());
-            let title = title_with_measure(&format!("{name} over time"), has_imported_run, measure);
-            (title, ChartAxis::linear("latency", AxisQuantity::Micros))
-        }
-    };
-    let x = times.iter().map(|t| f64::from(*t)).collect();
-    let time = ChartAxis::linear("time measured", AxisQuantity::Elapsed);
-    let mut chart = LineChart::new(&title, time, axis, x)?.with_x_end(end).with_y_from_zero(true);
-    for (values, style) in series.into_iter().zip(styles) {
-        let at = |t: &u32| values.get(t).copied().flatten().unwrap_or(f64::NAN);
-        let y = times.iter().map(at).collect();
-        chart = chart.with_series(LineSeries {
-            label: style.name.clone(),
-            colour: style.colour(),
-            y,
-            band: None,
-        })?;
-    }
-    Ok(some_chart(chart.with_style_indices(styles.iter().map(|style| style.line_style).collect())))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -338,8 +242,6 @@ mod tests {
     use fwit_analysis::run::view::{
         ClientOpStats, LatencyHeatMap, LogHistogram, VirtualClientView,
     };
-    use fwit_chart::figure::LegendSymbol;
-    use fwit_chart::scene::MarkerShape;
 
     fn run_with_chart_data(id: &str) -> RunView {
         let mut run = sample_run_view(id, 1.0);
@@ -382,16 +284,6 @@ mod tests {
     #[test]
     fn empty_run_has_no_charts_and_no_errors() {
         let run = sample_run_view("a", 1.0);
-        assert!(throughput_chart(&run.seconds, TimelineMarks::from_run(&run)).unwrap().is_none());
-        assert!(
-            latency_time_series_chart(
-                &run.seconds,
-                TimelineMarks::from_run(&run),
-                Measure::Cluster
-            )
-            .unwrap()
-            .is_none()
-        );
         assert!(p50_by_operation_chart(&run, Measure::Cluster).unwrap().is_none());
         assert!(
             run_percentile_chart(&run, Measure::Cluster, CurveGrouping::Operation)
@@ -411,19 +303,10 @@ mod tests {
         let legend =
             |d: OptionalChart| d.unwrap().legend().into_iter().map(|e| e.label).collect::<Vec<_>>();
         assert_eq!(
-            legend(throughput_chart(&run.seconds, TimelineMarks::from_run(&run)).unwrap())[..1],
-            ["answers"]
-        );
-        assert_eq!(
             legend(
-                latency_time_series_chart(
-                    &run.seconds,
-                    TimelineMarks::from_run(&run),
-                    Measure::Cluster
-                )
-                .unwrap()
-            )[..2],
-            ["p50", "p99"]
+                live_throughput_chart(&run.seconds, TimelineMarks::from_run(&run), 30.0).unwrap()
+            )[..1],
+            ["successful"]
         );
         assert_eq!(
             legend(run_percentile_chart(&run, Measure::Cluster, CurveGrouping::Operation).unwrap())
@@ -448,42 +331,5 @@ mod tests {
         assert_eq!(c.values.last(), Some(&950.0));
         assert!(c.ranks.last().is_some_and(|r| *r < 1.0 && *r > 0.999));
         assert!(c.ranks.windows(2).all(|w| w[0] < w[1]));
-    }
-
-    #[test]
-    fn overlays_runs_of_different_length() {
-        let (a, mut b) = (run_with_chart_data("a"), run_with_chart_data("b"));
-        b.seconds.truncate(12);
-        let styles = [
-            RunStyle::default_for_index(0),
-            RunStyle { line_style: 4, ..RunStyle::default_for_index(6) },
-        ];
-        let chart = comparison_time_series_chart(&[&a, &b], &styles, TimeSeriesMetric::Throughput)
-            .unwrap()
-            .unwrap();
-        // The warm-up takes 2 s and the measured window 20 s. Later responses are not drawn.
-        assert_eq!(chart.data_table().len, 20);
-        // A run must have the same colour and line style in every chart.
-        let curves = comparison_percentile_chart(&[&a, &b], &styles, Measure::Cluster, None, None);
-        for entry in [chart.legend().remove(1), curves.unwrap().unwrap().legend().remove(1)] {
-            assert_eq!((entry.label.as_str(), entry.colour), ("G", ColourName::for_series(6)));
-            assert!(
-                matches!(entry.symbol, LegendSymbol::LineWithMarker(_, shape) if shape == MarkerShape::for_series(4))
-            );
-        }
-        assert_eq!(
-            (without_partial_last_second(&a).len(), without_partial_last_second(&b).len()),
-            (22, 12)
-        );
-        assert!(
-            comparison_percentile_chart(&[&a, &b], &styles, Measure::Cluster, Some("get"), None)
-                .unwrap()
-                .is_some()
-        );
-        assert!(
-            comparison_percentile_chart(&[&a, &b], &styles, Measure::Cluster, Some("set"), None)
-                .unwrap()
-                .is_none()
-        );
     }
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use fwit_analysis::run::view::Outage;
 use fwit_analysis::run::view::{
     DisturbanceSpan, LeaderSpan, LeadershipHistory, Measure, PerSecondView, RunView, TimelineEvent,
 };
@@ -27,6 +28,7 @@ pub struct TimelineMarks<'a> {
     pub timeline: &'a [TimelineEvent],
     /// The leader at each time.
     pub leadership: Option<&'a LeadershipHistory>,
+    pub outages: &'a [Outage],
     /// Whether the run is from another tool, which has only one kind of latency.
     pub is_imported: bool,
 }
@@ -38,6 +40,7 @@ impl<'a> TimelineMarks<'a> {
             annotations: &run.file.health.annotations,
             timeline: &run.file.timeline,
             leadership: run.file.leadership.as_ref(),
+            outages: &run.outages,
             is_imported: run.file.source.is_some(),
         }
     }
@@ -61,6 +64,21 @@ impl<'a> TimelineMarks<'a> {
             let until = event.until_s.max(event.at_s + MIN_MARK_DURATION_S);
             regions.push(region(event.at_s, until, &event.description, HighlightKind::Event));
         }
+        for outage in self.outages {
+            let label = format!("{}, {}", outage.label(), outage.describe_duration());
+            regions.push(region(outage.from_s, outage.until_s, &label, HighlightKind::Outage));
+        }
+        for election in self.leadership.iter().flat_map(|leadership| leadership.elections()) {
+            let Some(leader) = election.to.filter(|to| *to != election.from) else { continue };
+            let (at_s, kind) =
+                (election.at_s + election.no_leader_s, HighlightKind::Moment(ColourName::Text));
+            regions.push(region(
+                at_s,
+                at_s + MIN_MARK_DURATION_S,
+                &format!("new leader {leader}"),
+                kind,
+            ));
+        }
         annotations::TimeAnnotations {
             highlights: regions,
             lane: ("leader".into(), self.leader_spans()),
@@ -81,7 +99,8 @@ impl<'a> TimelineMarks<'a> {
             label: span.node.clone().unwrap_or_else(|| "no leader".into()),
             colour: span.node.as_ref().and_then(colour),
         };
-        spans.iter().map(to_chart_span).collect()
+        // A system without a leader would get one long “no leader” segment.
+        spans.iter().filter(|_| !names.is_empty()).map(to_chart_span).collect()
     }
 }
 
@@ -109,29 +128,73 @@ pub fn without_partial_last_second(run: &RunView) -> &[PerSecondView] {
     run.seconds.get(..n).unwrap_or_default()
 }
 
-/// Successful requests per second, and errors if there are any.
-pub fn throughput_chart(
+/// A chart of a run in progress. Its time axis has the run's whole length from the start.
+fn new_live_chart(
+    title: &str,
+    y: ChartAxis,
     seconds: &[PerSecondView],
     marks: TimelineMarks,
+    total_s: f64,
+) -> Result<LineChart, ChartError> {
+    Ok(new_time_series_chart(title, y, seconds, marks)?.with_x_start(0.0).with_x_end(total_s))
+}
+
+/// Successful and failed requests per second of a run in progress.
+pub fn live_throughput_chart(
+    seconds: &[PerSecondView],
+    marks: TimelineMarks,
+    total_s: f64,
 ) -> Result<OptionalChart, ChartError> {
     if seconds.is_empty() {
         return Ok(None);
     }
-    let axis = ChartAxis::linear("answers", AxisQuantity::PerSecond);
-    let mut chart = new_time_series_chart("Throughput", axis, seconds, marks)?
-        .with_series_from_values("answers", seconds.iter().map(|s| Some(f64::from(s.successes))))?;
-    // The stages of an open load are rates; those of a closed one are numbers of clients.
-    if seconds.iter().any(|s| s.target.is_some())
-        && seconds.iter().all(|s| s.littles_law_ratio.is_none())
-    {
-        chart = chart
-            .with_series_from_values("due", seconds.iter().map(|s| s.target.map(f64::from)))?;
-    }
-    if seconds.iter().any(|s| s.errors > 0) {
-        chart = chart
-            .with_series_from_values("errors", seconds.iter().map(|s| Some(f64::from(s.errors))))?;
-    }
+    let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+    let errors = seconds.iter().map(|s| f64::from(s.errors)).collect();
+    let chart = new_live_chart("Throughput", axis, seconds, marks, total_s)?
+        .with_series_from_values(
+            "successful",
+            seconds.iter().map(|s| Some(f64::from(s.successes))),
+        )?
+        .with_series(LineSeries {
+            label: "errors".into(),
+            colour: ColourName::Bad,
+            y: errors,
+            band: None,
+        })?;
     Ok(some_chart(chart))
+}
+
+/// The planned and the achieved rate of a fixed-rate load with stages.
+pub fn planned_rate_chart(
+    seconds: &[PerSecondView],
+    marks: TimelineMarks,
+) -> Result<OptionalChart, ChartError> {
+    if seconds.iter().all(|s| s.target.is_none()) {
+        return Ok(None);
+    }
+    let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+    let chart = new_time_series_chart("Planned and achieved rate", axis, seconds, marks)?
+        .with_series_from_values(
+            "successful",
+            seconds.iter().map(|s| Some(f64::from(s.successes))),
+        )?
+        .with_series_from_values("planned", seconds.iter().map(|s| s.target.map(f64::from)))?;
+    Ok(some_chart(chart))
+}
+
+/// Above this ratio of the highest to the lowest latency, a linear axis would flatten most of them.
+const MAX_LINEAR_LATENCY_RATIO: f64 = 20.0;
+
+/// A linear or logarithmic axis, whichever fits these latencies.
+pub(super) fn latency_axis(values_us: impl Iterator<Item = f64>) -> ChartAxis {
+    let (low, high) =
+        values_us.fold((f64::INFINITY, 0.0_f64), |(low, high), us| (low.min(us), high.max(us)));
+    let axis = if high > MAX_LINEAR_LATENCY_RATIO * low.max(1.0) {
+        ChartAxis::log
+    } else {
+        ChartAxis::linear
+    };
+    axis("latency", AxisQuantity::Micros)
 }
 
 pub(crate) fn p50_and_p99_us(second: &PerSecondView, measure: Measure) -> Option<[u32; 2]> {
@@ -150,61 +213,29 @@ pub fn time_series_measure(measure: Measure) -> Measure {
     }
 }
 
-/// A chart's title with the kind of latency. Runs of other tools have only one kind.
+/// A chart's title, with the kind of latency unless that is the default. Runs of other tools have
+/// only one kind.
 pub(super) fn title_with_measure(title: &str, is_imported: bool, measure: Measure) -> String {
-    if is_imported {
+    if is_imported || time_series_measure(measure) == Measure::Cluster {
         title.into()
     } else {
-        format!("{title} ({})", time_series_measure(measure).name())
+        format!("{title} (response time)")
     }
 }
 
-/// p50 and p99 by second.
-pub fn latency_time_series_chart(
-    seconds: &[PerSecondView],
-    marks: TimelineMarks,
-    measure: Measure,
-) -> Result<OptionalChart, ChartError> {
-    if seconds.iter().all(|s| p50_and_p99_us(s, measure).is_none()) {
-        return Ok(None);
-    }
-    let title = title_with_measure("Latency over time", marks.is_imported, measure);
-    let percentile_series =
-        |i: usize| seconds.iter().map(move |s| p50_and_p99_us(s, measure).map(|l| f64::from(l[i])));
-    let chart = new_time_series_chart(
-        &title,
-        ChartAxis::linear("latency", AxisQuantity::Micros),
-        seconds,
-        marks,
-    )?
-    .with_series_from_values("p50", percentile_series(0))?
-    .with_series_from_values("p99", percentile_series(1))?;
-    Ok(some_chart(chart))
-}
-
-/// p50 and p99 of a run in progress. The time axis has its whole length from the start. The latency
-/// axis changes only if a value leaves it.
+/// p50 and p99 of a run in progress.
 pub fn live_latency_chart(
     seconds: &[PerSecondView],
     marks: TimelineMarks,
     total_s: f64,
 ) -> Result<OptionalChart, ChartError> {
-    let none = [PerSecondView::default()];
-    let seconds = if seconds.is_empty() { &none } else { seconds };
     let percentile_series =
         |i: usize| seconds.iter().map(move |s| s.cluster_us.map(|us| f64::from(us[i])));
-    let chart = new_time_series_chart(
-        "Latency over time",
-        ChartAxis::log("latency", AxisQuantity::Micros),
-        seconds,
-        marks,
-    )?;
-    let chart = chart.with_x_end(total_s).with_y_range_including(Some([1e3, 1e6]));
-    Ok(some_chart(
-        chart
-            .with_series_from_values("p50", percentile_series(0))?
-            .with_series_from_values("p99", percentile_series(1))?,
-    ))
+    let axis = latency_axis(percentile_series(0).chain(percentile_series(1)).flatten());
+    let chart = new_live_chart("Latency over time", axis, seconds, marks, total_s)?
+        .with_series_from_values("p50", percentile_series(0))?
+        .with_series_from_values("p99", percentile_series(1))?;
+    Ok(some_chart(chart))
 }
 
 /// Requests in flight, and requests waiting for a connection: means by second.
@@ -247,9 +278,9 @@ pub fn littles_law_chart(
     }
     let axis = ChartAxis::linear("recorded ÷ counted", AxisQuantity::Plain);
     let chart =
-        new_time_series_chart("Little's law: 1 where nothing was lost", axis, seconds, marks)?
+        new_time_series_chart("Share of request time that was recorded", axis, seconds, marks)?
             .with_series_from_values(
-                "Little's law ratio",
+                "Little's law check (1 is complete)",
                 seconds.iter().map(|s| s.littles_law_ratio.map(f64::from)),
             )?;
     Ok(some_chart(chart))

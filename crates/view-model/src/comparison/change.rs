@@ -1,77 +1,104 @@
 //! Describes how a run's value differs from the baseline's, identically on the page and in exports.
-//! The text states the direction, so color is never the only cue.
+//! Size, direction and certainty are separate marks, and colour is never the only cue.
 
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_analysis::run::compare::{ChangeAssessment, MetricAcrossRuns, MetricChange};
-use fwit_quantities::ratio::format_ratio_short;
-use fwit_quantities::units::format_three_significant_digits;
+use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
 
-use crate::number_format;
 use crate::statistical_methods::{CONTROL, SECTIONS};
 use crate::tone::ColorTone;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ChangeDescription {
-    /// `12.3 % slower`, followed by `: better` or `: worse` if it is one of them.
-    pub text: String,
-    pub tone: ColorTone,
-    /// The difference in the metric's unit.
-    pub tooltip: String,
-    /// The 95 % confidence interval and its explanation.
-    pub confidence_interval: Option<(String, String)>,
+/// Explains the marks of [`Certainty`].
+pub const CERTAINTY_LEGEND: &str = "● larger than the noise within the runs (95 % confidence interval) · \
+    ○ within that noise · ? not known";
+
+/// Without a confidence interval, a smaller relative change is not called better or worse.
+const MIN_UNCERTAIN_CHANGE: f64 = 0.2;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Certainty {
+    /// The confidence interval excludes “no change”.
+    BeyondNoise,
+    WithinNoise,
+    Unknown,
 }
 
-impl ChangeDescription {
-    pub fn new(metric: &MetricAcrossRuns, change: &MetricChange) -> ChangeDescription {
-        // Errors are counted exactly. Any other change may be noise unless its confidence interval
-        // excludes a ratio of 1.
-        let excludes = |[low, high]: [f64; 2]| low > 1.0 || high < 1.0;
-        let is_significant =
-            metric.unit == ValueUnit::Share || change.interval.is_some_and(excludes);
-        let tone = match change.assessment {
-            ChangeAssessment::Better if is_significant => ColorTone::Good,
-            ChangeAssessment::Worse if is_significant => ColorTone::Bad,
-            _ => ColorTone::Plain,
-        };
-        let verdict_suffix = match tone {
-            ColorTone::Good => ": better",
-            ColorTone::Bad => ": worse",
-            _ => "",
-        };
-        let d = change.difference.abs();
-        let size = match metric.unit {
-            ValueUnit::PerSecond => format!("{}/s", format_three_significant_digits(d)),
-            ValueUnit::Micros => format!("{} ms", number_format::format_ms(d)),
-            ValueUnit::Share => format!("{} points", format_three_significant_digits(d * 100.0)),
-            ValueUnit::Count => format_three_significant_digits(d),
-        };
-        ChangeDescription {
-            text: format!("{}{verdict_suffix}", change.description),
-            tone,
-            tooltip: format!(
-                "{} by {size}",
-                if change.difference < 0.0 { "lower" } else { "higher" }
-            ),
-            confidence_interval: change
-                .interval
-                .map(|ends| interval_text_and_tooltip(metric.unit, ends, change.control)),
+impl Certainty {
+    pub fn of_change(change: &MetricChange) -> Certainty {
+        match change.interval {
+            Some([low, high]) if low > 1.0 || high < 1.0 => Certainty::BeyondNoise,
+            Some(_) => Certainty::WithinNoise,
+            None => Certainty::Unknown,
+        }
+    }
+
+    fn mark(self) -> &'static str {
+        match self {
+            Certainty::BeyondNoise => "●",
+            Certainty::WithinNoise => "○",
+            Certainty::Unknown => "?",
         }
     }
 }
 
-fn interval_text_and_tooltip(
-    unit: ValueUnit,
-    [low, high]: [f64; 2],
-    control: Option<f64>,
-) -> (String, String) {
-    let no_change_note =
-        if low <= 1.0 && high >= 1.0 { " It holds no change as well." } else { "" };
-    let mut title =
-        format!("95 % interval of the change.{no_change_note} {}", SECTIONS.tooltip_text());
-    if let Some(moved) = control {
-        title += &format!("\n{}: {} by itself.", CONTROL.name, format_ratio_short(moved));
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeDescription {
+    /// `−78 % better ●`.
+    pub text: String,
+    pub tone: ColorTone,
+    /// The confidence interval and its explanation, or why there is none.
+    pub tooltip: String,
+    /// The 95 % confidence interval.
+    pub confidence_interval: Option<String>,
+}
+
+/// The colour and text of a change in latency that has no confidence interval.
+pub fn uncertain_latency_change(ratio: f64) -> (ColorTone, String) {
+    let (tone, direction) = match ratio - 1.0 {
+        change if change <= -MIN_UNCERTAIN_CHANGE => (ColorTone::Good, " better"),
+        change if change >= MIN_UNCERTAIN_CHANGE => (ColorTone::Bad, " worse"),
+        _ => (ColorTone::Plain, ""),
+    };
+    (tone, format!("{}{direction} {}", format_ratio_short(ratio), Certainty::Unknown.mark()))
+}
+
+impl ChangeDescription {
+    pub fn new(metric: &MetricAcrossRuns, change: &MetricChange) -> ChangeDescription {
+        let (is_counted, certainty) =
+            (metric.unit == ValueUnit::Share, Certainty::of_change(change));
+        let has_direction = match certainty {
+            Certainty::BeyondNoise => true,
+            Certainty::WithinNoise => false,
+            Certainty::Unknown => {
+                is_counted || change.ratio.is_none_or(|r| (r - 1.0).abs() >= MIN_UNCERTAIN_CHANGE)
+            }
+        };
+        let (tone, direction) = match change.assessment {
+            ChangeAssessment::Better if has_direction => (ColorTone::Good, "better"),
+            ChangeAssessment::Worse if has_direction => (ColorTone::Bad, "worse"),
+            _ => (ColorTone::Plain, ""),
+        };
+        let size = match change.ratio {
+            _ if is_counted => format_percentage_points(change.difference),
+            Some(ratio) => format_ratio_short(ratio),
+            None => change.description.clone(),
+        };
+        // Shares of requests are counted exactly.
+        let parts = [size.as_str(), direction, if is_counted { "" } else { certainty.mark() }];
+        let confidence_interval = change.interval.map(|[low, high]| format_ratio_range(low, high));
+        let mut tooltip = format!("{}.", change.description);
+        if let Some(range) = &confidence_interval {
+            tooltip += &format!(" 95 % confidence interval: {range}. {}", SECTIONS.tooltip_text());
+        } else if !is_counted {
+            tooltip += " There is no confidence interval; see the tab Statistics.";
+        }
+        if let Some(ratio) = change.control {
+            tooltip +=
+                &format!("\n{}: {} without any change.", CONTROL.name, format_ratio_short(ratio));
+        }
+        let text = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
+        ChangeDescription { text, tone, tooltip, confidence_interval }
     }
-    (unit.ratio_wording().describe_ratio_range(low, high), title)
 }
 
 #[cfg(test)]
@@ -82,27 +109,19 @@ mod tests {
     use fwit_analysis::run::view::Measure;
 
     #[test]
-    fn describes_change_without_relying_on_colour() {
-        let c = build_run_comparison(
-            &[&sample_run_view("a", 1.0), &sample_run_view("b", 2.0)],
-            &[],
-            Measure::Cluster,
-        );
-        let p50 = c.metrics.iter().find(|m| m.name == "p50").unwrap();
-        let mut change = p50.changes[1].clone().unwrap();
-        assert_eq!(ChangeDescription::new(p50, &change).tone, ColorTone::Plain, "it may be noise");
-        change.interval = Some([0.9, 2.2]);
-        let noise = ChangeDescription::new(p50, &change);
-        assert!(
-            noise.tone == ColorTone::Plain
-                && noise.confidence_interval.unwrap().1.contains("holds no change")
-        );
-        change.interval = Some([1.8, 2.2]);
-        let description = ChangeDescription::new(p50, &change);
-        assert_eq!(
-            (description.tone, description.tooltip.as_str()),
-            (ColorTone::Bad, "higher by 4.00 ms")
-        );
-        assert!(description.text.ends_with(": worse"), "{}", description.text);
+    fn direction_and_certainty_are_separate_marks() {
+        for (factor, interval, text, tone) in [
+            (0.22, Some([0.2, 0.25]), "−78 % better ●", ColorTone::Good),
+            (1.34, None, "+34 % worse ?", ColorTone::Bad),
+            (1.13, None, "+13 % ?", ColorTone::Plain),
+            (2.5, Some([0.9, 4.0]), "2.5× ○", ColorTone::Plain),
+        ] {
+            let runs = [&sample_run_view("a", 1.0), &sample_run_view("b", factor)];
+            let comparison = build_run_comparison(&runs, &[], Measure::Cluster);
+            let metric = comparison.metrics.iter().find(|metric| metric.id == "p50").unwrap();
+            let change = MetricChange { interval, ..metric.changes[1].clone().unwrap() };
+            let description = ChangeDescription::new(metric, &change);
+            assert_eq!((description.text.as_str(), description.tone), (text, tone));
+        }
     }
 }

@@ -82,6 +82,40 @@ pub struct ComparedRun {
     pub id: String,
     /// The name may be empty; see [`ComparedRuns::styles`].
     pub style: RunStyle,
+    pub source: RunSource,
+}
+
+/// Where the page gets a compared run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum RunSource {
+    /// This browser's library.
+    #[default]
+    Library,
+    /// The URL itself, as encoded by [`fwit_analysis::run::link`].
+    Embedded(String),
+    /// A file at this URL.
+    Published(String),
+}
+
+impl RunSource {
+    /// An embedded run begins with its format's version, and has no slash.
+    fn from_query_value(value: &str) -> RunSource {
+        match value {
+            "" => RunSource::Library,
+            _ if value.contains('/') => RunSource::Published(value.into()),
+            _ => RunSource::Embedded(value.into()),
+        }
+    }
+
+    fn to_query_value(&self) -> String {
+        match self {
+            RunSource::Library => String::new(),
+            RunSource::Published(url) if !url.contains('/') => {
+                encode_query_value(&format!("./{url}"))
+            }
+            RunSource::Embedded(text) | RunSource::Published(text) => encode_query_value(text),
+        }
+    }
 }
 
 /// The runs of a comparison; the first is the baseline.
@@ -93,7 +127,11 @@ pub struct ComparedRuns {
 
 impl From<Vec<String>> for ComparedRuns {
     fn from(ids: Vec<String>) -> ComparedRuns {
-        let entry = |(n, id)| ComparedRun { id, style: RunStyle::default_for_index(n) };
+        let entry = |(n, id)| ComparedRun {
+            id,
+            style: RunStyle::default_for_index(n),
+            source: RunSource::Library,
+        };
         ComparedRuns {
             list: ids.into_iter().enumerate().map(entry).collect(),
             pairs: OperationAliases::new(),
@@ -126,6 +164,31 @@ impl ComparedRuns {
         compared_runs
     }
 
+    /// Sets the runs' styles, in order.
+    #[must_use]
+    pub fn with_styles(mut self, styles: Vec<RunStyle>) -> ComparedRuns {
+        self.list.iter_mut().zip(styles).for_each(|(run, style)| run.style = style);
+        self
+    }
+
+    /// Sets the runs' sources, in order.
+    #[must_use]
+    pub fn with_sources(mut self, sources: impl IntoIterator<Item = RunSource>) -> ComparedRuns {
+        self.list.iter_mut().zip(sources).for_each(|(run, source)| run.source = source);
+        self
+    }
+
+    /// Like [`ComparedRuns::with_sources`], with the values of a URL's `from` parameter.
+    #[must_use]
+    pub fn with_source_query_values(self, values: &[String]) -> ComparedRuns {
+        self.with_sources(values.iter().map(|value| RunSource::from_query_value(value)))
+    }
+
+    /// What identifies each run's data: its id and source.
+    pub fn locations(&self) -> Vec<(String, RunSource)> {
+        self.list.iter().map(|run| (run.id.clone(), run.source.clone())).collect()
+    }
+
     pub fn runs(&self) -> &[ComparedRun] {
         &self.list
     }
@@ -143,15 +206,15 @@ impl ComparedRuns {
         self.list.iter().enumerate().map(style).collect()
     }
 
-    /// Like [`ComparedRuns::styles`], but a run without a custom label is labelled with the part of
-    /// its name that differs from the other runs' names.
-    pub fn styles_with_run_names(&self, names: &[&str]) -> Vec<RunStyle> {
+    /// Like [`ComparedRuns::styles`], but a run that the user has not named gets its entry of
+    /// `names`.
+    pub fn styles_with_default_names(&self, names: &[String]) -> Vec<RunStyle> {
         let mut styles = self.styles();
         let is_letter = |name: &str| (0..MAX_COMPARED_RUNS).any(|n| run_letter(n) == name);
         if names.len() == styles.len() {
-            for (style, name) in styles.iter_mut().zip(distinguishing_name_parts(names)) {
+            for (style, name) in styles.iter_mut().zip(names) {
                 if is_letter(&style.name) {
-                    style.name = name;
+                    style.name.clone_from(name);
                 }
             }
         }
@@ -167,6 +230,17 @@ impl ComparedRuns {
             list.insert(to, entry);
         }
         ComparedRuns { list, pairs: self.pairs.clone() }
+    }
+
+    /// Adds a run of the library, with the first style that no other run has.
+    #[must_use]
+    pub fn with_run_added(&self, id: String) -> ComparedRuns {
+        let is_free = |n: &usize| self.list.iter().all(|run| run.style.color != *n);
+        let style =
+            RunStyle::default_for_index((0..MAX_COMPARED_RUNS).find(is_free).unwrap_or_default());
+        let mut compared_runs = self.clone();
+        compared_runs.list.push(ComparedRun { id, style, source: RunSource::Library });
+        compared_runs
     }
 
     /// Removes a run.
@@ -188,22 +262,10 @@ impl ComparedRuns {
     }
 }
 
-/// The parts of names that are not in all of them: `sticky` and `not sticky`. Empty if they are not
-/// short and distinct.
-fn distinguishing_name_parts(names: &[&str]) -> Vec<String> {
-    let common = |part: &str| names.iter().all(|name| name.split(", ").any(|other| other == part));
-    let difference =
-        |name: &&str| name.split(", ").filter(|part| !common(part)).collect::<Vec<_>>().join(", ");
-    let list: Vec<String> = names.iter().map(difference).collect();
-    let is_name = |(i, name): (usize, &String)| {
-        !name.is_empty() && name.chars().count() <= MAX_NAME_CHARS && !list[..i].contains(name)
-    };
-    if list.iter().enumerate().all(is_name) { list } else { Vec::new() }
-}
-
 impl fmt::Display for ComparedRuns {
     /// `ID,ID`, followed by a query for values that differ from the defaults:
-    /// `?names=…&colors=…&lines=…&pairs=…`. `pairs` has two names per pair.
+    /// `?names=…&colors=…&lines=…&pairs=…&from=…`. `pairs` has two names per pair. `from` is last,
+    /// so that a truncated link is detected.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.ids().join(","))?;
         let mut separator = '?';
@@ -222,7 +284,15 @@ impl fmt::Display for ComparedRuns {
         list("lines", |style| (style.line_style + 1).to_string())?;
         let names = self.pairs.iter().flat_map(|(from, to)| [from, to]);
         let names: Vec<String> = names.map(|name| encode_query_value(name)).collect();
-        if names.is_empty() { Ok(()) } else { write!(f, "{separator}pairs={}", names.join(",")) }
+        if !names.is_empty() {
+            write!(f, "{}pairs={}", std::mem::replace(&mut separator, '&'), names.join(","))?;
+        }
+        let sources: Vec<String> =
+            self.list.iter().map(|run| run.source.to_query_value()).collect();
+        if sources.iter().any(|source| !source.is_empty()) {
+            write!(f, "{separator}from={}", sources.join(","))?;
+        }
+        Ok(())
     }
 }
 
@@ -246,17 +316,10 @@ mod tests {
     }
 
     #[test]
-    fn labels_runs_by_differing_name_parts() {
-        let two = compared_runs(&["x", "y"]);
-        let names = |compared_runs: &ComparedRuns, names: &[&str]| -> Vec<String> {
-            compared_runs.styles_with_run_names(names).into_iter().map(|style| style.name).collect()
-        };
-        let runs = ["50 clients, sticky, 3 nodes", "50 clients, not sticky, 3 nodes"];
-        assert_eq!(names(&two, &runs), ["sticky", "not sticky"]);
-        assert_eq!(names(&two, &["same", "same"]), ["A", "B"]);
-        assert_eq!(names(&two, &["a", &"long".repeat(9)]), ["A", "B"]);
-        let named = two.with_style(0, |style| style.name = "before".into());
-        assert_eq!(names(&named, &runs), ["before", "not sticky"]);
+    fn user_chosen_name_replaces_the_default_name() {
+        let named = compared_runs(&["x", "y"]).with_style(0, |style| style.name = "before".into());
+        let styles = named.styles_with_default_names(&["sticky".into(), "not sticky".into()]);
+        assert_eq!([&styles[0].name, &styles[1].name], ["before", "not sticky"]);
     }
 
     #[test]

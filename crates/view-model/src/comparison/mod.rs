@@ -2,3 +2,7 @@
 
 pub mod change;
 pub mod compared_runs;
+pub mod differences;
+pub mod headline;
+pub mod run_names;
+pub mod settings;

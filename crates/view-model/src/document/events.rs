@@ -56,12 +56,14 @@ pub(super) fn cluster_event_blocks(run: &RunView) -> Vec<Block> {
 
 pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
     let Some(results) = &run.file.verification else { return Vec::new() };
-    let mut blocks = Vec::new();
+    let mut blocks = vec![correctness_tiles(results)];
+    let elections: Vec<_> = run.file.leadership.iter().flat_map(|l| l.elections()).collect();
     let contradictions = results.linearizable.iter().flat_map(|l| &l.contradictions);
     let mut contradiction_blocks = contradictions.enumerate().map(|(i, c)| {
         let clients = c.operations.iter().map(|op| op.client).collect::<BTreeSet<_>>().len();
-        let chart =
-            chart_block(60.0 + 44.0 * clients as f64, contradiction::operation_timeline_chart(c));
+        let rows = clients + usize::from(!elections.is_empty());
+        let chart = contradiction::operation_timeline_chart(c, &elections);
+        let chart = chart_block(60.0 + 44.0 * rows as f64, chart);
         [
             text_block(contradiction::describe_contradiction(c)),
             chart,
@@ -98,6 +100,33 @@ pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
     let label = "Stale reads that are allowed";
     blocks.push(Block::Collapsible(label.into(), vec![findings_table(label, &allowed)]));
     blocks
+}
+
+/// Three separate verdicts. Each says so if nothing was checked for it.
+fn correctness_tiles(results: &fwit_run_file::verification::VerificationResult) -> Block {
+    let tile = |name, found: u64, checked: u64, noun: &str| {
+        let (value, tone) = match (found, checked) {
+            (0, 0) => ("not checked".into(), ColorTone::Warn),
+            (0, _) => ("0".into(), ColorTone::Plain),
+            _ => (format_integer(found), ColorTone::Bad),
+        };
+        let note =
+            format!("{} checked", crate::number_format::format_count_with_noun(checked, noun));
+        super::MetricTile { name, value, unit: "", note, tone }
+    };
+    let lost = results.missing + results.outdated;
+    let (rolled_back, keys) = results.linearizable.as_ref().map_or((0, 0), |l| (l.broken, l.keys));
+    let sum = |count: fn(&ReadVerification) -> u64| results.reads.iter().map(count).sum();
+    Block::Tiles(vec![
+        tile("Keys with a lost write", lost, results.present + lost, "key"),
+        tile("Keys whose value was rolled back", rolled_back, keys, "key"),
+        tile(
+            "Stale reads, where not allowed",
+            sum(|reads| reads.broken),
+            sum(|reads| reads.checked),
+            "read",
+        ),
+    ])
 }
 
 fn checked_reads_table(reads: &[ReadVerification]) -> Block {

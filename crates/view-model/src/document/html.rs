@@ -58,6 +58,16 @@ pub fn render_leaf_block(block: &Block) -> Markup {
             html! { p { (render_span(class, status.label())) " " (UntrustedText(text)) } }
         }
         Block::Note(note) => html! { p class=(note_css_class(note)) { (render_note_line(note)) } },
+        Block::Differences(list) => html! {
+            ul.differences aria-label="Differences between the runs" {
+                @for difference in list {
+                    li data-tone=(difference.tone.css_name()) {
+                        span { (UntrustedText(&difference.label)) ": " }
+                        (UntrustedText(&difference.text))
+                    }
+                }
+            }
+        },
         Block::Tiles(tiles) => html! { dl.tiles { @for tile in tiles { (render_tile(tile)) } } },
         Block::Nodes(nodes) => html! {
             ul.node-strip aria-label="Nodes" { @for node in nodes { (render_node_status(node)) } }

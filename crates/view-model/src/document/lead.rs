@@ -14,11 +14,34 @@ use fwit_analysis::run::view::Percentile;
 
 /// Limits the list because GitHub rejects comments of more than 65,536 characters.
 const MAX_LISTED_CHECKS: usize = 70;
+/// A longer list would push the charts off the first screen.
+const MAX_EXPANDED_CHECKS: usize = 3;
+
+/// Splits notes into the warnings, folded into one line, and the others.
+pub(super) fn split_warnings(blocks: Vec<Block>) -> (Option<Block>, Vec<Block>) {
+    let (mut warnings, mut others) = (Vec::new(), Vec::new());
+    for block in blocks {
+        match block {
+            Block::Note(note) if matches!(note.tone, ColorTone::Warn | ColorTone::Bad) => {
+                warnings.push(note);
+            }
+            other => others.push(other),
+        }
+    }
+    (super::fold_notes(warnings), others)
+}
 
 /// One line each for problems, checks, subscriber events and the health of the measurement.
 pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
+    // The verdict of a run with a fault already reports its outage.
+    let has_fault_verdict = crate::run::verdict::fault_headline(run).is_some();
+    let is_repeated = |line: &String| {
+        has_fault_verdict && run.outages.iter().any(|outage| outage.to_warning() == *line)
+    };
+    let headlines = run.headlines.iter().filter(|line| !is_repeated(line));
     let mut blocks: Vec<Block> =
-        run.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())).collect();
+        headlines.map(|line| note_block(ColorTone::Bad, line, Vec::new())).collect();
+    let has_headline = !blocks.is_empty();
     blocks.extend(checks_summary_note(&run.file.checks));
     let skipped = run.file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
     let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
@@ -31,7 +54,7 @@ pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
     if let Some((tone, line)) = subscribers::event_delivery_summary(run).filter(|_| !is_checked) {
         blocks.push(note_block(tone, line, Vec::new()));
     }
-    blocks.extend(run.file.source.is_none().then(|| health_note(run)));
+    blocks.extend(run.file.source.is_none().then(|| health_note(run, has_headline)));
     blocks
 }
 
@@ -53,7 +76,9 @@ pub fn checks_summary_note(all: &[Check]) -> Option<Block> {
         reasons.push(hint_block(format!("and {more} more")));
     }
     let worst = all.iter().map(|check| check.status).max()?;
-    let (line, is_expanded) = (checks::summarize_checks(all), worst == CheckStatus::NotChecked);
+    let line = checks::summarize_checks(all);
+    let is_expanded = matches!(worst, CheckStatus::NotChecked | CheckStatus::Failed)
+        && all.len() <= MAX_EXPANDED_CHECKS;
     Some(Block::Note(StatusNote {
         tone: worst.into(),
         line,
@@ -74,7 +99,7 @@ impl From<CheckStatus> for ColorTone {
     }
 }
 
-fn health_note(run: &RunView) -> Block {
+fn health_note(run: &RunView, has_headline: bool) -> Block {
     let health = &run.file.health;
     let has_problem = run
         .file
@@ -83,7 +108,7 @@ fn health_note(run: &RunView) -> Block {
         .any(|c| c.is_failed_or_unchecked() && c.kind != CheckKind::Threshold);
     let tone = match health.verdict {
         // A more important warning is above it.
-        _ if !run.headlines.is_empty() || has_problem => ColorTone::Plain,
+        _ if has_headline || has_problem => ColorTone::Plain,
         HealthVerdict::Doubtful | HealthVerdict::ClientLimited => ColorTone::Warn,
         HealthVerdict::Healthy if !run.is_simulated() => ColorTone::Good,
         _ => ColorTone::Plain,
@@ -132,13 +157,20 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
         0 => (ColorTone::Plain, "none".into()),
         _ => (ColorTone::Bad, format_error_summary(total)),
     };
+    // The chart also shows the warm-up, whose latencies may be far higher.
+    let in_warmup =
+        run.seconds.iter().filter(|second| f64::from(second.t_s) < run.file.window.warmup_s + 1.0);
+    let is_higher = in_warmup
+        .filter_map(|second| second.cluster_us)
+        .any(|[_, p99]| u64::from(p99) > 2 * total.cluster.max_us);
+    let warmup = if is_higher { ", excluding the slower warm-up" } else { "" };
     let kinds = kinds + &format_non_error_outcomes(total);
     Block::Tiles(vec![
         plain_tile(
             "Throughput",
             value(StatColumn::Rate),
             "/s",
-            number_format::format_count_with_noun(total.successes(), "answer"),
+            number_format::format_count_with_noun(total.successes(), "successful request"),
         ),
         plain_tile(
             "p50 latency",
@@ -150,7 +182,7 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
             "p99 latency",
             value(StatColumn::Percentile(Percentile::P99)),
             "ms",
-            format!("max {max} ms"),
+            format!("max {max} ms{warmup}"),
         ),
         MetricTile { tone, ..plain_tile("Errors", format_integer(total.errors()), "", kinds) },
     ])

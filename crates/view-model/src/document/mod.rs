@@ -1,8 +1,8 @@
 //! Results as format-independent documents. A run, comparison or experiment is built once as a list
 //! of blocks, which the page, the HTML report, Markdown and the terminal only render.
 //!
-//! Every document has the same order: the verdict, warnings, the supporting numbers, one chart,
-//! then the sections. All text in blocks is plain text that the renderers escape.
+//! Every document has the same order: the verdict, warnings on one line, the charts, the supporting
+//! numbers, then the sections. All text in blocks is plain text that the renderers escape.
 //!
 //! Tests are in crates/export/tests; tests/e2e/tests/report.rs compares the four renderers.
 
@@ -22,13 +22,15 @@ use fwit_chart::figure::ChartError;
 
 pub use self::table::{ColumnHeader, DocumentTable, TableCell, number_column, text_column};
 use crate::charts::OptionalChart;
+use crate::charts::over_time::ChartWithNote;
+use crate::comparison::differences::RunDifference;
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::node_status::NodeStatusRow;
 use crate::statistical_methods::StatisticalMethod;
 use crate::tone::ColorTone;
 use fwit_analysis::run::select::SelectionView;
-use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::{Measure, Percentile};
 
 #[derive(Debug)]
 pub struct Document {
@@ -40,6 +42,8 @@ pub struct Document {
     /// The blocks shown above the tabs.
     pub lead: Vec<Block>,
     pub sections: Vec<Section>,
+    /// The part of the time axis that charts over time show, s; `None` for all of it.
+    pub time_range: Option<[f64; 2]>,
 }
 
 impl Document {
@@ -59,7 +63,12 @@ impl Document {
             started_at: has_start.then(|| started_at.into()),
             lead,
             sections: Vec::new(),
+            time_range: None,
         }
+    }
+
+    fn with_time_range(self, seconds: Option<(u32, u32)>) -> Document {
+        Document { time_range: seconds.map(|(from, to)| [from, to].map(f64::from)), ..self }
     }
 
     /// Sets the sections, omitting empty ones.
@@ -113,6 +122,8 @@ pub enum Block {
     /// An item of a list of checks.
     Check(CheckStatus, String),
     Note(StatusNote),
+    /// What differs between compared runs, on one line.
+    Differences(Vec<RunDifference>),
     Tiles(Vec<MetricTile>),
     Nodes(Vec<NodeStatusRow>),
     Table(DocumentTable),
@@ -147,6 +158,9 @@ impl Block {
             Block::Tiles(tiles) => tiles.iter().map(tile).collect(),
             Block::Nodes(nodes) => nodes.iter().map(node).collect(),
             Block::Facts(facts) => facts.clone(),
+            Block::Differences(list) => {
+                list.iter().map(|d| (d.label.clone(), d.text.clone())).collect()
+            }
             _ => Vec::new(),
         }
     }
@@ -157,6 +171,7 @@ impl Block {
             Block::Nodes(lines) => lines.is_empty(),
             Block::Table(table) => table.rows.is_empty() && table.total.is_none(),
             Block::Facts(facts) => facts.is_empty(),
+            Block::Differences(list) => list.is_empty(),
             Block::LatencyBreakdown(bars) => bars.is_empty(),
             Block::Charts(pictures) => pictures.is_empty(),
             Block::Collapsible(_, blocks) => blocks.iter().all(Block::is_empty),
@@ -181,8 +196,7 @@ pub enum TextStyle {
     Code,
 }
 
-/// A one-line verdict or warning with expandable reasons. With [`ColorTone::Bad`], the reasons
-/// start expanded.
+/// A one-line verdict or warning with expandable reasons.
 #[derive(Clone, Debug, Default)]
 pub struct StatusNote {
     pub tone: ColorTone,
@@ -192,15 +206,8 @@ pub struct StatusNote {
     pub reasons: Vec<Block>,
     /// The name of the run's health verdict, if the note reports it.
     pub health: Option<&'static str>,
-    /// Whether the reasons start expanded regardless of the tone.
+    /// Whether the reasons are visible without a click.
     pub is_expanded: bool,
-}
-
-impl StatusNote {
-    /// Whether its reasons are visible without a click.
-    pub fn are_reasons_initially_expanded(&self) -> bool {
-        self.is_expanded || self.tone == ColorTone::Bad
-    }
 }
 
 /// A key metric, displayed prominently.
@@ -219,6 +226,8 @@ pub struct ChartPanel {
     /// Height of the plot in CSS pixels.
     pub height: f64,
     pub link: ChartSync,
+    /// Shown below the chart: where it deviates from the filter.
+    pub note: String,
 }
 
 impl std::fmt::Debug for ChartPanel {
@@ -245,8 +254,12 @@ pub enum PageControl {
     Remedies,
     /// Offers other importers for another tool's file.
     ImporterChoice,
-    Selection,
-    Measure,
+    /// The filter bar.
+    Filter,
+    /// Describes the slowest request of the second at the cursor.
+    SlowestAtCursor,
+    /// Opens an experiment that repeats the compared runs.
+    Repeat,
     Clients,
     TraceViewer,
     /// Saves the contradiction with this index.
@@ -271,6 +284,19 @@ fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> 
     Block::Note(StatusNote { tone, line: line.into(), reasons, ..StatusNote::default() })
 }
 
+/// Combines notes into one line: the most serious one, with the others among its reasons.
+fn fold_notes(mut notes: Vec<StatusNote>) -> Option<Block> {
+    notes.sort_by_key(|note| note.tone != ColorTone::Bad);
+    let mut notes = notes.into_iter();
+    let mut first = notes.next()?;
+    if notes.len() > 0 {
+        first.line += &format!(" ({} more)", notes.len());
+        first.is_expanded = false;
+        first.reasons.extend(notes.map(Block::Note));
+    }
+    Some(Block::Note(first))
+}
+
 /// Combines several warnings into one note that shows the first and collapses the rest.
 fn combined_note_block(tone: ColorTone, lines: &[String]) -> Option<Block> {
     let (first, others) = lines.split_first()?;
@@ -284,10 +310,26 @@ pub fn charts_block(
     sync: ChartSync,
     charts: Vec<Result<OptionalChart, ChartError>>,
 ) -> Block {
-    let drawn = charts.into_iter().filter(|chart| !matches!(chart, Ok(None)));
-    let drawn = drawn.map(|chart| chart.map_err(|error| error.to_string()));
-    Block::Charts(drawn.map(|chart| ChartPanel { chart, height, link: sync }).collect())
+    annotated_charts_block(
+        height,
+        sync,
+        charts.into_iter().map(|chart| (chart, String::new())).collect(),
+    )
 }
+
+fn annotated_charts_block(height: f64, link: ChartSync, charts: Vec<ChartWithNote>) -> Block {
+    let drawn = charts.into_iter().filter(|(chart, _)| !matches!(chart, Ok(None)));
+    let panel = |(chart, note): ChartWithNote| ChartPanel {
+        chart: chart.map_err(|error| error.to_string()),
+        height,
+        link,
+        note,
+    };
+    Block::Charts(drawn.map(panel).collect())
+}
+
+/// Height of the two charts on the first screen, CSS pixels. They fit into a window of 1280 × 800.
+const MAIN_CHART_HEIGHT: f64 = 290.0;
 
 fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {
     charts_block(height, ChartSync::None, vec![chart])
@@ -305,6 +347,8 @@ pub struct RunFilters<'a> {
     /// `None` outside the page: the document then has tables of all latencies.
     pub measure: Option<Measure>,
     pub selection: Option<&'a SelectionView>,
+    /// `None` for p50.
+    pub percentile: Option<Percentile>,
     pub clients: &'a [u32],
     /// The address of a trace viewer, with `{trace_id}`.
     pub trace_viewer: &'a str,

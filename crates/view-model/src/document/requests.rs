@@ -108,10 +108,11 @@ pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> V
         // Redirects are not recorded per second, so drop their column, which is the last.
         table.headers.pop();
     }
-    let mut blocks = Vec::from_iter(by_fwit.then_some(Block::Control(PageControl::Measure)));
+    let mut blocks = Vec::new();
     blocks.extend((run.total.issued > 0).then(|| text_block(messages::describe_run_totals(run))));
     blocks.push(table.into_block());
-    blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few samples."));
+    blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few samples. Counts are of requests sent in the \
+        measured time, and rates of responses that arrived in it."));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
     blocks.extend(
         browser_overhead::describe_browser_overhead(whole_run).filter(|_| by_fwit).map(hint_block),

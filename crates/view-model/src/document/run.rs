@@ -1,6 +1,5 @@
 //! Builds the document of a run, which may be an fwit run, an imported run or a capacity search.
 
-use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::view::{Measure, NodeRecord, RunView};
 use fwit_plan::plan::validate_plan;
 use fwit_quantities::units::format_three_significant_digits;
@@ -12,9 +11,12 @@ use super::{
     combined_note_block, events, hint_block, latency_groups, lead, new_section, number_column,
     plan_json_block, requests, text_block, text_column,
 };
+use super::{MAIN_CHART_HEIGHT, annotated_charts_block};
+use crate::charts::over_time::{ChartedRun, latency_over_time, throughput_over_time};
 use crate::charts::small_multiples;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
 use crate::page::view_state::ResultTab;
+use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::table_cells::role_and_timing_header_labels;
 use crate::run::verdict::run_verdict;
 use crate::run::{
@@ -23,6 +25,7 @@ use crate::run::{
 };
 use crate::statistical_methods;
 use crate::tone::ColorTone;
+use fwit_analysis::run::view::Percentile;
 
 /// A connection limit of at least this value is shown as unlimited.
 const UNLIMITED_CONNECTIONS: u32 = 1_000_000;
@@ -41,7 +44,10 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let missing = import_source::unavailable_views(run)
         .into_iter()
         .map(|(view, reason)| (view.into(), reason));
-    let missing = Block::Facts(missing.collect());
+    let omitted = (!run.file.left_out.is_empty()).then(|| {
+        ("Link".into(), crate::page::share_link_messages::omitted_data_message(&run.file.left_out))
+    });
+    let missing = Block::Facts(missing.chain(omitted).collect());
     let sections = vec![
         new_section(
             ResultTab::Operations,
@@ -127,9 +133,10 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
             ResultTab::Charts,
             "distribution",
             "Distribution",
-            distribution_blocks(run, measure),
+            distribution_blocks(part, measure),
         ),
-        new_section(ResultTab::Charts, "time", "By second", vec![time_series_block(run, measure)]),
+        new_section(ResultTab::Charts, "time", "By second", vec![time_series_block(run, measure)])
+            .ignoring_selection(),
         new_section(
             ResultTab::Charts,
             "multiples",
@@ -143,17 +150,22 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         new_section(ResultTab::Details, "plan", "Plan", plan_blocks(run))
             .with_shown_in_text_reports(true),
     ];
-    lead_only_document(run, filters.selection, measure).with_sections(sections)
+    let mut document = first_screen_document(run, filters);
+    let (_, other_notes) = lead::split_warnings(lead::status_notes(run));
+    document.lead.extend(lead::node_status_blocks(run, false));
+    document.lead.extend(other_notes);
+    document.with_sections(sections)
 }
 
-/// The document without its sections: only the blocks above the tabs.
-pub fn lead_only_document(
-    run: &RunView,
-    selection: Option<&SelectionView>,
-    measure: Measure,
-) -> Document {
-    let lead = lead_blocks(run, selection, measure);
-    Document::new(&run.file.name, messages::run_setup_facts(run), &run.file.started_at, lead)
+/// The document up to its key metrics, without sections.
+pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
+    let lead = first_screen_blocks(run, filters);
+    let mut facts = messages::run_setup_facts(run);
+    facts.extend(
+        filters.selection.map(|part| format!("filter: {}", selection_label(&part.selection))),
+    );
+    Document::new(&run.file.name, facts, &run.file.started_at, lead)
+        .with_time_range(filters.selection.and_then(|part| part.selection.seconds))
 }
 
 /// The first sentence of the document.
@@ -161,7 +173,8 @@ pub fn run_headline(run: &RunView) -> String {
     checks::failed_check_headline(&run.file.checks).unwrap_or_else(|| run_verdict(run).headline)
 }
 
-fn lead_blocks(run: &RunView, selection: Option<&SelectionView>, measure: Measure) -> Vec<Block> {
+fn first_screen_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
+    let selection = filters.selection;
     let verdict = run_verdict(run);
     let checked = run.file.verification.as_ref();
     let problem = checks::failed_check_headline(&run.file.checks);
@@ -179,57 +192,49 @@ fn lead_blocks(run: &RunView, selection: Option<&SelectionView>, measure: Measur
     };
     let mut blocks = vec![Block::Text(TextStyle::Verdict, first)];
     blocks.extend(second.map(|text| Block::Text(TextStyle::Lead, text)));
-    blocks.extend(
-        (verdict.suggests_near_reads && has_no_problem)
-            .then_some(Block::Control(PageControl::NearReads)),
-    );
-    blocks.extend(lead::status_notes(run));
+    let mut notes = lead::status_notes(run);
     let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
-    blocks.extend(combined_note_block(
+    notes.extend(combined_note_block(
         ColorTone::Warn,
         &import_warnings.chain(&run.warnings).cloned().collect::<Vec<_>>(),
     ));
+    blocks.extend(lead::split_warnings(notes).0);
     blocks.push(Block::Control(PageControl::ImporterChoice));
-    blocks.extend(lead::node_status_blocks(run, false));
+    blocks.extend(
+        run.file
+            .capacity
+            .as_ref()
+            .map(|found| chart_block(300.0, capacity::latency_by_rate_chart(found))),
+    );
+    blocks.push(Block::Control(PageControl::Filter));
+    let selected = selection.map_or(run, |selection| &selection.run);
+    let measure = filters.measure.unwrap_or(Measure::Cluster);
+    if run.seconds.is_empty() {
+        let chart = charts::run_percentile_chart(selected, measure, CurveGrouping::Operation);
+        blocks.push(chart_block(MAIN_CHART_HEIGHT, chart));
+    } else {
+        let runs = [ChartedRun { whole: run, selected, style: None, origin_s: 0 }];
+        let latency =
+            latency_over_time(&runs, measure, filters.percentile.unwrap_or(Percentile::P50));
+        let charts = vec![latency, throughput_over_time(&runs)];
+        blocks.push(annotated_charts_block(MAIN_CHART_HEIGHT, ChartSync::Time, charts));
+    }
     let at_capacity = run
         .file
         .capacity
         .as_ref()
         .filter(|_| selection.is_none())
         .and_then(lead::capacity_metric_tiles);
-    blocks.push(at_capacity.unwrap_or_else(|| {
-        lead::key_metric_tiles(selection.map_or(run, |selection| &selection.run))
-    }));
-    blocks.push(main_chart_block(run, measure));
-    blocks.extend((!run.seconds.is_empty()).then_some(Block::Control(PageControl::Selection)));
+    blocks.push(at_capacity.unwrap_or_else(|| lead::key_metric_tiles(selected)));
+    let ignores_nodes =
+        selection.is_some_and(|s| s.selection.seconds.is_some() && !s.selection.nodes.is_empty());
+    blocks.extend(ignores_nodes.then(|| hint_block(NODES_IGNORED_NOTE)));
+    blocks.push(Block::Control(PageControl::SlowestAtCursor));
+    blocks.extend(
+        (verdict.suggests_near_reads && has_no_problem)
+            .then_some(Block::Control(PageControl::NearReads)),
+    );
     blocks
-}
-
-/// Picks the best available chart. Imported runs and shared links may lack per-second histograms,
-/// or per-second data altogether.
-fn main_chart_block(run: &RunView, measure: Measure) -> Block {
-    let over_time = if let Some(found) = &run.file.capacity {
-        return chart_block(300.0, capacity::latency_by_rate_chart(found));
-    } else if run.seconds.is_empty() {
-        return chart_block(
-            280.0,
-            charts::run_percentile_chart(run, measure, CurveGrouping::Operation),
-        );
-    } else if !run.heat.counts.is_empty() {
-        charts::latency_heatmap(run)
-    } else if run.seconds.iter().any(|second| second.cluster_us.is_some()) {
-        charts::latency_time_series_chart(
-            charts::without_partial_last_second(run),
-            TimelineMarks::from_run(run),
-            measure,
-        )
-    } else {
-        charts::throughput_chart(
-            charts::without_partial_last_second(run),
-            TimelineMarks::from_run(run),
-        )
-    };
-    charts_block(280.0, ChartSync::Time, vec![over_time])
 }
 
 pub(super) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block> {
@@ -246,6 +251,7 @@ pub(super) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block> {
                 &run.by_op,
                 run.is_browser_run(),
             )),
+            hint_block(latency_breakdown::TOTAL_NOTE),
         ],
     }
 }
@@ -324,15 +330,15 @@ fn distribution_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
 
 fn time_series_block(run: &RunView, measure: Measure) -> Block {
     let (seconds, marks) = (charts::without_partial_last_second(run), TimelineMarks::from_run(run));
-    let mut list = vec![
-        charts::throughput_chart(seconds, marks),
-        charts::latency_time_series_chart(seconds, marks, measure),
-        charts::p50_by_operation_chart(run, measure),
-    ];
-    let has_concurrency = seconds.iter().any(|second| second.in_flight > 0.0);
+    let mut list = vec![charts::latency_heatmap(run), charts::p50_by_operation_chart(run, measure)];
+    let is_fixed_rate = run.file.plan.load.model == fwit_plan::plan::OPEN_MODEL;
+    list.extend(is_fixed_rate.then(|| charts::planned_rate_chart(seconds, marks)));
+    // A link may keep it only for seconds without a success.
+    let has_concurrency = seconds
+        .iter()
+        .any(|s| s.in_flight > 0.0 && (s.successes > 0 || run.file.left_out.is_empty()));
     list.extend(has_concurrency.then(|| charts::concurrency_chart(seconds, marks)));
     list.push(charts::littles_law_chart(seconds, marks));
-    list.extend(run.file.capacity.is_some().then(|| charts::latency_heatmap(run)));
     charts_block(260.0, ChartSync::Time, list)
 }
 

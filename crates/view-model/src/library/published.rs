@@ -19,7 +19,7 @@ pub const INDEX_VERSION: u32 = 1;
 pub const MAX_PUBLISHED_RUNS: usize = 1_000;
 
 /// Large enough for [`MAX_PUBLISHED_RUNS`] entries.
-pub const MAX_INDEX_BYTES: usize = 1_000_000;
+pub const MAX_INDEX_BYTES: usize = 2_000_000;
 
 /// The contents of `runs/index.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +43,12 @@ pub struct PublishedRunEntry {
     /// A one-line description.
     #[serde(default)]
     pub about: String,
+    /// The first sentence of its result.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub headline: String,
+    /// The shape of its latency distribution, as bar heights from 0 to 100.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub thumbnail: Vec<u8>,
     /// Whether it is an experiment, which can't be compared with runs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub experiment: bool,
@@ -106,6 +112,8 @@ impl PublishedRunEntry {
             bytes: file_size_bytes,
             started_at: view.file.started_at.clone(),
             about: describe_run(view),
+            headline: crate::document::run::run_headline(view),
+            thumbnail: distribution_thumbnail(view),
             experiment: false,
         }
     }
@@ -122,15 +130,29 @@ impl PublishedRunEntry {
             file: file.to_string(),
             bytes: file_size_bytes,
             started_at: card.started_at,
-            about: format!("Experiment, {}", card.about),
+            // The second sentence is about the numbers in the list of runs.
+            about: format!("Experiment, {}", card.about.split(". ").next().unwrap_or_default()),
+            headline: card.headline,
+            thumbnail: Vec::new(),
             experiment: true,
         }
     }
 }
 
-/// The runs that the page offers to compare: all of them, if there are two to four.
+/// The histogram of all requests in at most 32 bars.
+fn distribution_thumbnail(view: &RunView) -> Vec<u8> {
+    let Some(all) = view.histograms.iter().find(|h| h.op.is_none()) else { return Vec::new() };
+    let bars = all
+        .counts
+        .chunks(all.counts.len().div_ceil(32).max(1))
+        .map(|bins| bins.iter().sum::<u64>());
+    let highest = bars.clone().max().unwrap_or_default().max(1) as f64;
+    bars.map(|count| (100.0 * count as f64 / highest).ceil() as u8).collect()
+}
+
+/// The runs that the page offers to compare: all of them, oldest first, if there are two to four.
 pub fn runs_offered_for_comparison(runs: &[PublishedRunEntry]) -> Vec<&PublishedRunEntry> {
-    let plain: Vec<&PublishedRunEntry> = runs.iter().filter(|run| !run.experiment).collect();
+    let plain: Vec<&PublishedRunEntry> = runs.iter().rev().filter(|run| !run.experiment).collect();
     if (2..=4).contains(&plain.len()) { plain } else { Vec::new() }
 }
 

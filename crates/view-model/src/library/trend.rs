@@ -55,6 +55,61 @@ impl TrendRun {
     }
 }
 
+/// A metric that stepped to a new level.
+#[derive(Clone, Debug, PartialEq)]
+pub struct MetricStep {
+    /// Index into [`card_metrics`].
+    metric: usize,
+    /// The last run at the old level, as an index into [`RunTrend::runs`].
+    pub run_before: usize,
+    /// The first run at the new level.
+    pub run_after: usize,
+    /// The new level divided by the old one.
+    ratio: f64,
+}
+
+/// The names of the first [`card_metrics`], which are searched for steps.
+const STEP_METRICS: [&str; 4] = ["throughput", "p50", "p95", "p99"];
+
+impl MetricStep {
+    /// `p99 +12 %`.
+    pub fn label(&self) -> String {
+        format!(
+            "{} {}",
+            STEP_METRICS[self.metric],
+            fwit_quantities::ratio::format_ratio_short(self.ratio)
+        )
+    }
+
+    pub fn is_regression(&self) -> bool {
+        (self.ratio < 1.0) == (self.metric == 0)
+    }
+}
+
+/// The steps among the runs of each plan, in the order of the runs.
+fn find_metric_steps(runs: &[TrendRun]) -> Vec<MetricStep> {
+    let mut steps = Vec::new();
+    for group in 0..runs.iter().map(|run| run.group + 1).max().unwrap_or_default() {
+        for metric in 0..STEP_METRICS.len() {
+            let same_plan = runs.iter().enumerate().filter(|(_, run)| run.group == group);
+            let values = same_plan
+                .filter_map(|(index, run)| Some((index, card_metrics(&run.card)[metric]?)));
+            let (indices, values): (Vec<usize>, Vec<f64>) =
+                values.filter(|(_, value)| *value > 0.0).unzip();
+            steps.extend(fwit_stats::steps::find_steps(&values).into_iter().map(|step| {
+                MetricStep {
+                    metric,
+                    run_before: indices[step.index - 1],
+                    run_after: indices[step.index],
+                    ratio: step.after / step.before,
+                }
+            }));
+        }
+    }
+    steps.sort_by_key(|step| (step.run_after, step.metric));
+    steps
+}
+
 /// Runs in the order in which they began.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RunTrend {
@@ -62,6 +117,8 @@ pub struct RunTrend {
     pub runs: Vec<TrendRun>,
     /// Number of runs that were left out because their files have no start time.
     pub without_time: usize,
+    /// Sorted by their runs.
+    pub steps: Vec<MetricStep>,
     by_time: bool,
 }
 
@@ -104,7 +161,7 @@ impl RunTrend {
                 group,
             });
         }
-        RunTrend { runs, without_time: all - cards.len(), by_time }
+        RunTrend { steps: find_metric_steps(&runs), runs, without_time: all - cards.len(), by_time }
     }
 
     /// Number of different plans.
@@ -133,7 +190,8 @@ impl RunTrend {
         }];
         if self.runs.iter().any(|run| !run.card.tool.is_empty()) {
             lines.push(
-                "What other tools ran is not known: their plans count as one a tool.".to_string(),
+                "The settings of imported runs are unknown, so each tool counts as one plan."
+                    .to_string(),
             );
         }
         match self.without_time {
@@ -148,8 +206,8 @@ impl RunTrend {
 
     /// Successful requests per second.
     pub fn throughput_chart(&self) -> Result<OptionalChart, ChartError> {
-        let axis = ChartAxis::linear("answers", AxisQuantity::PerSecond);
-        self.metrics_chart("Throughput", axis, &[("answers", 0)])
+        let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+        self.metrics_chart("Throughput", axis, &[("successful", 0)])
     }
 
     /// p50, p95 and p99 of the latency.
@@ -185,10 +243,27 @@ impl RunTrend {
             ChartAxis::linear("run", AxisQuantity::Count)
         };
         let name = |run: &TrendRun| format!("{}, {}", run.card.name, run.start_time.text);
+        let mut marks = self.plan_change_marks();
+        let steps = self
+            .steps
+            .iter()
+            .filter(|step| series.iter().any(|(_, metric)| *metric == step.metric));
+        marks.highlights.extend(steps.map(|step| {
+            let (before, at) = (self.runs[step.run_before].x, self.runs[step.run_after].x);
+            let colour = if step.is_regression() { ColourName::Bad } else { ColourName::Good };
+            // The mark is just before the run, so that it is visible for the last run too.
+            let from = at - (at - before) / 100.0;
+            HighlightedRange {
+                from,
+                to: at + (at - before) / 100.0,
+                label: step.label(),
+                kind: HighlightKind::Moment(colour),
+            }
+        }));
         let mut chart = LineChart::new(title, x_axis, y, x)?
             .with_y_from_zero(true)
             .with_x_labels(self.runs.iter().map(name).collect())?
-            .with_annotations(self.plan_change_marks())
+            .with_annotations(marks)
             .with_breaks(self.plan_change_points().map(|(n, _, _)| n).collect())
             .with_error_bars();
         for (index, (label, metric)) in series.iter().enumerate() {
@@ -281,11 +356,18 @@ fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<Strin
     }
     if before.setting != card.setting && before.tool.is_empty() && card.tool.is_empty() {
         let of_plan = diff_plan_json(&[&before.plan, &card.plan]);
-        list.extend(of_plan.iter().filter(|d| d.field != "seed").map(|d| {
-            let values: Vec<String> =
-                d.values.iter().map(|v| format_field_value(&d.field, v)).collect();
-            format!("{}: {}", field_label(&d.field), values.join(" → "))
-        }));
+        list.extend(
+            of_plan
+                .iter()
+                .filter(|d| {
+                    d.field != "seed" && !crate::comparison::settings::is_generated_field(&d.field)
+                })
+                .map(|d| {
+                    let values: Vec<String> =
+                        d.values.iter().map(|v| format_field_value(&d.field, v)).collect();
+                    format!("{}: {}", field_label(&d.field), values.join(" → "))
+                }),
+        );
     }
     list
 }

@@ -67,6 +67,9 @@ pub struct PlanPrefill {
     pub nodes: Vec<(String, String)>,
     /// `dialect=etcd`: the protocol.
     pub protocol: Option<String>,
+    /// `demo_rtt=400`: the nodes are those of the demo, which delays the first one by this
+    /// round-trip time, ms.
+    pub demo_rtt_ms: Option<u32>,
 }
 
 impl PlanPrefill {
@@ -130,7 +133,8 @@ impl Route {
                 if ids.len() >= 2 && ids.iter().all(|id| is_valid_run_id(id)) {
                     let [names, colors, lines] =
                         ["names", "colors", "lines"].map(|name| query_list_values(query, name));
-                    let mut runs = ComparedRuns::from_query_values(ids, &names, &colors, &lines);
+                    let mut runs = ComparedRuns::from_query_values(ids, &names, &colors, &lines)
+                        .with_source_query_values(&query_list_values(query, "from"));
                     let pairs = query_list_values(query, "pairs");
                     let pairs = pairs.as_chunks().0.iter().cloned();
                     runs.pairs = pairs.map(|[from, to]| (from, to)).collect();
@@ -226,6 +230,7 @@ fn parse_prefill(query: &str) -> PlanPrefill {
             "preset" => prefill.preset = Some(percent_decode(value)),
             "plan" => prefill.plan = Some(percent_decode(value)),
             "nodes" => prefill.nodes = parse_node_list(value),
+            "demo_rtt" => prefill.demo_rtt_ms = value.parse().ok(),
             "dialect" => prefill.protocol = Some(percent_decode(value)),
             _ => {}
         }
@@ -265,6 +270,7 @@ fn format_prefill_query(prefill: &PlanPrefill) -> String {
             .collect();
         pairs.push(format!("nodes={}", list.join(",")));
     }
+    pairs.extend(prefill.demo_rtt_ms.map(|ms| format!("demo_rtt={ms}")));
     if let Some(protocol) = &prefill.protocol {
         pairs.push(format!("dialect={}", encode_query_value(protocol)));
     }
@@ -303,6 +309,7 @@ mod tests {
     #[test]
     fn routes_round_trip_through_url() {
         let prefill = PlanPrefill {
+            demo_rtt_ms: Some(400),
             preset: Some("quick".into()),
             plan: Some("a-b_c".into()),
             nodes: vec![
@@ -423,5 +430,19 @@ mod tests {
         }
         assert_eq!(percent_decode("%C3%A9%"), "é%");
         assert_eq!(percent_decode("%é"), "%é");
+    }
+
+    #[test]
+    fn comparison_keeps_the_source_of_each_run() {
+        use crate::comparison::compared_runs::RunSource;
+        let hash = "#/compare/a,b,c?from=1.eJw-_.0badf00d,,.%2Fruns%2Fa%2Cb.json";
+        let Route::Compare(runs) = Route::parse(hash) else { panic!("no comparison") };
+        let expected = [
+            RunSource::Embedded("1.eJw-_.0badf00d".into()),
+            RunSource::Library,
+            RunSource::Published("./runs/a,b.json".into()),
+        ];
+        assert!(runs.runs().iter().map(|run| &run.source).eq(&expected));
+        assert_eq!(Route::Compare(runs).to_string(), hash);
     }
 }

@@ -1,6 +1,8 @@
 //! Messages about a result that is shared as a link: what the link discloses, shown before it is
 //! copied, and what it omits, shown when it is opened.
 
+use std::collections::BTreeSet;
+
 use fwit_analysis::run::view::RunView;
 
 use crate::number_format;
@@ -10,38 +12,33 @@ const CHAT_MESSAGE_LIMIT_CHARS: usize = 4_000;
 
 const MAX_LISTED_NODES: usize = 4;
 
-/// What everyone with the link can see, one sentence each.
-pub fn describe_link_contents(run: &RunView) -> Vec<String> {
-    let mut lines = vec![
-        "The link holds the result itself: who opens it needs no file, and nothing is uploaded. It \
-         holds no API key."
-            .to_string(),
-    ];
-    let urls: Vec<&str> =
-        run.file.nodes.iter().map(|n| n.url.as_str()).filter(|u| !u.is_empty()).collect();
-    if !urls.is_empty() && !run.is_simulated() {
-        let more = match urls.len().saturating_sub(MAX_LISTED_NODES) {
-            0 => String::new(),
-            more => format!(" and {more} more"),
-        };
-        let listed_urls: Vec<&str> = urls.into_iter().take(MAX_LISTED_NODES).collect();
-        lines.push(format!(
-            "Its plan names your nodes’ addresses: {}{more}.",
-            listed_urls.join(", ")
-        ));
+/// What everyone with the link can see, in one paragraph.
+pub fn describe_link_contents(runs: &[&RunView]) -> String {
+    let mut contents = vec!["the results and settings".to_string()];
+    let nodes = runs.iter().filter(|run| !run.is_simulated()).flat_map(|run| &run.file.nodes);
+    let urls: BTreeSet<&str> =
+        nodes.map(|node| node.url.as_str()).filter(|url| !url.is_empty()).collect();
+    if !urls.is_empty() {
+        let listed: Vec<&str> = urls.iter().copied().take(MAX_LISTED_NODES).collect();
+        let more = if urls.len() > listed.len() { ", …" } else { "" };
+        contents.push(format!("the node URLs ({}{more})", listed.join(", ")));
     }
-    if !run.file.labels.is_empty() {
-        lines.push("The run’s tags and note are in it, too.".into());
+    if runs.iter().any(|run| !run.file.labels.is_empty()) {
+        contents.push("tags and notes".into());
     }
-    if !run.file.errors.is_empty() {
-        lines.push("So is what nodes answered where requests failed.".into());
+    if runs.iter().any(|run| !run.file.errors.is_empty()) {
+        contents.push("the nodes’ error messages".into());
     }
-    lines
+    format!(
+        "Anyone with the link or file sees {}. It contains no API key, and nothing is uploaded. \
+         A link may have less detail, so the last digits can differ.",
+        contents.join(", ")
+    )
 }
 
 /// What was left out of a link, as a sentence.
 pub fn omitted_data_message(list: &[String]) -> String {
-    format!("Left out for its length: {}.", list.join("; "))
+    format!("Omitted to keep the link short: {}.", list.join("; "))
 }
 
 /// States the length of a link and warns if chat applications may truncate it.
@@ -51,8 +48,7 @@ pub fn describe_link_length(characters: usize) -> String {
         return format!("{length} characters.");
     }
     format!(
-        "{length} characters: browsers and mail take that; some chat programs cut messages after \
-         {}. A link that was cut says so when it is opened.",
+        "{length} characters. Some chat programs cut messages after {}; send the file there.",
         number_format::format_integer(CHAT_MESSAGE_LIMIT_CHARS as u64)
     )
 }
@@ -66,15 +62,15 @@ mod tests {
     #[test]
     fn lists_private_data_contained_in_link() {
         let mut run = sample_run_view("a", 1.0);
-        assert_eq!(describe_link_contents(&run).len(), 1);
+        assert!(describe_link_contents(&[&run]).contains("sees the results and settings. "));
         let node =
             |i: u8| NodeRecord { url: format!("http://10.0.0.{i}"), ..NodeRecord::default() };
         run.file.nodes = (1..=6).map(node).collect();
         run.file.labels.note = "for Ann".into();
-        let lines = describe_link_contents(&run).join(" ");
-        assert!(lines.contains("http://10.0.0.4 and 2 more") && lines.contains("note"), "{lines}");
+        let lines = describe_link_contents(&[&run]);
+        assert!(lines.contains("http://10.0.0.4, …") && lines.contains("note"), "{lines}");
         run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
-        assert!(!describe_link_contents(&run).join(" ").contains("10.0.0"));
+        assert!(!describe_link_contents(&[&run]).contains("10.0.0"));
     }
 
     #[test]

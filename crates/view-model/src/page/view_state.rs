@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
 use fwit_plan::protocol::encode_query_value;
 
 use super::route::query_values;
@@ -89,7 +89,9 @@ pub struct ResultViewState {
     pub tab: ResultTab,
     /// `measure=response`: the latency in tables and charts.
     pub measure: Measure,
-    /// `at=10-20`, `op=get`, `node=n1`: the selection.
+    /// `percentile=p99`: the percentile in the headline, the latency chart and the main table.
+    pub percentile: Percentile,
+    /// `at=10-20`, `kind=reads`, `op=get`, `node=n1`: the selection.
     pub selection: RunSelection,
     /// `hide=p99@Latency`: hidden series, by the title of their chart.
     pub hidden: BTreeMap<String, Vec<String>>,
@@ -99,12 +101,28 @@ impl Default for ResultViewState {
     fn default() -> ResultViewState {
         let selection = RunSelection::default();
         let (tab, hidden) = (ResultTab::default(), BTreeMap::new());
-        ResultViewState { tab, measure: Measure::Cluster, selection, hidden }
+        ResultViewState {
+            tab,
+            measure: Measure::Cluster,
+            percentile: Percentile::P50,
+            selection,
+            hidden,
+        }
     }
 }
 
 /// The query parameters that hold the view state.
-const QUERY_PARAMETERS: [&str; 6] = ["show", "measure", "at", "op", "node", "hide"];
+const QUERY_PARAMETERS: [&str; 8] =
+    ["show", "measure", "percentile", "at", "kind", "op", "node", "hide"];
+
+/// The kinds of operations that can be selected, with their names in URLs and labels.
+pub const OPERATION_KINDS: [(OperationKind, &str); 2] =
+    [(OperationKind::Read, "reads"), (OperationKind::Write, "writes")];
+
+/// `p50`, `p99.9`.
+pub fn percentile_label(percentile: Percentile) -> String {
+    fwit_analysis::run::columns::percentile_name(percentile.quantile())
+}
 
 impl ResultViewState {
     /// Parses the state from a URL fragment. Invalid values are ignored.
@@ -113,6 +131,10 @@ impl ResultViewState {
         let first = |name: &str| query_values(query, name).into_iter().next();
         let measure = first("measure")
             .and_then(|name| Measure::ALL.into_iter().find(|measure| measure.name() == name));
+        let percentile =
+            Percentile::ALL.into_iter().find(|p| first("percentile") == Some(percentile_label(*p)));
+        let kind =
+            OPERATION_KINDS.into_iter().find(|(_, name)| first("kind").as_deref() == Some(name));
         let seconds = first("at").and_then(|at| {
             let (from, to) = at.split_once('-')?;
             let (from, to) = (from.parse().ok()?, to.parse().ok()?);
@@ -134,7 +156,13 @@ impl ResultViewState {
         ResultViewState {
             tab: tab.unwrap_or_default(),
             measure: measure.unwrap_or(Measure::Cluster),
-            selection: RunSelection { seconds, ops: names("op"), nodes: names("node") },
+            percentile: percentile.unwrap_or(Percentile::P50),
+            selection: RunSelection {
+                seconds,
+                kind: kind.map(|(kind, _)| kind),
+                ops: names("op"),
+                nodes: names("node"),
+            },
             hidden,
         }
     }
@@ -150,6 +178,14 @@ impl ResultViewState {
         }
         if self.measure != Measure::Cluster {
             put("measure", self.measure.name());
+        }
+        if self.percentile != Percentile::P50 {
+            put("percentile", &percentile_label(self.percentile));
+        }
+        if let Some((_, name)) =
+            OPERATION_KINDS.iter().find(|(kind, _)| Some(*kind) == self.selection.kind)
+        {
+            put("kind", name);
         }
         if let Some((from, to)) = self.selection.seconds {
             put("at", &format!("{from}-{to}"));
@@ -177,7 +213,9 @@ mod tests {
         let state = ResultViewState {
             tab: ResultTab::Nodes,
             measure: Measure::Response,
+            percentile: Percentile::P50,
             selection: RunSelection {
+                kind: None,
                 seconds: Some((3, 20)),
                 ops: vec!["get".into(), "a&b=c".into()],
                 nodes: vec!["n 1".into()],
@@ -201,5 +239,16 @@ mod tests {
             let state = ResultViewState::from_fragment(&format!("#/run/a{query}"));
             assert_eq!(state, ResultViewState::default(), "{query}");
         }
+    }
+
+    #[test]
+    fn percentile_and_kind_of_operations_round_trip() {
+        let hash = "#/compare/a,b?percentile=p99.9&kind=writes&names=x,y";
+        let state = ResultViewState::from_fragment(hash);
+        assert_eq!(
+            (state.percentile, state.selection.kind),
+            (Percentile::P999, Some(OperationKind::Write))
+        );
+        assert_eq!(state.apply_to_fragment("#/compare/a,b?names=x,y"), hash);
     }
 }

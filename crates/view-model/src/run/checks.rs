@@ -54,7 +54,7 @@ pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
         (CheckKind::WritesKept, "the cluster loses acknowledged writes"),
         (
             CheckKind::Linearizable,
-            "the cluster loses or reorders values: clients read an old value after a newer one",
+            "the cluster rolls values back: clients read an old value after a newer one",
         ),
         (CheckKind::Counters, "the cluster loses or repeats increments"),
         (CheckKind::NodesAgree, "the cluster returns wrong data"),

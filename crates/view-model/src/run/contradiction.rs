@@ -6,6 +6,7 @@ use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::{AxisQuantity, format_run_time};
 use fwit_chart::spans::{SpanChartBar, TimelineChart};
+use fwit_run_file::leadership::LeaderElection;
 use fwit_run_file::verification::{HistoryOperation, NonLinearizableHistory};
 
 use crate::charts::{OptionalChart, some_chart};
@@ -49,9 +50,11 @@ fn describe_operation(op: &HistoryOperation, starts_sentence: bool) -> String {
     format!("{who} {} {verb} {} at {time}", op.client, op.value)
 }
 
-/// One row per client and one bar per operation, from request to response.
+/// One row per client and one bar per operation, from request to response. Elections between
+/// the operations get a row of their own.
 pub fn operation_timeline_chart(
     contradiction: &NonLinearizableHistory,
+    elections: &[LeaderElection],
 ) -> Result<OptionalChart, ChartError> {
     if contradiction.operations.is_empty() {
         return Ok(None);
@@ -76,8 +79,21 @@ pub fn operation_timeline_chart(
         ),
         colour: colour(&op.value),
     };
-    let rows = clients.iter().map(|client| format!("client {client}")).collect();
-    let spans = contradiction.operations.iter().map(span).collect();
+    let mut rows: Vec<String> = clients.iter().map(|client| format!("client {client}")).collect();
+    let mut spans: Vec<SpanChartBar> = contradiction.operations.iter().map(span).collect();
+    let first = spans.iter().map(|span| span.from).fold(f64::INFINITY, f64::min);
+    let last = spans.iter().map(|span| span.to.unwrap_or(span.from)).fold(0.0, f64::max);
+    // Leaders are polled once a second, so an election is seen up to a second late.
+    let between =
+        elections.iter().filter(|e| e.at_s <= last + 1.0 && e.at_s + e.no_leader_s >= first);
+    spans.extend(between.map(|election| SpanChartBar {
+        row: clients.len(),
+        from: election.at_s,
+        to: Some(election.at_s + election.no_leader_s),
+        text: super::event_descriptions::describe_election_outcome(election),
+        colour: ColourName::Muted,
+    }));
+    rows.extend((spans.len() > contradiction.operations.len()).then(|| "election".to_string()));
     let legend = ["A", "B"].map(|value| {
         let order = if value == "A" { "written first" } else { "written after it" };
         (format!("{value}: {order}"), colour(value))
@@ -133,7 +149,7 @@ mod tests {
              read A at 3.41 s again. Client 8 had sent B and got no response. No order of these \
              operations explains that."
         );
-        let chart = operation_timeline_chart(&lost).unwrap().unwrap();
+        let chart = operation_timeline_chart(&lost, &[]).unwrap().unwrap();
         assert_eq!((chart.data_table().rows(0, 9).count(), chart.legend().len()), (4, 2));
         assert_eq!(describe_contradiction(&NonLinearizableHistory::default()), "");
     }

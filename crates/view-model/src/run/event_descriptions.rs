@@ -184,7 +184,7 @@ pub fn format_elapsed(s: f64) -> String {
 }
 
 fn format_duration(s: f64) -> String {
-    Micros((s.max(0.0) * 1e6) as u64).to_string()
+    Micros::from_secs(s.max(0.0)).to_string()
 }
 
 /// A duration that was measured in whole seconds.

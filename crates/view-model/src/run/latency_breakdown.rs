@@ -3,6 +3,10 @@
 use fwit_analysis::run::view::{LatencyBreakdown, RunView, StatsRow};
 use fwit_quantities::units::format_three_significant_digits;
 
+/// Explains why the bars are longer than the mean in the tables.
+pub const TOTAL_NOTE: &str = "Each bar is the mean response time, end to end. Unlike the cluster latency, it \
+    includes the time that a request spends in the load generator.";
+
 /// The largest component is mentioned only if it is at least this fraction of the response time.
 const MIN_NOTABLE_FRACTION: f64 = 0.05;
 

@@ -192,10 +192,14 @@ pub fn health_label_and_meaning(
         _ if simulated => {
             ("Simulated.", "Nothing was sent: these are the model's numbers. To keep in mind:")
         }
-        HealthVerdict::Healthy => ("Healthy.", "What sent the load did not distort these results."),
-        HealthVerdict::Doubtful => ("Doubtful.", "One thing may have distorted these results:"),
-        HealthVerdict::NotJudged => ("Not judged.", "Nothing was measured."),
-        HealthVerdict::ClientLimited => ("Client-limited.", "What sent the load limited this run:"),
+        HealthVerdict::Healthy => ("Healthy.", "The load generator did not distort these results."),
+        HealthVerdict::Doubtful => {
+            ("Timing may be inaccurate.", "One thing may have distorted these results:")
+        }
+        HealthVerdict::NotJudged => ("Not checked.", "Nothing was measured."),
+        HealthVerdict::ClientLimited => {
+            ("Limited by the load generator.", "It could not send the planned load:")
+        }
     }
 }
 
@@ -215,12 +219,34 @@ pub fn health_label_and_reason(
         }
         other => health_label_and_meaning(other, simulated),
     };
+    if let Some(cause) =
+        describe_client_side_cause(health).filter(|_| health.limits.is_empty() && !simulated)
+    {
+        return (label, cause.into());
+    }
     let first = health.limits.iter().chain(&health.timing_warnings).next();
     let first = first.map(|text| match text.find(". ") {
         Some(end) => text[..=end].to_string(),
         None => text.clone(),
     });
     (label, first.unwrap_or_else(|| meaning.to_string()))
+}
+
+/// One cause and one action for all warnings about the load generator's own delays, which a busy
+/// computer triggers together.
+pub fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static str> {
+    let is_hidden = |span: &DisturbanceSpan| {
+        matches!(span.kind, DisturbanceKind::Hidden | DisturbanceKind::Frozen)
+    };
+    if health.client_side_warnings.is_empty() {
+        None
+    } else if health.annotations.iter().any(is_hidden) {
+        Some("The tab was hidden during the run. Keep it visible and run again.")
+    } else {
+        Some(
+            "The computer that sent the load was busy or paused. Close other programs and run again.",
+        )
+    }
 }
 
 /// What was run, in short: `50 clients · 3 nodes · 20 s · not sticky`.

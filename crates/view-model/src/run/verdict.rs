@@ -1,7 +1,7 @@
 //! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
 
 use fwit_analysis::run::view::{
-    HealthVerdict, LatencySummary, NodeRecord, PercentileVisibility, RunView, percentile_visibility,
+    LatencySummary, NodeRecord, PercentileVisibility, RunView, percentile_visibility,
 };
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
@@ -12,14 +12,10 @@ use crate::number_format::{format_integer, format_percent};
 use fwit_analysis::run::view::Percentile;
 
 /// Smallest ratio of their medians at which reads and writes are reported separately.
-const MIN_READ_WRITE_RATIO: f64 = 1.1;
+const MIN_READ_WRITE_RATIO: f64 = 1.03;
 /// Latency and RTT are both rounded, so a request to the leader can appear slightly faster than the
 /// RTT.
 const RTT_ROUNDING_FACTOR: f64 = 0.9;
-/// Medians with a smaller relative difference are reported as equal.
-const SAME_MEDIAN_TOLERANCE: f64 = 0.01;
-/// Runs whose error shares differ by more than this are not compared by latency alone.
-const NOTABLE_ERROR_SHARE: f64 = 0.01;
 /// The RTT to the leader is mentioned if it exceeds this fraction of the slower median.
 const MIN_LEADER_RTT_FRACTION: f64 = 0.4;
 /// Other latency components are mentioned if they exceed this fraction of the mean response time.
@@ -78,11 +74,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         .unwrap_or_else(|| crate::run::messages::describe_run_totals(run));
     let headline =
         describe_failing_nodes(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
-    // If a fault was not injected, its apparent effect is coincidence.
-    let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
-    if let Some(fault) =
-        crate::run::event_descriptions::describe_worst_fault(run).filter(|_| is_injected)
-    {
+    if let Some(fault) = fault_headline(run) {
         // A new leader explains why the medians before and after differ.
         let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
         let last = elections.last().map(|last| {
@@ -113,74 +105,10 @@ fn describe_latency_shift_after_event(run: &RunView) -> Option<String> {
     })
 }
 
-/// Median latency of reads or writes in µs. `None` if it is unknown or includes failed requests.
-pub fn median_us_for_kind(run: &RunView, kind: OperationKind) -> Option<u64> {
-    let (_, summary) = run.by_kind.iter().find(|(known, _)| *known == kind)?;
-    reliable_median_us(summary).filter(|us| *us > 0 && !run.latencies_include_failures())
-}
-
-/// Names the runs with the lowest and highest median, and the one with the highest error share.
-fn describe_fastest_and_slowest(runs: &[&RunView], labels: &[String]) -> Option<String> {
-    let named = || runs.iter().zip(labels);
-    let medians = || {
-        named().filter_map(|(run, label)| Some((reliable_median_us(&run.total.cluster)?, label)))
-    };
-    let ((low, fastest), (high, slowest)) = (medians().min()?, medians().max()?);
-    let (low, high) = (Micros(low), Micros(high));
-    let mut text =
-        format!("Requests take from {low} with “{fastest}” to {high} with “{slowest}” (medians).");
-    let shares = named().map(|(run, label)| (run.total.error_share(), label));
-    let (share, label) = shares.max_by(|a, b| a.0.total_cmp(&b.0))?;
-    if share > NOTABLE_ERROR_SHARE {
-        text += &format!(" With “{label}”, {} of them fail.", format_percent(share));
-    }
-    Some(text)
-}
-
-/// Compares runs by their failed requests and their medians.
-pub fn comparison_headline(runs: &[&RunView], labels: &[String]) -> Option<String> {
-    let ([first, second], [_, label]) = (runs, labels) else {
-        return describe_fastest_and_slowest(runs, labels);
-    };
-    let describe_run = |(run, label): (&&RunView, &String)| {
-        let part = |(kind, name): (OperationKind, &str)| {
-            let (a, b) = (median_us_for_kind(first, kind)?, median_us_for_kind(run, kind)?);
-            Some(if (b as f64 / a as f64 - 1.0).abs() < SAME_MEDIAN_TOLERANCE {
-                format!("{name} take {} in both", Micros(b))
-            } else {
-                format!("{name} take {} instead of {}", Micros(b), Micros(a))
-            })
-        };
-        let [a, b] = [first, run].map(|run| run.total.error_share());
-        let fail =
-            format!("{} of the requests fail instead of {}", format_percent(b), format_percent(a));
-        let fail = ((b - a).abs() > NOTABLE_ERROR_SHARE).then_some(fail);
-        let kinds = [(OperationKind::Read, "reads"), (OperationKind::Write, "writes")];
-        let medians: Vec<String> = kinds.into_iter().filter_map(part).collect();
-        let medians = (!medians.is_empty()).then(|| format!("{} (medians)", medians.join(", ")));
-        let parts: Vec<String> = fail.into_iter().chain(medians).collect();
-        (!parts.is_empty()).then(|| format!("With “{label}”, {}.", parts.join(", ")))
-    };
-    describe_run((second, label)).or_else(|| describe_fastest_and_slowest(runs, labels))
-}
-
-/// Names the runs whose timing may be inaccurate or whose load generator was overloaded.
-pub fn inaccurate_timing_message(runs: &[&RunView], labels: &[String]) -> Option<String> {
-    let is_bad = |run: &RunView| {
-        !run.is_simulated()
-            && matches!(
-                run.file.health.verdict,
-                HealthVerdict::Doubtful | HealthVerdict::ClientLimited
-            )
-    };
-    let names = runs.iter().zip(labels).filter(|(run, _)| is_bad(run));
-    let names: Vec<String> = names.map(|(_, label)| format!("“{label}”")).collect();
-    (!names.is_empty()).then(|| {
-        format!(
-            "The browser or the machine disturbed {}: part of the difference may come from that.",
-            names.join(" and ")
-        )
-    })
+/// The effect of the worst fault. If a fault was not injected, its apparent effect is coincidence.
+pub(crate) fn fault_headline(run: &RunView) -> Option<String> {
+    let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
+    crate::run::event_descriptions::describe_worst_fault(run).filter(|_| is_injected)
 }
 
 fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
@@ -357,23 +285,6 @@ mod tests {
                 "Of a write, 400 ms is the round trip to n1, the leader; n2 and n3 have an RTT of \
                  5.00 ms."
             ]
-        );
-    }
-
-    #[test]
-    fn comparison_mentions_failed_requests() {
-        let (good, mut bad) = (run_with_distant_leader(), run_with_distant_leader());
-        bad.total.outcomes[RequestOutcome::Network.index()] = 2_000;
-        let labels = ["A".to_string(), "B".to_string()];
-        let both = "reads take 12.0 ms in both, writes take 600 ms in both (medians).";
-        assert_eq!(
-            comparison_headline(&[&good, &good], &labels),
-            Some(format!("With “B”, {both}"))
-        );
-        let headline = &comparison_headline(&[&good, &bad], &labels).unwrap();
-        assert!(
-            headline.contains("of the requests fail instead of 0") && headline.ends_with(both),
-            "{headline}"
         );
     }
 

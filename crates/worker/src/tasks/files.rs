@@ -2,16 +2,13 @@
 
 use std::cell::RefCell;
 
-use fwit_analysis::run::operation_aliases::{OperationAliases, rename_operations};
-use fwit_analysis::run::select::{
-    RunSelection, SelectionView, build_selection_view, extract_selection,
-};
+use fwit_analysis::run::select::{ComparedPart, RunSelection, SelectionView, build_selection_view};
 use fwit_analysis::run::{link, summary};
 use fwit_export::{ExportFormat, ExportSelection, RunExportFile, export_run};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::read_run_file;
 use fwit_worker_protocol::run_cache::RunCache;
-use fwit_worker_protocol::{ExportedFile, LINK_FORMAT, OpenedRun, RunKey};
+use fwit_worker_protocol::{ExportedFile, OpenedRun, RunKey};
 
 /// The files that were used most recently. If a file is missing here, the page sends it with the
 /// request.
@@ -31,28 +28,27 @@ impl RunFileCache {
         self.with_cached_run(key, json, |file| Ok(build_selection_view(file, selection)))
     }
 
-    /// Extracts a part of a run as a new run.
-    pub fn extract_selection_as_run(
+    pub fn extract_compared_part(
         &self,
         key: &RunKey,
         json: Option<String>,
-        selection: &RunSelection,
+        part: &ComparedPart,
     ) -> Result<OpenedRun, String> {
         self.with_cached_run(key, json, |file| {
-            Ok(super::to_opened_run(&extract_selection(file, selection)))
+            let (file, view) = part.extract_from(file);
+            Ok(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view))
         })
     }
 
-    /// A run with the baseline's names for its operations.
-    pub fn rename_operations(
+    pub fn encode_link(
         &self,
         key: &RunKey,
         json: Option<String>,
-        aliases: &OperationAliases,
-    ) -> Result<OpenedRun, String> {
-        let mut file = self.with_cached_run(key, json, |file| Ok(file.clone()))?;
-        rename_operations(&mut file, aliases);
-        Ok(super::to_opened_run(&file))
+        options: &link::LinkOptions,
+    ) -> Result<String, String> {
+        self.with_cached_run(key, json, |file| {
+            link::encode_run_link(file, options).map_err(|error| error.to_string())
+        })
     }
 
     /// A run in another format.
@@ -65,12 +61,6 @@ impl RunFileCache {
         json: Option<String>,
         format: &str,
     ) -> Result<ExportedFile, String> {
-        if format == LINK_FORMAT {
-            return self.with_cached_run(key, json, |file| {
-                let text = link::encode_run_link(file).map_err(|error| error.to_string())?;
-                Ok(ExportedFile { name: String::new(), mime: "text/plain".into(), text })
-            });
-        }
         let format = ExportFormat::from_name(format)
             .ok_or_else(|| format!("“{format}” is not an export format for runs."))?;
         self.with_cached_run(key, json, |file| {

@@ -35,10 +35,10 @@ use fwit_plan::plan::{Plan, ValidationProblem};
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
 use fwit_worker_protocol::{
-    CalibrateBrowser, CheckConnections, ExportK6Script, ExportRun, ExtractPartialRun,
+    CalibrateBrowser, CheckConnections, EncodeLink, ExportK6Script, ExportRun, ExtractComparedPart,
     FindAddresses, FromWorker, IdentifyNode, ImportProtocol, OpenFile, OpenedExperiment,
-    OpenedItem, OpenedRun, QueryRequest, RecoverRun, RenameOperations, SummarizeSelection,
-    ToWorker, TryProtocol, WorkerQuery,
+    OpenedItem, OpenedRun, PackForReport, QueryRequest, RecoverRun, SummarizeSelection, ToWorker,
+    TryProtocol, WorkerQuery,
 };
 
 const CONTROL_CHANNEL_CAPACITY: usize = 64;
@@ -285,16 +285,19 @@ fn handle_query(
                 files.summarize_selection(&run, json, &selection).map(Box::new),
             );
         }
-        QueryRequest::ExtractPartialRun(ExtractPartialRun { run, json, selection }) => {
-            port.send_reply::<ExtractPartialRun>(
+        QueryRequest::ExtractComparedPart(ExtractComparedPart { run, json, part }) => {
+            port.send_reply::<ExtractComparedPart>(
                 query_id,
-                files.extract_selection_as_run(&run, json, &selection).map(Box::new),
+                files.extract_compared_part(&run, json, &part).map(Box::new),
             );
         }
-        QueryRequest::RenameOperations(RenameOperations { run, json, pairs }) => {
-            port.send_reply::<RenameOperations>(
+        QueryRequest::EncodeLink(EncodeLink { run, json, options }) => {
+            port.send_reply::<EncodeLink>(query_id, files.encode_link(&run, json, &options));
+        }
+        QueryRequest::PackForReport(PackForReport { json }) => {
+            port.send_reply::<PackForReport>(
                 query_id,
-                files.rename_operations(&run, json, &pairs).map(Box::new),
+                Ok(fwit_export::pack_file_for_report(&json)),
             );
         }
         QueryRequest::ExportRun(ExportRun { run, json, form }) => {

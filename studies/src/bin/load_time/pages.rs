@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
-use fwit_analysis::run::link::encode_run_link;
+use fwit_analysis::run::link::{LinkOptions, encode_run_link};
 use fwit_e2e::npm;
 use fwit_e2e::pypi;
 use fwit_test_support::simulated;
@@ -18,6 +18,8 @@ use crate::host;
 
 const LOCUST_PACKAGE: &str = "locust==2.47.0";
 const SPEEDSCOPE_PACKAGE: &str = "speedscope@1.25.0";
+
+const HAS_CHART: &str = "document.querySelector('.chart-data-canvas[width]')";
 
 /// A page and its server.
 #[derive(Debug)]
@@ -32,9 +34,10 @@ pub(crate) struct BenchmarkedPage {
 
 /// Installs missing tools into the cache, and serves all pages. The first one is fwit's.
 pub(crate) fn serve_all_pages() -> Result<Vec<BenchmarkedPage>> {
-    let run = encode_run_link(&simulated::sample_run_file(600.0))?;
+    let run = encode_run_link(&simulated::sample_run_file(60.0), &LinkOptions::default())?;
     let mut pages =
         Vec::from(serve_fwit_pages("fwit", &fwit_e2e::PageServer::dist_folder()?, &run)?);
+    pages.push(comparison_link_page(&pages[0].url)?);
     if let Some(before) = fwit_e2e::PageServer::baseline_dist_folder() {
         pages.extend(serve_fwit_pages("the build before", &before, &run)?);
         return Ok(pages);
@@ -63,6 +66,14 @@ pub(crate) fn serve_all_pages() -> Result<Vec<BenchmarkedPage>> {
     Ok(pages)
 }
 
+/// A link that compares two one-minute runs.
+fn comparison_link_page(page_url: &str) -> Result<BenchmarkedPage> {
+    let options = LinkOptions { is_for_comparison: true, ..LinkOptions::default() };
+    let run = encode_run_link(&simulated::sample_run_file(60.0), &options)?;
+    let link = format!("{page_url}#/compare/a,b?names=before,after&from={run},{run}");
+    Ok(benchmarked_page("fwit: a comparison link's first chart", link, HAS_CHART))
+}
+
 fn benchmarked_page(name: &str, url: String, ready: &'static str) -> BenchmarkedPage {
     BenchmarkedPage { name: name.into(), url, ready_condition: ready, _server: None }
 }
@@ -75,11 +86,7 @@ fn serve_fwit_pages(name: &str, folder: &Path, encoded_run: &str) -> Result<[Ben
     let controls = "window.fwit && document.querySelector('#main button')";
     Ok([
         benchmarked_page(&format!("{name}: the form"), url, controls),
-        benchmarked_page(
-            &format!("{name}: a link's first chart"),
-            link.clone(),
-            "document.querySelector('.chart-data-canvas[width]')",
-        ),
+        benchmarked_page(&format!("{name}: a link's first chart"), link.clone(), HAS_CHART),
         benchmarked_page(&format!("{name}: a link's controls"), link, controls),
     ])
 }

@@ -12,7 +12,7 @@ const THREE_NODES_ROUTE: &str =
 /// The initial form, and the form with each preset.
 pub(super) fn visit_preset_states(walker: &mut StateWalker<'_>) -> Result<()> {
     walker.load_with_empty_storage("")?;
-    walker.capture_when_text("first-visit", "No cluster yet?")?;
+    walker.capture_when_text("first-visit", "Try a simulated cluster")?;
     walker.run_user_script("click('Find capacity');", &[])?;
     walker.capture_when("capacity", "document.getElementById('capacity-limit')")?;
     walker.load_with_empty_storage(THREE_NODES_ROUTE)?;

@@ -43,25 +43,25 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.capture_when_text("one-camp", "By operation")?;
     walker.import_files_into_library(&[non_sticky_run])?;
     walker.capture_when("two-camps", "states.says('not sticky') && states.says('By operation')")?;
-    walker.run_user_script("click('All'); field('response').click();", &[])?;
-    walker.capture_when("response", "states.field('response').checked")?;
+    walker.run_user_script("click('All'); choose('Kind of latency', 'response');", &[])?;
+    walker.capture_when("response", "states.field('Kind of latency').value === 'response'")?;
     walker.run_user_script("click('p99', document.querySelector('[aria-label=\"Latency by operation\"]')); click('By operation and node');", &[])?;
     walker.capture_when("sorted", "states.all('[aria-sort=descending]').length")?;
     walker.run_user_script(" choose('Operation', 'get');", &[])?;
     walker.capture_when("one-operation", "states.field('Operation').value === 'get'")?;
     walker.run_user_script(
-        "for (const summary of all('.chart-data summary')) summary.click();",
+        "for (const item of all('.chart-tools li:last-child button, .chart-data summary')) item.click();",
         &[],
     )?;
     walker.capture_when(
         "charts-as-tables",
-        "states.all('.chart-table').length === states.all('.chart-data').length",
+        "states.all('.chart-table').length >= states.all('.chart-tools .menu').length",
     )?;
     walker.run_user_script("const later = all('button').filter((b) => b.textContent === 'Later rows' && !b.disabled); for (const b of later) b.click();", &[])?;
     walker.capture_when("later-rows", "true")?;
     // Close the tables again: they are long, and the next states do not need them.
     walker.run_user_script(
-        "for (const summary of all('.chart-data summary')) summary.click();",
+        "for (const item of all('.chart-tools li:last-child button, .chart-data summary')) item.click();",
         &[],
     )?;
     walker.run_user_script("all('.chart-legend button')[0].click();
@@ -118,10 +118,16 @@ pub(super) fn visit_comparison_states(walker: &mut StateWalker<'_>) -> Result<()
     let is_ready = "states.all('.interval').length > 4 && !document.querySelector('.busy-line')";
     walker.navigate(&format!("#/compare/{},{}", ids[0], ids[1]))?;
     walker.capture_when("two-runs", is_ready)?;
-    walker.run_user_script("click('Baseline, names and colours'); click('Make baseline');", &[])?;
+    walker.run_user_script(
+        "document.querySelector('.compare-head summary').click(); click('Make baseline');",
+        &[],
+    )?;
     let swapped = format!("location.hash.includes('/{},{}?') && {is_ready}", ids[1], ids[0]);
     walker.capture_when("swapped", &swapped)?;
-    walker.run_user_script("type('Label of run 1', 'off'); field('response').click();", &[])?;
+    walker.run_user_script(
+        "type('Label of run 1', 'off'); choose('Kind of latency', 'response');",
+        &[],
+    )?;
     walker.capture_when("labels-and-response", &format!("states.says('off') && {is_ready}"))?;
     walker.import_files_into_library(&files[2..])?;
     walker.navigate(&format!("#/compare/{}", ids.join(",")))?;
@@ -177,12 +183,12 @@ pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()
     walker
         .capture_when("result-opened", "states.all('details').filter((d) => d.open).length > 2")?;
     walker.run_user_script(
-        "for (const summary of all('.chart-data summary')) summary.click();",
+        "for (const item of all('.chart-tools li:last-child button, .chart-data summary')) item.click();",
         &[],
     )?;
     walker.capture_when(
         "charts-as-tables",
-        "states.all('.chart-table').length === states.all('.chart-data').length",
+        "states.all('.chart-table').length >= states.all('.chart-tools .menu').length",
     )?;
     walker.run_user_script("click('Use this set-up');", &[])?;
     walker.capture_when(

@@ -126,7 +126,7 @@ pub(super) fn visit_library_states(walker: &mut StateWalker<'_>) -> Result<()> {
     )?;
     walker.capture_when(
         "same-id",
-        "states.notice('Both are kept') && states.notice('2 runs opened')",
+        "states.notice('Both are kept') && location.hash.startsWith('#/compare/')",
     )?;
     walker.navigate(&format!("#/run/{STICKY_RUN_ID}"))?;
     walker.wait_for("states.says('By operation')")?;

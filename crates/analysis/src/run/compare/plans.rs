@@ -16,7 +16,7 @@ pub struct PlanDifference {
 }
 
 /// The settings in which the plans differ, except for their names.
-pub(super) fn diff_run_plans(runs: &[&RunView]) -> Vec<PlanDifference> {
+pub fn diff_run_plans(runs: &[&RunView]) -> Vec<PlanDifference> {
     // The plan of another tool's run is not known.
     if runs.iter().any(|run| run.file.source.is_some()) {
         return Vec::new();

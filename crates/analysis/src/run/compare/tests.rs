@@ -20,12 +20,12 @@ fn reports_changes_relative_to_the_first_run() {
     assert_eq!((change.difference, change.ratio), (100.0, Some(2.0)));
     assert_eq!(
         (change.assessment, change.description.as_str()),
-        (ChangeAssessment::Better, "2.00 times as high")
+        (ChangeAssessment::Better, "2.0× as high")
     );
     let p99 = find_metric(&c, Some("get"), "p99").changes[1].as_ref().unwrap();
     assert_eq!(
         (p99.assessment, p99.description.as_str()),
-        (ChangeAssessment::Better, "2.00 times as fast")
+        (ChangeAssessment::Better, "50 % faster")
     );
     assert_eq!(throughput.changes[0], None);
     let swapped = build_run_comparison(&[&b, &a], &[], Measure::Cluster);
@@ -59,7 +59,7 @@ fn compared_percentiles_match_the_run_table() {
         StatColumn::Percentile(Percentile::P50).table_value(&run.total, Measure::Cluster)
     });
     assert_eq!((&p50.values[..], table), (&table[..], [Some(4_000.0), Some(4_400.0)]));
-    assert_eq!(p50.changes[1].as_ref().unwrap().description, "10.0 % slower");
+    assert_eq!(p50.changes[1].as_ref().unwrap().description, "10 % slower");
 }
 
 #[test]

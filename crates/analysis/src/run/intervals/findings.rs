@@ -122,7 +122,7 @@ fn describe_run_difference(c: &RunComparison, run: usize) -> Option<String> {
                 "{} {} ({}{no_change_note})",
                 m.name,
                 change.description,
-                m.unit.ratio_wording().describe_ratio_range(low, high)
+                format_ratio_range(low, high)
             ))
         })
         .collect();

@@ -30,14 +30,20 @@ pub struct PerSecondLatencies {
     /// Each operation, with its histogram for each second.
     ops: Vec<(String, Vec<SparseHistogram>)>,
     count: usize,
+    /// See [`fwit_run_file::format::SeriesResolution::bucket_step`].
+    bucket_step: u16,
 }
 
 impl PerSecondLatencies {
     /// The whole seconds of the measured window, with latencies at the cluster or response times.
     pub fn from_run(file: &RunFile, measure: Measure) -> PerSecondLatencies {
-        let inside = |t: u32| is_in_measured_window(file, t);
+        let inside = |t: u32| is_usable_second(file, t);
         let count = file.series.seconds.iter().filter(|s| inside(s.t_s)).count();
-        let mut out = PerSecondLatencies { ops: Vec::new(), count };
+        let mut out = PerSecondLatencies {
+            ops: Vec::new(),
+            count,
+            bucket_step: file.series.resolution().bucket_step,
+        };
         for (i, second) in file.series.seconds.iter().filter(|s| inside(s.t_s)).enumerate() {
             for (name, cell) in &second.ops {
                 let latencies =
@@ -82,10 +88,13 @@ impl PerSecondLatencies {
     }
 }
 
-/// Whether a whole second, counted from the start, is in the measured window.
-fn is_in_measured_window(file: &RunFile, t_s: u32) -> bool {
+/// Whether a whole second, counted from the start, is in the measured window and has its own
+/// histograms.
+fn is_usable_second(file: &RunFile, t_s: u32) -> bool {
     let (from, to) = (file.window.warmup_s, file.window.warmup_s + file.window.measured_s + 0.05);
-    f64::from(t_s) >= from && f64::from(t_s) + 1.0 <= to
+    f64::from(t_s) >= from
+        && f64::from(t_s) + 1.0 <= to
+        && file.series.resolution().histogram_s == 1
 }
 
 /// The intervals of a single run, from its own seconds: for all operations, latency at the cluster,
@@ -96,11 +105,14 @@ pub(super) fn single_run_intervals(
     latencies_per_second: &[SparseHistogram],
 ) -> Option<RunIntervalEstimates> {
     let seconds = file.series.seconds.iter().zip(latencies_per_second);
-    let measured = seconds.filter(|(second, _)| is_in_measured_window(file, second.t_s));
+    let measured = seconds.filter(|(second, _)| is_usable_second(file, second.t_s));
     let cells: Vec<SparseHistogram> = measured.map(|(_, histogram)| histogram.clone()).collect();
     let keep_summary_quantile = |p: f64| if SUMMARY_QUANTILES.contains(&p) { p } else { f64::NAN };
     let estimates = RunEstimates::new(&cells, &INTERVAL_QUANTILES.map(keep_summary_quantile));
-    build_operation_intervals(None, &[estimates]).runs.pop().flatten()
+    build_operation_intervals(None, &[estimates], file.series.resolution().bucket_step)
+        .runs
+        .pop()
+        .flatten()
 }
 
 /// The percentiles that [`single_run_intervals`] computes.
@@ -163,7 +175,8 @@ impl ComparisonIntervalsJob {
         }
         if self.finished_runs.len() >= self.runs.len() {
             let done = std::mem::take(&mut self.finished_runs);
-            self.results.scopes.push(build_operation_intervals(op, &done));
+            let bucket_step = self.runs.iter().map(|run| run.bucket_step).max().unwrap_or(1);
+            self.results.scopes.push(build_operation_intervals(op, &done, bucket_step));
             self.scope_index += 1;
         }
         self.scope_index < self.ops.len()
@@ -189,7 +202,7 @@ impl ComparisonIntervalsJob {
 /// The percentiles to compute: all of [`INTERVAL_QUANTILES`] for the whole run, fewer for a single
 /// operation. NaN marks those that are not computed.
 fn quantiles_for_operation(op: Option<&str>) -> Vec<f64> {
-    let is_needed = |p: f64| op.is_none() || [0.1, 0.5, 0.9, 0.99].contains(&p);
+    let is_needed = |p: f64| op.is_none() || p == 0.1 || super::view::PERCENTILES.contains(&p);
     INTERVAL_QUANTILES.iter().map(|p| if is_needed(*p) { *p } else { f64::NAN }).collect()
 }
 
@@ -234,7 +247,9 @@ fn missing_interval_message(
 fn build_operation_intervals(
     op: Option<String>,
     done: &[Option<RunEstimates>],
+    bucket_step: u16,
 ) -> OperationIntervals {
+    let relative_bucket_width = |us| relative_bucket_width(us) * f64::from(bucket_step.max(1));
     let run = |run: &RunEstimates| RunIntervalEstimates {
         count: run.count,
         rate: run

@@ -18,7 +18,7 @@ fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLa
             cell
         })
         .collect();
-    PerSecondLatencies { ops: vec![("get".into(), cells)], count: n }
+    PerSecondLatencies { ops: vec![("get".into(), cells)], count: n, bucket_step: 1 }
 }
 
 fn compute_intervals(runs: Vec<PerSecondLatencies>) -> ComparisonIntervals {
@@ -98,7 +98,11 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
         (0..200).for_each(|_| cell.record(s.lognormal(median, 0.2) as u64));
         cell
     });
-    let drifting = PerSecondLatencies { ops: vec![("get".into(), cells.collect())], count: 60 };
+    let drifting = PerSecondLatencies {
+        ops: vec![("get".into(), cells.collect())],
+        count: 60,
+        bucket_step: 1,
+    };
     let c = compute_intervals(vec![lognormal_seconds(1, 60, 4e3, 200), drifting]);
     let [steady, drifting] = [0, 1].map(|i| c.scopes[0].runs[i].as_ref().unwrap());
     assert!(steady.rate.is_some() && steady.at[4].is_some());
@@ -139,7 +143,7 @@ fn adds_intervals_and_findings_to_a_comparison() {
         "{:?}",
         comparison.findings
     );
-    assert!(comparison.findings[0].contains("p50 25.0 % faster (−"), "{:?}", comparison.findings);
+    assert!(comparison.findings[0].contains("p50 25 % faster (−"), "{:?}", comparison.findings);
     let largest = &comparison.findings[1];
     assert!(largest.starts_with("The largest of ") && largest.contains(" differences, B "));
     assert!(largest.ends_with("was picked for its size: measured again, expect a smaller one."));
@@ -154,7 +158,7 @@ fn adds_intervals_and_findings_to_a_comparison() {
         "{:?}",
         comparison.control_findings
     );
-    assert!(comparison.notes[0].contains("not what changed between them"));
+    assert!(comparison.notes[0].contains("not what changed between runs"));
     assert!(comparison.shift[0].is_empty() && comparison.shift[1].len() >= 11);
     // There are no wait times by second, so their percentiles get no interval.
     let mut wait = build_run_comparison(&views, &[], Measure::Wait);

@@ -7,6 +7,7 @@
 //! Links are untrusted input, like files. Decoding one gives a run file that lists its missing
 //! data. More tests are in tests/link.rs.
 
+mod coarse_seconds;
 mod columnar_json;
 mod compact_histograms;
 mod omissions;
@@ -19,7 +20,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::compact_histograms::{CellBoundaries, CompactHistograms};
+pub use self::omissions::LinkOptions;
 use self::omissions::OMISSION_ORDER;
+use super::select::RunSelection;
 use super::summary;
 use super::view::{Measure, RunView};
 use fwit_run_file::format::RunFile;
@@ -30,8 +33,11 @@ use fwit_run_file::{RunFileError, into_validated_run, parse_and_upgrade_run};
 /// in chat programs are limited: in Mattermost, to 16,383.
 pub const MAX_LINK_CHARS: usize = 16_000;
 
-/// The newest version of the format.
-const LINK_FORMAT_VERSION: &str = "1";
+/// Maximum length of all encoded runs in the link of a comparison. Slack allows 40,000 characters.
+pub const MAX_COMPARISON_LINK_CHARS: usize = 2 * MAX_LINK_CHARS;
+
+/// The versions of the format. Version 2 is written only if the payload has `totals`.
+const LINK_FORMAT_VERSIONS: [&str; 2] = ["1", "2"];
 
 /// Maximum size of a link's unpacked text, bytes.
 const MAX_UNPACKED_BYTES: usize = 1 << 20;
@@ -63,10 +69,8 @@ pub enum LinkError {
     /// The link has no valid run.
     #[error("The run in this link can't be shown. {0}")]
     InvalidRun(RunFileError),
-    /// Even the run's tables are too long.
-    #[error(
-        "This run's tables alone are too long for a link: save it as a file, or as an HTML report."
-    )]
+    /// Even the essential data is too long.
+    #[error("There is too much data for a link. Send a file instead.")]
     TooLong,
 }
 
@@ -84,33 +88,71 @@ struct LinkPayload {
     run: Value,
     /// The histograms of `latency`, then those of `censored`.
     cells: CompactHistograms,
+    /// Present if `run` has counts only for merged seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    totals: Option<coarse_seconds::SecondTotals>,
 }
 
-/// Encodes a run as part of a URL.
-pub fn encode_run_link(file: &RunFile) -> Result<String, LinkError> {
+impl Default for LinkOptions {
+    fn default() -> LinkOptions {
+        LinkOptions {
+            max_chars: MAX_LINK_CHARS,
+            selection: RunSelection::default(),
+            measure: Measure::Cluster,
+            is_for_comparison: false,
+        }
+    }
+}
+
+/// Encodes a run as part of a URL, with as much detail as fits.
+pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, LinkError> {
     let view = summary::build_run_view(file);
+    let encode = |run: &RunFile| -> Result<Option<String>, LinkError> {
+        // Skips packing if the result would certainly be too long.
+        let ops = run.series.seconds.iter().flat_map(|second| second.ops.values());
+        let numbers: usize = ops.map(|op| op.cluster.bucket_counts().len()).sum::<usize>()
+            + run.series.seconds.len();
+        for cells_per_decade in
+            CELLS_PER_DECADE.into_iter().filter(|_| numbers <= options.max_chars)
+        {
+            let link = encode_link_at_resolution(run, &view, cells_per_decade)?;
+            if link.len() <= options.max_chars {
+                return Ok(Some(link));
+            }
+        }
+        Ok(None)
+    };
     let mut run = file.clone();
     omissions::strip_undisplayed_data(&mut run);
-    run.left_out = vec![OMITTED_RESOLUTION_LABEL.into()];
-    for reduction in [None].into_iter().chain(OMISSION_ORDER.iter().map(Some)) {
-        if let Some(reduction) = reduction {
-            if !(reduction.remove)(&mut run) {
-                continue;
-            }
-            run.left_out.push(reduction.label.into());
+    note_omission(&mut run, OMITTED_RESOLUTION_LABEL);
+    let (unused, others) = OMISSION_ORDER.split_at(if options.is_for_comparison {
+        omissions::NOT_IN_COMPARISONS
+    } else {
+        0
+    });
+    for omission in unused {
+        if (omission.remove)(&mut run, options) {
+            note_omission(&mut run, omission.label);
         }
-        // Skips packing if the result would certainly be too long.
-        if run.series.seconds.iter().map(|s| s.ops.len()).sum::<usize>() > MAX_LINK_CHARS {
-            continue;
-        }
-        for cells_per_decade in CELLS_PER_DECADE {
-            let link = encode_link_at_resolution(&run, &view, cells_per_decade)?;
-            if link.len() <= MAX_LINK_CHARS {
+    }
+    if let Some(link) = encode(&run)? {
+        return Ok(link);
+    }
+    for omission in others {
+        if (omission.remove)(&mut run, options) {
+            note_omission(&mut run, omission.label);
+            if let Some(link) = encode(&run)? {
                 return Ok(link);
             }
         }
     }
     Err(LinkError::TooLong)
+}
+
+fn note_omission(run: &mut RunFile, label: &str) {
+    if !run.left_out.iter().any(|known| known == label) {
+        run.left_out.push(label.into());
+    }
 }
 
 fn encode_link_at_resolution(
@@ -140,6 +182,8 @@ fn encode_link_at_resolution(
     }
     let cells = CompactHistograms::new(&ends, &histograms);
     let mut bare = run.clone();
+    let totals = coarse_seconds::gather_counts(&mut bare);
+    let version = LINK_FORMAT_VERSIONS[usize::from(totals.is_some())];
     bare.latency.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
     bare.censored.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
     // Converts via text, in which 32-bit numbers have no superfluous digits.
@@ -149,8 +193,9 @@ fn encode_link_at_resolution(
     let data = compress_for_url(&json::to_compact_string(&LinkPayload {
         run: columnar_json::to_columnar(run),
         cells,
+        totals,
     }));
-    Ok(format!("{LINK_FORMAT_VERSION}.{data}.{}", checksum_hex(&data)))
+    Ok(format!("{version}.{data}.{}", checksum_hex(&data)))
 }
 
 /// CRC-32 in hexadecimal.
@@ -168,7 +213,7 @@ pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
     if version.is_empty() || !version.bytes().all(|b| b.is_ascii_digit()) {
         return Err(LinkError::NoRun);
     }
-    if version != LINK_FORMAT_VERSION {
+    if !LINK_FORMAT_VERSIONS.contains(&version) {
         return Err(LinkError::TooNew(version.into()));
     }
     let data = parts.next().unwrap_or_default();
@@ -181,7 +226,7 @@ pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
         DecompressError::Corrupt => LinkError::Corrupted,
         DecompressError::TooLarge => LinkError::InvalidRun(RunFileError::TooLarge),
     })?;
-    let LinkPayload { run, cells } =
+    let LinkPayload { run, cells, totals } =
         json::parse_json(text.as_bytes()).map_err(|_| LinkError::NoRun)?;
     let run = json::to_compact_string(&columnar_json::from_columnar(run));
     let mut run = parse_and_upgrade_run(run.as_bytes()).map_err(LinkError::InvalidRun)?;
@@ -191,6 +236,9 @@ pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
     let latency = run.latency.iter_mut().map(|entry| &mut entry.hist);
     for hist in latency.chain(run.censored.iter_mut().map(|entry| &mut entry.hist)) {
         *hist = histograms.next().map(|h| EncodedHistogram::from_histogram(&h)).unwrap_or_default();
+    }
+    if let Some(totals) = totals {
+        coarse_seconds::spread_counts(&mut run, &totals).ok_or(LinkError::NoRun)?;
     }
     if run.left_out.is_empty() {
         run.left_out.push(OMITTED_RESOLUTION_LABEL.into());

@@ -1,47 +1,67 @@
 //! Data that a link omits if it would be too long. Large and less important data goes first.
 
-use super::super::summary;
+use super::super::select::RunSelection;
 use super::super::view::Measure;
+use super::coarse_seconds::coarsen_seconds;
 use fwit_run_file::format::{LatencyBreakdownRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
+use serde::{Deserialize, Serialize};
+
+/// What a link must be able to show.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct LinkOptions {
+    pub max_chars: usize,
+    /// The data for this selection and this kind of latency is kept as long as possible.
+    pub selection: RunSelection,
+    pub measure: Measure,
+    /// A comparison needs the seconds and events, but not the details of single requests.
+    pub is_for_comparison: bool,
+}
 
 /// One kind of data that can be omitted.
 pub(super) struct OmittableData {
     /// How it is named in the list of omitted data.
     pub label: &'static str,
     /// Removes the data; returns whether there was any.
-    pub remove: fn(&mut RunFile) -> bool,
+    pub remove: RemoveData,
 }
+
+type RemoveData = fn(&mut RunFile, &LinkOptions) -> bool;
+
+const fn omit(label: &'static str, remove: RemoveData) -> OmittableData {
+    OmittableData { label, remove }
+}
+
+/// Comparisons never show this many of the first entries of [`OMISSION_ORDER`].
+pub(super) const NOT_IN_COMPARISONS: usize = 4;
+
+const FINE_STEPS: &str = "fine steps of latencies over time";
 
 /// All data that can be omitted, in the order of removal. Tables, verdicts and percentile curves
 /// are never omitted.
-pub(super) const OMISSION_ORDER: [OmittableData; 11] = [
-    OmittableData { label: "the slowest requests", remove: remove_slowest_requests },
-    OmittableData {
-        label: "latencies by second but their p50 and p99",
-        remove: remove_per_second_histograms,
-    },
-    OmittableData {
-        label: "nodes and kinds of errors by second",
-        remove: remove_per_second_nodes_and_outcomes,
-    },
-    OmittableData { label: "the nodes’ vitals", remove: |run| run.vitals.take().is_some() },
-    OmittableData { label: "samples of errors", remove: remove_error_samples },
-    OmittableData {
-        label: "the tables’ service and waiting times",
-        remove: remove_secondary_latencies,
-    },
-    OmittableData {
-        label: "what each client had",
-        remove: |run| clear_if_nonempty(&mut run.clients),
-    },
-    OmittableData {
-        label: "the seconds",
-        remove: |run| clear_if_nonempty(&mut run.series.seconds),
-    },
-    OmittableData { label: "what happened when", remove: remove_events },
-    OmittableData { label: "browser and machine", remove: remove_environment },
-    OmittableData { label: "texts of errors", remove: remove_error_groups },
+pub(super) const OMISSION_ORDER: [OmittableData; 18] = [
+    omit("the slowest requests", |run, _| remove_slowest_requests(run)),
+    omit("the parts of latencies over time", remove_per_second_breakdown),
+    omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
+    omit("samples of errors", |run, _| remove_error_samples(run)),
+    // A step of 4 changes a latency by up to 1.6 %, and a step of 16 by up to 6 %.
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, 4, &options.selection)),
+    omit("service and waiting times", remove_secondary_latencies),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 1, 16, &options.selection)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 2, 16, &options.selection)),
+    omit("nodes and kinds of errors over time", remove_per_second_nodes_and_outcomes),
+    omit("requests in flight over time", |run, _| remove_concurrency(run)),
+    // Each length is a multiple of the one before.
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 10, 16, &options.selection)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 30, 16, &options.selection)),
+    omit("individual clients", |run, _| clear_if_nonempty(&mut run.clients)),
+    omit(FINE_STEPS, |run, options| coarsen_seconds(run, 60, 16, &options.selection)),
+    omit("all data over time", |run, options| {
+        !options.is_for_comparison && clear_if_nonempty(&mut run.series.seconds)
+    }),
+    omit("events", |run, options| !options.is_for_comparison && remove_events(run)),
+    omit("browser and machine", |run, _| remove_environment(run)),
+    omit("error messages", |run, _| remove_error_groups(run)),
 ];
 
 /// Removes data that no view shows, so that links never include it: separate sums for redirected
@@ -89,18 +109,26 @@ fn clear_if_nonempty<T>(list: &mut Vec<T>) -> bool {
     !std::mem::take(list).is_empty()
 }
 
-/// Removes the histograms of the seconds, but keeps their p50 and p99.
-fn remove_per_second_histograms(run: &mut RunFile) -> bool {
-    let (mut any, displayed) = (false, summary::build_run_view(run).seconds);
-    for (second, displayed) in run.series.seconds.iter_mut().zip(displayed) {
-        second.reported_us = displayed.cluster_us;
+fn remove_per_second_breakdown(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let shows_response_times = matches!(options.measure, Measure::Response | Measure::Wait);
+    let mut any = false;
+    for second in &mut run.series.seconds {
         any |= std::mem::take(&mut second.parts) != [0; 9];
-        for op in second.ops.values_mut() {
-            any |= !std::mem::take(&mut op.cluster).is_empty();
+        any |= second.littles_law_ratio.take().is_some();
+        for op in second.ops.values_mut().filter(|_| !shows_response_times) {
             any |= !std::mem::take(&mut op.response).is_empty();
         }
     }
     any
+}
+
+/// Seconds without a success keep theirs, because it tells an outage from a pause.
+fn remove_concurrency(run: &mut RunFile) -> bool {
+    let active =
+        run.series.seconds.iter_mut().filter(|s| s.ops.values().any(|op| op.successes > 0));
+    active.fold(false, |any, s| {
+        (std::mem::take(&mut s.in_flight) + std::mem::take(&mut s.waiting) > 0.0) | any
+    })
 }
 
 fn remove_slowest_requests(run: &mut RunFile) -> bool {
@@ -109,10 +137,10 @@ fn remove_slowest_requests(run: &mut RunFile) -> bool {
         | seconds.iter_mut().fold(false, |any, s| s.slowest.take().is_some() | any)
 }
 
-fn remove_per_second_nodes_and_outcomes(run: &mut RunFile) -> bool {
+fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions) -> bool {
     let mut any = false;
     for second in &mut run.series.seconds {
-        any |= !std::mem::take(&mut second.nodes).is_empty();
+        any |= options.selection.nodes.is_empty() && !std::mem::take(&mut second.nodes).is_empty();
         for op in second.ops.values_mut() {
             any |= !std::mem::take(&mut op.kinds).is_empty();
         }
@@ -124,8 +152,10 @@ fn remove_error_samples(run: &mut RunFile) -> bool {
     run.errors.iter_mut().fold(false, |any, group| clear_if_nonempty(&mut group.samples) | any)
 }
 
-fn remove_secondary_latencies(run: &mut RunFile) -> bool {
-    let is_retained = |measure: Measure| matches!(measure, Measure::Cluster | Measure::Response);
+fn remove_secondary_latencies(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let is_retained = |measure: Measure| {
+        [Measure::Cluster, Measure::Response, options.measure].contains(&measure)
+    };
     let before = run.latency.len() + run.censored.len();
     run.latency.retain(|entry| is_retained(entry.measure));
     run.censored.retain(|entry| is_retained(entry.measure));

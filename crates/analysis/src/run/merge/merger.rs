@@ -255,6 +255,7 @@ impl RunMerger {
                 .collect(),
             nodes: self.nodes.into_node_records(measured_s),
             series: TimeSeriesRecord {
+                coarse: None,
                 interval_s: 1,
                 seconds: self.seconds.into_per_second_records(&self.plan.load),
             },

@@ -139,9 +139,12 @@ fn notes_report_unsupported_input() {
             .unwrap();
     assert_eq!(imported.file.operations.len(), 1);
     let notes = imported.notes.join(" ");
-    for part in
-        ["PURGE is a method", "file f can't be read", "“ftp://x” is not a URL", "can't set cookies"]
-    {
+    for part in [
+        "PURGE is a method",
+        "file f can't be read",
+        "“ftp://x” is not an HTTP URL",
+        "can't set cookies",
+    ] {
         assert!(notes.contains(part), "{notes}");
     }
     assert!(import_protocol("curl 'http://a").unwrap_err().contains("not closed"));

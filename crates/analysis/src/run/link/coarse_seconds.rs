@@ -1,0 +1,134 @@
+//! Makes the histograms of a run's seconds coarser, so that charts over time, and their filters,
+//! fit into a link.
+
+use std::collections::BTreeMap;
+
+use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile, SeriesResolution};
+use fwit_stats::sparse::SparseHistogram;
+
+use super::super::select::RunSelection;
+use super::super::time_buckets::first_measured_second;
+
+/// Reduces the seconds to a [`SeriesResolution`], and returns whether they had a finer one. Merged
+/// seconds never span the end of the warm-up or an end of the selection, so that the selected
+/// seconds keep exactly their own requests.
+pub(super) fn coarsen_seconds(
+    run: &mut RunFile,
+    histogram_s: u32,
+    bucket_step: u16,
+    selection: &RunSelection,
+) -> bool {
+    let before = run.series.resolution();
+    let resolution = SeriesResolution {
+        histogram_s: before.histogram_s.max(histogram_s),
+        bucket_step: before.bucket_step.max(bucket_step),
+    };
+    let mut ops = run.series.seconds.iter().flat_map(|second| second.ops.values());
+    if resolution == before || ops.all(|op| op.cluster.is_empty() && op.response.is_empty()) {
+        return false;
+    }
+    let (from, to) = selection.seconds.unwrap_or_default();
+    let edges = [first_measured_second(run), from, to];
+    let group_start = |t_s: u32| {
+        let edge = edges.into_iter().filter(|edge| *edge <= t_s).max().unwrap_or_default();
+        t_s - (t_s - edge) % resolution.histogram_s
+    };
+    let is_same_group =
+        |a: &PerSecondRecord, b: &PerSecondRecord| group_start(a.t_s) == group_start(b.t_s);
+    for group in run.series.seconds.chunk_by_mut(is_same_group) {
+        let Some((first, others)) = group.split_first_mut() else { continue };
+        for (name, op) in others.iter_mut().flat_map(|second| &mut second.ops) {
+            let sum = first.ops.entry(name.clone()).or_default();
+            sum.cluster.merge(&std::mem::take(&mut op.cluster));
+            sum.response.merge(&std::mem::take(&mut op.response));
+        }
+        for op in first.ops.values_mut() {
+            op.cluster = merge_adjacent_buckets(&op.cluster, resolution.bucket_step);
+            op.response = merge_adjacent_buckets(&op.response, resolution.bucket_step);
+        }
+    }
+    run.series.coarse = Some(resolution);
+    true
+}
+
+fn merge_adjacent_buckets(histogram: &SparseHistogram, step: u16) -> SparseHistogram {
+    let mut merged = SparseHistogram::default();
+    for &(index, count) in histogram.bucket_counts() {
+        // Below 128, buckets are 1 µs wide, so merging them would change a latency by much more.
+        let middle = if index < 128 { index } else { index - index % step + step / 2 };
+        merged.add_to_bucket(middle, count);
+    }
+    merged
+}
+
+/// From this length of merged seconds on, their counts by operation are merged too.
+const MIN_SECONDS_TO_MERGE_COUNTS: u32 = 10;
+/// Bounds the work of [`spread_counts`] for a hostile link.
+const MAX_SPREAD_CELLS: usize = 500_000;
+
+/// The successful requests of each second, and the failed ones.
+pub(super) type SecondTotals = [Vec<u32>; 2];
+
+type Counter = fn(&mut OperationSecondStats) -> &mut u32;
+/// In the order of [`SecondTotals`].
+const COUNTERS: [Counter; 2] = [|op| &mut op.successes, |op| &mut op.errors];
+
+/// Moves the counts of merged seconds to the second that has their histograms, and replaces each
+/// `t_s` with its distance from the one before. `None` if the seconds are not coarse enough.
+pub(super) fn gather_counts(run: &mut RunFile) -> Option<SecondTotals> {
+    let (is_coarse, seconds) = (
+        run.series.resolution().histogram_s >= MIN_SECONDS_TO_MERGE_COUNTS,
+        &mut run.series.seconds,
+    );
+    (is_coarse && !seconds.is_empty()).then_some(())?;
+    let totals = COUNTERS
+        .map(|counter| seconds.iter().map(|s| *counter(&mut s.sum_over_operations())).collect());
+    let lacks_histograms = |_: &PerSecondRecord, next: &PerSecondRecord| {
+        next.ops.values().all(|op| op.cluster.is_empty() && op.response.is_empty())
+    };
+    for group in seconds.chunk_by_mut(lacks_histograms) {
+        let Some((first, others)) = group.split_first_mut() else { continue };
+        for (name, op) in others.iter_mut().flat_map(|second| std::mem::take(&mut second.ops)) {
+            first.ops.entry(name).or_default().merge(&op);
+        }
+    }
+    let mut previous = 0;
+    for second in seconds {
+        second.t_s = second.t_s.wrapping_sub(std::mem::replace(&mut previous, second.t_s));
+    }
+    Some(totals)
+}
+
+/// Reverses [`gather_counts`] as far as possible. The totals of each second are exact, and so are
+/// the counts of each operation in the merged seconds together. `None` if the numbers don't match.
+pub(super) fn spread_counts(run: &mut RunFile, totals: &SecondTotals) -> Option<()> {
+    let (seconds, mut t_s, mut cells) = (&mut run.series.seconds, 0_u32, 0);
+    for second in seconds.iter_mut() {
+        t_s = t_s.checked_add(second.t_s)?;
+        second.t_s = t_s;
+    }
+    for (counter, totals) in COUNTERS.into_iter().zip(totals) {
+        let mut pending: BTreeMap<String, u64> = BTreeMap::new();
+        (totals.len() == seconds.len()).then_some(())?;
+        for (second, total) in seconds.iter_mut().zip(totals) {
+            for (name, op) in &mut second.ops {
+                *pending.entry(name.clone()).or_default() += u64::from(std::mem::take(counter(op)));
+            }
+            cells += pending.len();
+            let (mut needed, mut available) = (u64::from(*total), pending.values().sum::<u64>());
+            (needed <= available && cells <= MAX_SPREAD_CELLS).then_some(())?;
+            for (name, count) in pending.iter_mut().filter(|(_, count)| **count > 0) {
+                // Rounding down never takes more than `count`, and the last one gets the rest.
+                let share =
+                    (u128::from(needed) * u128::from(*count) / u128::from(available)) as u64;
+                (needed, available) = (needed - share, available - *count);
+                *count -= share;
+                if share > 0 {
+                    *counter(second.ops.entry(name.clone()).or_default()) =
+                        u32::try_from(share).ok()?;
+                }
+            }
+        }
+    }
+    Some(())
+}

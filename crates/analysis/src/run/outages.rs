@@ -1,0 +1,138 @@
+//! Finds the outages of a run. Each has one duration, which all views report.
+
+use fwit_quantities::units::Micros;
+use serde::{Deserialize, Serialize};
+
+use super::time_buckets::{end_of_complete_seconds, first_measured_second};
+use fwit_run_file::format::RunFile;
+
+/// Seconds without a successful request are an outage only if the run's usual throughput would have
+/// had this many requests in them. By chance, that happens once in e^15 times.
+const MIN_MISSING_REQUESTS: f64 = 15.0;
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Outage {
+    /// Seconds since the start of the run, warm-up included.
+    pub from_s: f64,
+    pub until_s: f64,
+    /// Whether some reads succeeded in each of its whole seconds.
+    pub is_writes_only: bool,
+    /// If not, only its whole seconds are known.
+    pub is_exact: bool,
+}
+
+impl Outage {
+    pub fn duration(&self) -> Micros {
+        Micros::from_secs((self.until_s - self.from_s).max(0.0))
+    }
+
+    /// `5.17 s`, `at least 11 s`.
+    pub fn describe_duration(&self) -> String {
+        if self.is_exact {
+            self.duration().to_string()
+        } else {
+            format!("at least {:.0} s", self.until_s - self.from_s)
+        }
+    }
+
+    pub fn label(&self) -> &'static str {
+        if self.is_writes_only { "write outage" } else { "outage" }
+    }
+
+    pub fn to_warning(&self) -> String {
+        let start_s = self.from_s as u64;
+        format!(
+            "The run had an outage of {}, from {}:{:02} on.",
+            self.duration(),
+            start_s / 60,
+            start_s % 60
+        )
+    }
+}
+
+/// The outages that reach into the measured window, in order. Gaps between acknowledged writes are
+/// timed exactly, so they replace the whole seconds without a success that they overlap.
+pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
+    let overlaps = |a: &Outage, b: &Outage| a.from_s < b.until_s && b.from_s < a.until_s;
+    let mut idle = idle_periods(file);
+    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    let mut outages: Vec<Outage> = gaps
+        .filter(|gap| gap.until_s > file.window.warmup_s)
+        .map(|gap| {
+            let outage = Outage {
+                from_s: gap.from_s,
+                until_s: gap.until_s,
+                is_writes_only: true,
+                is_exact: true,
+            };
+            Outage { is_writes_only: !idle.iter().any(|other| overlaps(&outage, other)), ..outage }
+        })
+        .collect();
+    idle.retain(|period| !outages.iter().any(|gap| overlaps(gap, period)));
+    outages.extend(idle);
+    outages.sort_by(|a, b| a.from_s.total_cmp(&b.from_s));
+    outages
+}
+
+/// Periods without a successful request, although requests were waiting or failing.
+fn idle_periods(file: &RunFile) -> Vec<Outage> {
+    let (first, end) = (first_measured_second(file), end_of_complete_seconds(file));
+    let seconds = file.series.seconds.iter().filter(|second| (first..end).contains(&second.t_s));
+    let (mut periods, mut successes, mut active_s) = (Vec::<Outage>::new(), 0.0, 0.0);
+    for second in seconds {
+        let count: f64 = second.ops.values().map(|op| f64::from(op.successes)).sum();
+        let has_demand =
+            second.in_flight + second.waiting > 0.0 || second.ops.values().any(|op| op.errors > 0);
+        let at_s = f64::from(second.t_s);
+        if count > 0.0 {
+            (successes, active_s) = (successes + count, active_s + 1.0);
+        } else if let Some(last) =
+            periods.last_mut().filter(|last| has_demand && last.until_s >= at_s)
+        {
+            last.until_s = at_s + 1.0;
+        } else if has_demand {
+            periods.push(Outage {
+                from_s: at_s,
+                until_s: at_s + 1.0,
+                is_writes_only: false,
+                is_exact: false,
+            });
+        }
+    }
+    let usual_per_s = successes / f64::max(active_s, 1.0);
+    periods.retain(|p| usual_per_s * (p.until_s - p.from_s) >= MIN_MISSING_REQUESTS);
+    periods
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::sample::sample_run_file;
+    use super::*;
+    use fwit_run_file::leadership::{LeadershipHistory, WriteGap};
+
+    fn run_with_idle_seconds(requests_per_operation: usize) -> RunFile {
+        let count = |t_s| if (7..10).contains(&t_s) { 0 } else { requests_per_operation };
+        sample_run_file("a", 20, |t_s, _| vec![5; count(t_s)])
+    }
+
+    #[test]
+    fn idle_seconds_are_an_outage_unless_the_load_is_sparse() {
+        let found = find_outages(&run_with_idle_seconds(20));
+        assert_eq!(
+            found,
+            [Outage { from_s: 7.0, until_s: 10.0, is_writes_only: false, is_exact: false }]
+        );
+        assert_eq!(find_outages(&run_with_idle_seconds(1)), []);
+    }
+
+    #[test]
+    fn a_write_gap_gives_the_exact_duration() {
+        let mut file = run_with_idle_seconds(20);
+        let gaps =
+            [(6.4, 10.9), (15.0, 16.5)].map(|(from_s, until_s)| WriteGap { from_s, until_s });
+        file.leadership = Some(LeadershipHistory { gaps: gaps.into(), ..Default::default() });
+        let describe = |outage: &Outage| format!("{} {}", outage.label(), outage.duration());
+        let found: Vec<String> = find_outages(&file).iter().map(describe).collect();
+        assert_eq!(found, ["outage 4.50 s", "write outage 1.50 s"]);
+    }
+}

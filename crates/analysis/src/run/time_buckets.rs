@@ -1,0 +1,288 @@
+//! Sums a run's seconds into the time buckets that charts draw. A bucket's percentiles come from
+//! its merged histograms; percentiles are never averaged.
+
+use serde::{Deserialize, Serialize};
+
+use super::selection::RunSelection;
+use super::view::{Measure, OperationKind, PERCENTILES, Percentile};
+use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
+use fwit_stats::sparse::{MAX_BUCKET_INDEX, SparseHistogram};
+
+/// More points than this overlap in a chart that is half as wide as the page.
+pub const MAX_TIME_BUCKETS: u32 = 200;
+const SPLIT_KINDS: [OperationKind; 2] = [OperationKind::Read, OperationKind::Write];
+const BUCKET_WIDTHS_S: [u32; 10] = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600];
+
+/// The requests that ended in some consecutive seconds.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TimeBucket {
+    /// Seconds since the start of the run, warm-up included.
+    pub from_s: u32,
+    pub length_s: u32,
+    pub successes_per_s: f64,
+    pub errors_per_s: f64,
+    /// Whether no request succeeded in one of its seconds, which the mean rate would hide.
+    pub has_idle_second: bool,
+    /// Cluster latencies at [`PERCENTILES`], µs.
+    cluster_us: [Option<u32>; 5],
+    /// Response times at [`PERCENTILES`], µs.
+    response_us: [Option<u32>; 5],
+    /// Cluster latencies of reads and of writes at [`PERCENTILES`], µs. Only if operations are not
+    /// filtered.
+    by_kind_us: [[Option<u32>; 5]; 2],
+    /// Mean cluster latency, µs. Only with [`BucketLatency::Mean`].
+    pub mean_us: Option<f64>,
+}
+
+impl TimeBucket {
+    pub fn percentile_us(&self, measure: Measure, percentile: Percentile) -> Option<u32> {
+        let all = if measure == Measure::Response { self.response_us } else { self.cluster_us };
+        all[percentile]
+    }
+
+    /// The cluster latency of reads or writes.
+    pub fn percentile_of_kind_us(
+        &self,
+        kind: OperationKind,
+        percentile: Percentile,
+    ) -> Option<u32> {
+        self.by_kind_us[SPLIT_KINDS.iter().position(|known| *known == kind)?][percentile]
+    }
+}
+
+/// What the latencies of the buckets are computed from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum BucketLatency {
+    #[default]
+    Histograms,
+    /// The file has only p50 and p99 of each second. A bucket has the highest of each.
+    HighestReported,
+    /// Nodes are selected, for which files have only the mean of each second.
+    Mean,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TimeBuckets {
+    pub width_s: u32,
+    pub list: Vec<TimeBucket>,
+    pub latency: BucketLatency,
+    /// Whether the file lacks the seconds of the selected operations. The buckets then cover all
+    /// operations.
+    pub ignores_operations: bool,
+    /// Whether the file lacks the seconds of the selected nodes. The buckets then cover all nodes.
+    pub ignores_nodes: bool,
+}
+
+/// The first whole second of the measured window.
+pub fn first_measured_second(file: &RunFile) -> u32 {
+    file.window.warmup_s.ceil() as u32
+}
+
+/// The common time axis of compared runs. Their warm-ups end together. The shortest one starts at
+/// 0, so runs with equal warm-ups have the same times as when each is shown alone.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommonTimeAxis {
+    pub warmup_s: u32,
+}
+
+impl CommonTimeAxis {
+    pub fn new<'a>(files: impl Iterator<Item = &'a RunFile>) -> CommonTimeAxis {
+        CommonTimeAxis { warmup_s: files.map(first_measured_second).min().unwrap_or_default() }
+    }
+
+    /// The second of a run at which the axis is 0.
+    pub fn origin_s(self, file: &RunFile) -> u32 {
+        first_measured_second(file).saturating_sub(self.warmup_s)
+    }
+}
+
+/// The end of the last complete second. An incomplete one would look like a drop in throughput.
+pub fn end_of_complete_seconds(file: &RunFile) -> u32 {
+    (file.window.warmup_s + file.window.measured_s + 0.05) as u32
+}
+
+/// The narrowest round width at which these seconds, or the whole run, fit into
+/// [`MAX_TIME_BUCKETS`].
+pub fn bucket_width_s(file: &RunFile, seconds: Option<(u32, u32)>) -> u32 {
+    let end = end_of_complete_seconds(file);
+    let length = seconds.map_or(end, |(from, to)| to.min(end).saturating_sub(from));
+    let needed = length.div_ceil(MAX_TIME_BUCKETS).max(file.series.resolution().histogram_s);
+    BUCKET_WIDTHS_S.into_iter().find(|width| *width >= needed).unwrap_or(needed)
+}
+
+/// Sums the selected requests. Buckets are aligned with the start of the selected seconds, or else
+/// with the end of the warm-up, so that those of different runs line up.
+pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32) -> TimeBuckets {
+    let (seconds, width_s) = (&file.series.seconds, width_s.max(1));
+    let ops = selection.selected_operations(file);
+    let is_selected = |op: &String| ops.as_ref().is_none_or(|ops| ops.contains(op));
+    let has_selected_requests = file.totals.iter().any(|(op, n)| n.issued > 0 && is_selected(op));
+    let has_selected_seconds = seconds.iter().any(|second| second.ops.keys().any(is_selected));
+    let ignores_operations = ops.is_some() && has_selected_requests && !has_selected_seconds;
+    let ops = ops.as_deref().filter(|_| !ignores_operations);
+
+    let has_nodes = ops.is_none() && seconds.iter().any(|second| !second.nodes.is_empty());
+    let mut all_ops = seconds.iter().flat_map(|second| second.ops.values());
+    let has_histograms = all_ops.any(|op| !op.cluster.is_empty() || !op.response.is_empty());
+    let latency = if has_nodes && !selection.nodes.is_empty() {
+        BucketLatency::Mean
+    } else if has_histograms || ops.is_some() {
+        BucketLatency::Histograms
+    } else {
+        BucketLatency::HighestReported
+    };
+
+    let end = if seconds.is_empty() { 0 } else { end_of_complete_seconds(file) };
+    let (mut from, end) = selection.seconds.map_or((0, end), |(from, to)| (from, to.min(end)));
+    let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from) % width_s;
+    let mut list = Vec::new();
+    while from < end {
+        let to = (from + width_s - (from + width_s - anchor) % width_s).min(end);
+        let index = |t_s: u32| seconds.partition_point(|second| second.t_s < t_s);
+        let inside = seconds.get(index(from)..index(to)).unwrap_or_default();
+        // Other tools may report only every few seconds. In fwit's files, a missing second is idle.
+        let known_s = if file.source.is_some() { inside.len() as u32 } else { to - from };
+        if known_s > 0 {
+            let mut bucket = sum_seconds(inside, known_s, latency, ops, &selection.nodes);
+            if ops.is_none() && latency == BucketLatency::Histograms {
+                bucket.by_kind_us = SPLIT_KINDS.map(|kind| {
+                    let names =
+                        file.operations.iter().filter(|op| op.kind == kind).map(|op| &op.name);
+                    let stats = names.flat_map(|name| {
+                        inside.iter().filter_map(move |second| second.ops.get(name))
+                    });
+                    merged_percentiles_us(&stats.map(|op| &op.cluster).collect::<Vec<_>>())
+                });
+            }
+            list.push(TimeBucket { from_s: from, length_s: to - from, ..bucket });
+        }
+        from = to;
+    }
+    let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
+    TimeBuckets { width_s, list, latency, ignores_operations, ignores_nodes }
+}
+
+/// `known_s` is the number of seconds that `seconds` stands for, including idle ones.
+fn sum_seconds(
+    seconds: &[PerSecondRecord],
+    known_s: u32,
+    latency: BucketLatency,
+    ops: Option<&[String]>,
+    nodes: &[String],
+) -> TimeBucket {
+    let mut bucket = TimeBucket::default();
+    let (mut sum, mut active_s) = (NodeSecondStats::default(), 0);
+    let (mut cluster, mut response) = (Vec::new(), Vec::new());
+    for second in seconds {
+        let before = sum.successes;
+        if latency == BucketLatency::Mean {
+            let selected = nodes.iter().filter_map(|node| second.nodes.get(node));
+            selected.for_each(|numbers| sum.merge(NodeSecondStats::from_array(*numbers)));
+        } else {
+            for (_, op) in second.ops.iter().filter(|(op, _)| ops.is_none_or(|o| o.contains(op))) {
+                sum.merge(NodeSecondStats {
+                    successes: op.successes,
+                    errors: op.errors,
+                    cluster_us: 0,
+                });
+                cluster.push(&op.cluster);
+                response.push(&op.response);
+            }
+        }
+        active_s += u32::from(sum.successes > before);
+    }
+    match latency {
+        BucketLatency::Histograms => {
+            bucket.cluster_us = merged_percentiles_us(&cluster);
+            bucket.response_us = merged_percentiles_us(&response);
+        }
+        BucketLatency::HighestReported => {
+            for (index, percentile) in [Percentile::P50, Percentile::P99].into_iter().enumerate() {
+                let reported = seconds.iter().filter_map(|second| second.reported_us);
+                bucket.cluster_us[percentile] = reported.map(|both| both[index]).max();
+            }
+        }
+        BucketLatency::Mean => {
+            bucket.mean_us =
+                (sum.successes > 0).then(|| sum.cluster_us as f64 / f64::from(sum.successes));
+        }
+    }
+    TimeBucket {
+        successes_per_s: f64::from(sum.successes) / f64::from(known_s),
+        errors_per_s: f64::from(sum.errors) / f64::from(known_s),
+        has_idle_second: active_s < known_s,
+        ..bucket
+    }
+}
+
+fn merged_percentiles_us(histograms: &[&SparseHistogram]) -> [Option<u32>; 5] {
+    if histograms.iter().all(|histogram| histogram.is_empty()) {
+        return [None; 5];
+    }
+    // A dense array takes linear time, where merging sparse histograms one by one would not.
+    let mut counts = vec![0_u32; usize::from(MAX_BUCKET_INDEX) + 1];
+    for (index, count) in histograms.iter().flat_map(|histogram| histogram.bucket_counts()) {
+        if let Some(sum) = counts.get_mut(usize::from(*index)) {
+            *sum = sum.saturating_add(*count);
+        }
+    }
+    let mut merged = SparseHistogram::default();
+    for (index, count) in (0..).zip(counts).filter(|(_, count)| *count > 0) {
+        merged.add_to_bucket(index, count);
+    }
+    PERCENTILES.map(|p| merged.value_at_quantile(p).map(|us| u32::try_from(us).unwrap_or(u32::MAX)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::sample::sample_run_file;
+    use super::*;
+
+    fn p(bucket: &TimeBucket, percentile: Percentile) -> u32 {
+        bucket.percentile_us(Measure::Cluster, percentile).unwrap_or_default() / 1_000
+    }
+
+    #[test]
+    fn long_run_has_at_most_200_buckets_that_refine_in_a_time_range() {
+        let file = sample_run_file("a", 1_440, |_, _| vec![10]);
+        let whole =
+            build_time_buckets(&file, &RunSelection::default(), bucket_width_s(&file, None));
+        assert_eq!((whole.width_s, whole.list.len()), (10, 145));
+        // The warm-up has its own bucket.
+        assert_eq!(whole.list.iter().take(3).map(|b| b.from_s).collect::<Vec<_>>(), [0, 2, 12]);
+
+        let selection = RunSelection { seconds: Some((105, 165)), ..RunSelection::default() };
+        let zoomed =
+            build_time_buckets(&file, &selection, bucket_width_s(&file, selection.seconds));
+        assert_eq!((zoomed.width_s, zoomed.list.len(), zoomed.list[0].from_s), (1, 60, 105));
+    }
+
+    #[test]
+    fn percentiles_come_from_merged_histograms_and_idle_seconds_stay_visible() {
+        // Averaging the medians of these seconds would give about 50 ms.
+        let file = sample_run_file("a", 10, |t_s, _| match t_s {
+            2 => vec![1; 99],
+            3 => vec![100],
+            _ => Vec::new(),
+        });
+        let bucket = &build_time_buckets(&file, &RunSelection::default(), 10).list[1];
+        assert_eq!((p(bucket, Percentile::P50), p(bucket, Percentile::P999)), (1, 100));
+        assert!(bucket.has_idle_second && (bucket.successes_per_s - 20.0).abs() < 1e-9);
+    }
+
+    #[test]
+    fn buckets_follow_the_selection_or_report_missing_detail() {
+        let file =
+            sample_run_file("a", 10, |_, op| if op == "get" { vec![4; 3] } else { vec![40] });
+        let build = |selection: &RunSelection| build_time_buckets(&file, selection, 1);
+        let writes = RunSelection { kind: Some(OperationKind::Write), ..RunSelection::default() };
+        let bucket = &build(&writes).list[5];
+        assert_eq!((p(bucket, Percentile::P50), bucket.successes_per_s as u32), (40, 1));
+
+        // Reads go to n1, and writes to n2.
+        let node = build(&RunSelection { nodes: vec!["n1".into()], ..RunSelection::default() });
+        assert_eq!((node.latency, node.list[5].mean_us), (BucketLatency::Mean, Some(4_000.0)));
+        let both = build(&RunSelection { nodes: vec!["n1".into()], ..writes });
+        assert!(both.ignores_nodes && !node.ignores_nodes && !both.ignores_operations);
+    }
+}

@@ -1,0 +1,146 @@
+//! Names compared runs by what distinguishes them.
+
+use fwit_analysis::run::view::RunView;
+
+use super::compared_runs::MAX_NAME_CHARS;
+use super::differences::has_injected_fault;
+use super::settings::{DifferingSetting, differing_settings};
+
+/// One distinct name per run, such as `20 clients, sticky`. The distinct parts of the runs' own
+/// names come first, then settings and faults. Runs that differ in none of these are numbered.
+pub fn distinguishing_names(runs: &[&RunView]) -> Vec<String> {
+    // The name of an imported run begins with its tool.
+    let own_name = |run: &&RunView| match run.file.source {
+        Some(_) => run.file.name.replacen(": ", ", ", 1),
+        None => run.file.name.clone(),
+    };
+    let own_names: Vec<String> = runs.iter().map(own_name).collect();
+    let mut names = distinct_name_parts(&own_names.iter().map(String::as_str).collect::<Vec<_>>());
+    let settings = differing_settings(runs).into_iter().filter(DifferingSetting::has_short_values);
+    let (load, others): (Vec<_>, Vec<_>) = settings.partition(|setting| setting.is_basic);
+    let faults: Vec<String> = runs
+        .iter()
+        .map(|run| if has_injected_fault(run) { "with fault" } else { "" }.into())
+        .collect();
+    load.iter().for_each(|setting| extend_ambiguous_names(&mut names, &setting.phrases));
+    if faults.iter().any(String::is_empty) {
+        names.iter_mut().zip(&faults).for_each(|(name, phrase)| append_if_it_fits(name, phrase));
+    }
+    others.iter().for_each(|setting| extend_ambiguous_names(&mut names, &setting.phrases));
+    // A run may be distinguished only by what the others have.
+    for (index, name) in names.iter_mut().enumerate().filter(|(_, name)| name.is_empty()) {
+        let phrase =
+            load.iter().chain(&others).next().and_then(|setting| setting.phrases.get(index));
+        let lacks_fault = faults[index].is_empty() && faults.iter().any(|fault| !fault.is_empty());
+        append_if_it_fits(
+            name,
+            if lacks_fault { "no fault" } else { phrase.map_or("", String::as_str) },
+        );
+    }
+    let number = |(index, name): (usize, &String)| {
+        let same = |names: &[String]| names.iter().filter(|other| *other == name).count();
+        match (name.as_str(), same(&names)) {
+            ("", 1) if index == 0 => "baseline".into(),
+            ("", _) => format!("run {}", index + 1),
+            (_, 1) => name.clone(),
+            _ => format!("{name} #{}", same(&names[..=index])),
+        }
+    };
+    names.iter().enumerate().map(number).collect()
+}
+
+/// `sticky` for `sticky #2`: the name that a run shares with its repeats.
+pub(super) fn without_repeat_number(name: &str) -> &str {
+    let numbered = name.rsplit_once(" #").filter(|(_, number)| number.parse::<u8>().is_ok());
+    numbered.map_or(name, |(shared, _)| shared)
+}
+
+/// Appends its phrase to each name that another run has too, with another phrase.
+fn extend_ambiguous_names(names: &mut [String], phrases: &[String]) {
+    let before = names.to_vec();
+    for (name, phrase) in names.iter_mut().zip(phrases) {
+        if before.iter().zip(phrases).any(|(n, p)| n == name && p != phrase) {
+            append_if_it_fits(name, phrase);
+        }
+    }
+}
+
+fn append_if_it_fits(name: &mut String, phrase: &str) {
+    let longer = if name.is_empty() { phrase.into() } else { format!("{name}, {phrase}") };
+    if !name.contains(phrase) && longer.chars().count() <= MAX_NAME_CHARS {
+        *name = longer;
+    }
+}
+
+/// The comma-separated parts of each name that not all names have. Long ones lose the beginning
+/// that all share, and then their end.
+fn distinct_name_parts(names: &[&str]) -> Vec<String> {
+    let is_common =
+        |part: &str| names.iter().all(|name| name.split(", ").any(|other| other == part));
+    let distinct = |name: &&str| {
+        name.split(", ").filter(|part| !is_common(part)).collect::<Vec<_>>().join(", ")
+    };
+    let parts: Vec<Vec<char>> = names.iter().map(|name| distinct(name).chars().collect()).collect();
+    let shared = |a: &[char], b: &[char]| a.iter().zip(b).take_while(|(a, b)| a == b).count();
+    let prefix = parts.iter().map(|part| shared(part, &parts[0])).min().unwrap_or_default();
+    let shorten = |part: &Vec<char>| {
+        let skipped = part.len().saturating_sub(MAX_NAME_CHARS).min(prefix);
+        let mut short: Vec<char> = part.iter().copied().skip(skipped).collect();
+        if let Some(first) = short.first_mut().filter(|_| skipped > 0 && skipped < prefix) {
+            *first = '…';
+        }
+        if short.len() > MAX_NAME_CHARS {
+            short.splice(MAX_NAME_CHARS - 1.., ['…']);
+        }
+        short.into_iter().collect()
+    };
+    parts.iter().map(shorten).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fwit_analysis::run::sample::sample_run_view;
+
+    fn names(runs: &[(&str, u32, bool)]) -> Vec<String> {
+        let view = |(name, clients, is_sticky): &(&str, u32, bool)| {
+            let mut run = sample_run_view("a", 1.0);
+            (run.file.name, run.file.concurrency.clients) = (name.to_string(), *clients);
+            run.file.plan.disable_leader_stickiness = !is_sticky;
+            // Generated addresses differ whenever the number of clients does.
+            run.file.plan.cluster.nodes[0].extra_addresses =
+                (0..clients / 6).map(|i| format!("http://{i}")).collect();
+            run
+        };
+        let views: Vec<RunView> = runs.iter().map(view).collect();
+        distinguishing_names(&views.iter().collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn uses_the_runs_own_names_if_they_differ() {
+        let runs = [
+            ("50 clients, sticky, 3 nodes", 50, true),
+            ("50 clients, not sticky, 3 nodes", 50, false),
+        ];
+        assert_eq!(names(&runs), ["sticky", "not sticky"]);
+        assert_eq!(names(&[("x", 5, true), ("x, not sticky", 5, false)]), ["sticky", "not sticky"]);
+        let long = |end: &str| format!("{}-{end}", "results-of-the-nightly-benchmark");
+        let shortened = names(&[(&long("monday"), 5, true), (&long("friday"), 5, true)]);
+        assert!(shortened[0].ends_with("benchmark-monday") && shortened[0].starts_with('…'));
+    }
+
+    #[test]
+    fn runs_with_one_name_are_named_by_their_settings_and_then_numbered() {
+        let five =
+            [("x", 50, true), ("x", 50, false), ("x", 20, false), ("x", 20, true), ("x", 20, true)];
+        let expected = [
+            "50 clients, sticky",
+            "50 clients, not sticky",
+            "20 clients, not sticky",
+            "20 clients, sticky #1",
+            "20 clients, sticky #2",
+        ];
+        assert_eq!(names(&five), expected);
+        assert_eq!(names(&[("x", 5, true), ("x", 5, true)]), ["run 1", "run 2"]);
+    }
+}

@@ -1,0 +1,97 @@
+//! The settings in which compared runs differ, as the user knows them from the form.
+
+use fwit_analysis::run::compare::{PlanDifference, diff_run_plans};
+use fwit_analysis::run::view::RunView;
+use fwit_quantities::units::Micros;
+
+use crate::number_format::format_count_with_noun;
+use crate::page::plan_form::{field_label, format_field_value};
+use crate::run::messages::format_planned_duration;
+
+const STICKINESS_PATH: &str = "disable_leader_stickiness";
+const CLIENTS_PATH: &str = "load.entities";
+/// Longer values are not shown outside the table of settings.
+const MAX_SHORT_VALUE_CHARS: usize = 20;
+
+/// The lists have one entry per run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DifferingSetting {
+    pub label: String,
+    pub values: Vec<String>,
+    /// The value in a run's name: `20 clients`, `not sticky`.
+    pub phrases: Vec<String>,
+    /// Whether it is the number of clients or stickiness, which are the first choice for names.
+    pub is_basic: bool,
+}
+
+impl DifferingSetting {
+    pub fn has_short_values(&self) -> bool {
+        self.values.iter().all(|value| value.chars().count() <= MAX_SHORT_VALUE_CHARS)
+    }
+
+    fn from_plans(difference: &PlanDifference) -> DifferingSetting {
+        let PlanDifference { field, values } = difference;
+        let label = field_label(field);
+        let values: Vec<String> = values.iter().map(|v| format_field_value(field, v)).collect();
+        let phrase = |value: &String| match (field.as_str(), value.as_str()) {
+            (STICKINESS_PATH, "yes") => "sticky".to_string(),
+            (STICKINESS_PATH, _) => "not sticky".into(),
+            (_, "–" | "none") => String::new(),
+            (_, "yes") => format!("{} on", label.to_lowercase()),
+            (_, "no") => format!("{} off", label.to_lowercase()),
+            ("load.rate_per_s", _) => format!("{value}/s"),
+            ("cluster.dialect", _) => value.clone(),
+            _ => format!("{} {value}", label.to_lowercase()),
+        };
+        DifferingSetting {
+            phrases: values.iter().map(phrase).collect(),
+            is_basic: field == STICKINESS_PATH,
+            label,
+            values,
+        }
+    }
+}
+
+/// Whether fwit derives a field from others. Extra addresses follow from the number of clients.
+pub fn is_generated_field(field: &str) -> bool {
+    field.starts_with("cluster.nodes.") && field.contains(".lanes")
+}
+
+/// The settings that differ, the load first. Faults are left to [`super::differences`], which
+/// reports what was injected instead of what was planned.
+pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
+    let mut plans = diff_run_plans(runs);
+    let has_real_run = runs.iter().any(|run| !run.is_simulated());
+    plans.retain(|PlanDifference { field, .. }| {
+        let is_reported_elsewhere =
+            [CLIENTS_PATH, "load.duration_s", "version", "cluster.sim.leader"]
+                .contains(&field.as_str())
+                || field.starts_with("chaos");
+        let is_simulation_only = has_real_run && field.starts_with("cluster.sim");
+        !(is_reported_elsewhere || is_simulation_only || is_generated_field(field))
+    });
+    // Two clusters differ in many details, which would hide a different load.
+    plans.sort_by_key(|d| {
+        (d.field != STICKINESS_PATH, d.field == "seed", d.field.starts_with("cluster."))
+    });
+
+    // These are measured, so that files of other tools have them too.
+    let clients = runs.iter().map(|run| match u64::from(run.file.concurrency.clients) {
+        0 => ("–".into(), String::new()),
+        count => (count.to_string(), format_count_with_noun(count, "client")),
+    });
+    let lengths = || runs.iter().map(|run| run.file.window.measured_s);
+    let has_other_length = lengths().any(|long| lengths().any(|short| long > 1.1 * short));
+    let durations = lengths().filter(|_| has_other_length).map(|s| {
+        let text = format_planned_duration(Micros::from_secs(s.round()));
+        (text.clone(), text)
+    });
+    let measured = |label: &str, is_basic, (values, phrases): (Vec<String>, Vec<String>)| {
+        let differs = values.windows(2).any(|pair| pair[0] != pair[1]);
+        differs.then(|| DifferingSetting { label: label.into(), values, phrases, is_basic })
+    };
+    let mut settings = Vec::from_iter(measured("Clients", true, clients.unzip()));
+    settings.extend(plans.iter().map(DifferingSetting::from_plans));
+    settings.extend(measured("Duration", false, durations.unzip()));
+    settings
+}

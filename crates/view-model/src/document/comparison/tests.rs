@@ -1,0 +1,197 @@
+//! Tests of what a comparison shows first.
+
+use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::operation_aliases::OperationAliases;
+use fwit_analysis::run::sample::sample_run_file;
+use fwit_analysis::run::select::ComparedPart;
+use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::view::{
+    LeaderSpan, LeadershipHistory, OperationKind, RunFile, TimelineEvent, TimelineEventKind,
+    WriteGap,
+};
+
+use super::*;
+use crate::comparison::run_names::distinguishing_names;
+
+/// Both runs have 20 requests per second and operation, unless `writes_per_s` says otherwise.
+fn run(is_sticky: bool, read_ms: u64, write_ms: u64, writes_per_s: usize) -> RunFile {
+    let latencies =
+        |_, op: &str| if op == "get" { vec![read_ms; 20] } else { vec![write_ms; writes_per_s] };
+    let mut file = sample_run_file("same", 20, latencies);
+    file.plan.disable_leader_stickiness = !is_sticky;
+    file
+}
+
+fn compare(files: &[RunFile], selection: &RunSelection) -> Document {
+    let whole: Vec<RunView> = files.iter().map(build_run_view).collect();
+    let part = ComparedPart::new(files.iter(), selection.clone(), OperationAliases::new());
+    let parts: Vec<RunView> = files.iter().map(|file| part.extract_from(file).1).collect();
+    let (whole_runs, runs) = (&Vec::from_iter(&whole), &Vec::from_iter(&parts));
+    let names = distinguishing_names(whole_runs);
+    let style = |(index, name): (usize, &String)| RunStyle {
+        name: name.clone(),
+        ..RunStyle::default_for_index(index)
+    };
+    let styles: &Vec<RunStyle> = &names.iter().enumerate().map(style).collect();
+    let comparison = &build_run_comparison(runs, &names, Measure::Cluster);
+    let percentile = Percentile::P50;
+    comparison_document(ComparisonInput {
+        comparison,
+        runs,
+        whole_runs,
+        styles,
+        intervals: None,
+        selection,
+        percentile,
+    })
+}
+
+fn headline(document: &Document) -> &str {
+    let Block::Text(TextStyle::Verdict, text) = &document.lead[0] else { panic!("no headline") };
+    text
+}
+
+fn chart_texts(document: &Document) -> Vec<String> {
+    let panels = document
+        .lead
+        .iter()
+        .filter_map(|block| if let Block::Charts(panels) = block { Some(panels) } else { None });
+    let text = |panel: &crate::document::ChartPanel| {
+        format!("{} {}", panel.chart.clone().unwrap().unwrap().summary_text(), panel.note)
+    };
+    panels.flatten().map(text).collect()
+}
+
+#[test]
+fn headline_covers_latency_and_throughput_and_follows_the_filter() {
+    let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
+    let all = compare(&files, &RunSelection::default());
+    assert_eq!(
+        headline(&all),
+        "Not sticky: read latency −78 %, write latency +63 %, throughput −20 %"
+    );
+    assert_eq!(all.lead[1].to_label_value_pairs()[0], ("Leader-sticky".into(), "yes → no".into()));
+
+    assert!(
+        chart_texts(&all)[0].contains("not sticky: reads: typically 22"),
+        "{:?}",
+        chart_texts(&all)
+    );
+
+    let writes = RunSelection { kind: Some(OperationKind::Write), ..RunSelection::default() };
+    let writes = compare(&files, &writes);
+    assert_eq!(headline(&writes), "Not sticky: latency +63 %, throughput −40 % (writes)");
+    assert!(
+        chart_texts(&writes)[1].contains("not sticky: typically 12"),
+        "{:?}",
+        chart_texts(&writes)
+    );
+}
+
+#[test]
+fn fault_outage_and_new_leader_are_in_the_text_and_in_both_charts() {
+    let span = |from_s, until_s, node: &str| LeaderSpan {
+        from_s,
+        until_s,
+        node: Some(node.into()),
+        term: None,
+    };
+    let mut faulty = run(true, 6, 6, 20);
+    faulty.leadership = Some(LeadershipHistory {
+        spans: vec![span(0.0, 12.0, "n1"), span(12.0, 22.0, "n2")],
+        gaps: vec![WriteGap { from_s: 7.0, until_s: 12.6 }],
+        ..LeadershipHistory::default()
+    });
+    let description = "pause n1".into();
+    faulty.timeline = vec![TimelineEvent {
+        at_s: 7.0,
+        until_s: 12.0,
+        kind: TimelineEventKind::Fault,
+        description,
+    }];
+    let document = compare(&[run(true, 100, 100, 20), faulty], &RunSelection::default());
+    assert!(
+        headline(&document).ends_with(", and a write outage of 5.60 s"),
+        "{}",
+        headline(&document)
+    );
+    let differences = format!("{:?}", document.lead[1].to_label_value_pairs());
+    for expected in ["n1, then n2", "pause n1", "5.60 s at 0:07"] {
+        assert!(differences.contains(expected), "{differences}");
+    }
+    for text in &chart_texts(&document)[..2] {
+        let marks = ["with fault: pause n1", "write outage, 5.60 s", "new leader n2"];
+        assert!(marks.iter().all(|mark| text.contains(mark)), "{text}");
+    }
+}
+
+#[test]
+fn charts_say_where_they_can_not_follow_the_filter() {
+    let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
+    let node =
+        RunSelection { nodes: vec!["n1".into()], seconds: Some((3, 9)), ..RunSelection::default() };
+    let texts = chart_texts(&compare(&files, &node));
+    assert!(
+        texts[0].contains("only the mean") && texts[2].contains("All nodes are included"),
+        "{texts:?}"
+    );
+    let missing = RunSelection { ops: vec!["delete".into()], ..RunSelection::default() };
+    assert_eq!(
+        headline(&compare(&files, &missing)),
+        "“sticky” has no requests to compare (delete)"
+    );
+}
+
+#[test]
+fn headline_reports_failed_requests_and_checks() {
+    let mut broken = run(false, 1, 1, 20);
+    for counts in
+        broken.counts.iter_mut().map(|entry| &mut entry.counts).chain(broken.totals.values_mut())
+    {
+        (counts.unavailable, counts.issued) = (3 * counts.ok, 4 * counts.ok);
+    }
+    let document = compare(&[run(true, 100, 100, 20), broken], &RunSelection::default());
+    let text = headline(&document);
+    assert!(
+        text.contains("errors 0")
+            && text.contains("→ 75")
+            && text.ends_with(", and a failed check"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_run_with_an_outage_is_not_ranked_first() {
+    let broken =
+        sample_run_file("same", 20, |t_s, _| vec![1; if (8..12).contains(&t_s) { 0 } else { 90 }]);
+    let files = [
+        run(true, 100, 100, 20),
+        run(false, 22, 163, 12),
+        RunFile { name: "broken".into(), ..broken },
+    ];
+    let expected = "Of the 2 runs without faults or errors, fastest reads: “run same, not sticky” (−78 %). Fastest writes: “run same, sticky”. Highest throughput: \
+        “run same, sticky”. “broken” had an outage of at least 4 s";
+    assert_eq!(headline(&compare(&files, &RunSelection::default())), expected);
+}
+
+#[test]
+fn runs_are_aligned_at_the_end_of_their_warmups() {
+    let mut late = sample_run_file("same", 20, |t_s, _| vec![if t_s < 10 { 10 } else { 30 }; 20]);
+    late.window.warmup_s = 7.0;
+    let selection = RunSelection { seconds: Some((5, 8)), ..RunSelection::default() };
+    let text = headline(&compare(&[run(true, 10, 10, 20), late], &selection)).to_owned();
+    assert!(text.contains("read latency 3.0×"), "seconds 10 to 13 of the second run: {text}");
+}
+
+#[test]
+fn repeats_win_together_or_not_at_all() {
+    let files = [
+        run(true, 100, 100, 20),
+        run(true, 110, 130, 18),
+        run(false, 20, 120, 12),
+        run(false, 25, 160, 13),
+    ];
+    let expected = "Fastest reads: “not sticky” (−80 % to −75 %). Fastest writes: unclear, because \
+        repeats overlap. Highest throughput: “sticky”";
+    assert_eq!(headline(&compare(&files, &RunSelection::default())), expected);
+}

@@ -1,0 +1,64 @@
+//! The choices that the filter bar offers for some runs.
+
+use fwit_analysis::run::time_buckets::{CommonTimeAxis, end_of_complete_seconds};
+use fwit_analysis::run::view::{Measure, OperationKind, RunView, available_measures};
+
+use super::view_state::OPERATION_KINDS;
+
+/// A list is empty if it would offer no choice.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FilterOptions {
+    pub kinds: Vec<(OperationKind, &'static str)>,
+    pub operations: Vec<String>,
+    pub nodes: Vec<String>,
+    pub measures: Vec<Measure>,
+    /// The length of the time axis, s. 0 without data over time.
+    pub length_s: u32,
+}
+
+impl FilterOptions {
+    pub fn for_run(run: &RunView) -> FilterOptions {
+        FilterOptions::new(&[run], |run| end_of_complete_seconds(&run.file))
+    }
+
+    /// `common_measure` is not the cluster latency if the runs have only one kind in common.
+    pub fn for_comparison(runs: &[&RunView], common_measure: Measure) -> FilterOptions {
+        let axis = CommonTimeAxis::new(runs.iter().map(|run| &run.file));
+        let mut options = FilterOptions::new(runs, |run| {
+            end_of_complete_seconds(&run.file).saturating_sub(axis.origin_s(&run.file))
+        });
+        if common_measure != Measure::Cluster || runs.iter().any(|run| run.file.source.is_some()) {
+            options.measures.clear();
+        }
+        options
+    }
+
+    fn new(runs: &[&RunView], length_s: impl Fn(&RunView) -> u32) -> FilterOptions {
+        let has_kind =
+            |kind| runs.iter().any(|run| run.by_kind.iter().any(|(known, _)| *known == kind));
+        let operations = runs.iter().flat_map(|run| &run.by_op).filter(|row| row.issued > 0);
+        let nodes = runs.iter().flat_map(|run| &run.by_node).filter(|row| row.issued > 0);
+        let totals: Vec<_> = runs.iter().map(|run| &run.total).collect();
+        let timed = runs.iter().filter(|run| !run.seconds.is_empty());
+        FilterOptions {
+            kinds: choices(OPERATION_KINDS.into_iter().filter(|(kind, _)| has_kind(*kind))),
+            operations: choices(operations.filter_map(|row| row.op.clone())),
+            nodes: choices(
+                nodes.filter_map(|row| row.node.clone()).filter(|name| !name.is_empty()),
+            ),
+            measures: choices(available_measures(&totals).into_iter()),
+            length_s: timed.map(|run| length_s(run)).max().unwrap_or_default(),
+        }
+    }
+}
+
+/// The distinct items in their order, or none if there is only one.
+fn choices<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut distinct = Vec::new();
+    for item in items {
+        if !distinct.contains(&item) {
+            distinct.push(item);
+        }
+    }
+    if distinct.len() > 1 { distinct } else { Vec::new() }
+}

@@ -1,0 +1,261 @@
+//! The comparison as a dashboard: its first screen, the filter bar, and sharing it as a link or a
+//! file.
+
+use fwit_e2e::{Browser, PageServer, TestCluster};
+use serde_json::{Value, json};
+
+use crate::clicks::{click_button, fill_field};
+use crate::runs::{RUN_TIMEOUT, open_library, wait_for_successes};
+
+/// True when the comparison matches the filter bar, and has its confidence intervals.
+const IS_READY_JS: &str = "document.querySelector('.compare .dashboard[aria-busy=false]') && \
+    !document.querySelector('.busy-line')";
+
+/// The headline, and the text of each chart and table of the dashboard.
+const CONTENT_JS: &str =
+    "return [...document.querySelectorAll('.first-screen :is(.answer, .chart-sentence, .table)')]
+    .map((element) => element.textContent);";
+
+fn wait(browser: &Browser, condition: &str) -> Value {
+    browser.wait_for(condition, RUN_TIMEOUT).unwrap()
+}
+
+fn text_of(browser: &Browser, selector: &str) -> String {
+    wait(browser, &format!("document.querySelector({selector:?})?.innerText"))
+        .as_str()
+        .unwrap()
+        .into()
+}
+
+/// Waits until the URL has this parameter and the dashboard follows it, and returns its content.
+fn content_with(browser: &Browser, parameter: &str) -> Vec<String> {
+    wait(browser, &format!("location.hash.includes('{parameter}') && {IS_READY_JS}"));
+    serde_json::from_value(browser.eval(CONTENT_JS, &[]).unwrap()).unwrap()
+}
+
+fn choose(browser: &Browser, label: &str) {
+    let script = "[...document.querySelectorAll('.filter-bar label')].find((l) => l.innerText === args[0]).click();";
+    browser.eval(script, &[label.into()]).unwrap();
+}
+
+/// Compares two simulated runs, of which the second is not sticky and loses its leader.
+fn open_simulated_comparison(browser: &Browser, duration_s: u32) {
+    let script = "const plan = fwit.preset('three regions');
+        Object.assign(plan, { name: 'nightly' });
+        Object.assign(plan.load, { duration_s: args[0], warmup_s: 2 });
+        const first = await fwit.start(plan);
+        plan.disable_leader_stickiness = true;
+        Object.assign(plan.cluster.sim, { outages: [{ node: 'leader-far', at_s: 22, back_s: 27 }] });
+        const second = await fwit.start(plan);
+        location.hash = `#/compare/${first.id},${second.id}`;";
+    browser.eval(script, &[duration_s.into()]).unwrap();
+    wait(browser, IS_READY_JS);
+}
+
+/// Whether each element that a selector matches first is completely inside the window.
+fn is_on_first_screen(browser: &Browser, selectors: &[&str]) -> Value {
+    let script = "scrollTo(0, 0);
+        await new Promise(requestAnimationFrame);
+        return args.map((selector) => {
+            const box = document.querySelector(selector).getBoundingClientRect();
+            return box.height > 0 && box.bottom <= innerHeight && box.right <= innerWidth;
+        });";
+    browser.eval(script, &selectors.iter().map(|s| json!(s)).collect::<Vec<_>>()).unwrap()
+}
+
+fn shared_link(browser: &Browser) -> String {
+    click_button(browser, "Share");
+    let link = wait(browser, "document.querySelector('.share-link')?.value");
+    link.as_str().unwrap().into()
+}
+
+#[test]
+fn first_screen_has_headline_differences_filters_and_both_charts() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    browser.open(&page.url("#/runs")).unwrap();
+    wait(&browser, "window.fwit");
+    browser.resize_viewport(1280, 800).unwrap();
+    open_simulated_comparison(&browser, 60);
+
+    let (latency, throughput) = (".charts > :first-child .chart", ".charts > :nth-child(2) .chart");
+    let parts = [".answer", ".differences", ".verdict", ".filter-bar", latency, throughput];
+    assert_eq!(is_on_first_screen(&browser, &parts), json!([true; 6].to_vec()));
+    let headline = text_of(&browser, ".answer");
+    for expected in ["read latency", "write latency", "throughput", "outage"] {
+        assert!(headline.contains(expected), "{headline}");
+    }
+    let differences = text_of(&browser, ".differences");
+    for expected in ["Leader-sticky: yes → no", "leader-far, then near-", "utage in “not sticky”"]
+    {
+        assert!(differences.contains(expected), "{differences}");
+    }
+    let content = content_with(&browser, "");
+    assert!(
+        content[1..3].iter().all(|chart| chart.contains("outage") && chart.contains("new leader")),
+        "{content:?}"
+    );
+    let primary = "return [...document.querySelectorAll('.button-main')].filter((b) => b.offsetParent).length;";
+    assert_eq!(browser.eval(primary, &[]).unwrap(), 1);
+
+    // Narrow windows have a chart on the first screen too, also for a single result.
+    browser.resize_viewport(400, 800).unwrap();
+    assert_eq!(is_on_first_screen(&browser, &[".chart-plot"]), json!([true]));
+    browser.eval("location.hash = '#/run/' + location.hash.split(',')[1];", &[]).unwrap();
+    wait(&browser, "document.querySelector('.result .chart-plot')");
+    assert_eq!(is_on_first_screen(&browser, &[".chart-plot"]), json!([true]));
+    browser.resize_viewport(1280, 800).unwrap();
+    assert_eq!(
+        is_on_first_screen(&browser, &[latency, throughput, ".tiles"]),
+        json!([true; 3].to_vec())
+    );
+    browser.eval("location.hash = '#/';", &[]).unwrap();
+    wait(&browser, "document.querySelector('[role=switch]')");
+    assert_eq!(is_on_first_screen(&browser, &["#f-disable_leader_stickiness"]), json!([true]));
+}
+
+#[test]
+fn filters_apply_to_every_chart_and_table_and_survive_a_reload() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_library(&page);
+    open_simulated_comparison(&browser, 60);
+    // The headline, latency, throughput, the distribution, the clients and the table.
+    let all = content_with(&browser, "");
+    let changed = |content: &[String]| -> Vec<bool> {
+        content.iter().zip(&all).map(|(a, b)| a != b).collect()
+    };
+
+    choose(&browser, "Writes");
+    assert_eq!(changed(&content_with(&browser, "kind=writes")), [true; 6]);
+    fill_field(&browser, "filter-op", "get");
+    let get = content_with(&browser, "op=get");
+    assert_eq!(changed(&get), [true; 6]);
+    assert!(get[5].contains("get") && !get[5].contains("set"), "{}", get[5]);
+
+    choose(&browser, "All");
+    fill_field(&browser, "filter-node", "leader-far");
+    assert_eq!(changed(&content_with(&browser, "?node=leader-far")), [true; 6]);
+    assert!(text_of(&browser, ".chart-note").contains("only the mean"));
+
+    click_button(&browser, "Reset");
+    choose(&browser, "p90");
+    wait(&browser, "!location.hash.includes('node=')");
+    assert_eq!(
+        changed(&content_with(&browser, "percentile=p90")),
+        [true, true, false, false, false, true]
+    );
+
+    fill_field(&browser, "filter-from", "30");
+    let zoomed = content_with(&browser, "at=30-62");
+    assert_eq!(changed(&zoomed), [true, true, true, true, false, true]);
+    assert!(text_of(&browser, ".chart-note").contains("The whole run is shown"));
+    browser.eval("window.old = true; location.reload();", &[]).unwrap();
+    wait(&browser, "!window.old");
+    assert_eq!(content_with(&browser, "at=30-62"), zoomed);
+    assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
+}
+
+#[test]
+fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &["--client-ms", "100,5,5"]).unwrap();
+    let browser = Browser::from_pool().unwrap();
+    let nodes = cluster.nodes_link_param();
+    browser.open(&page.url(&format!("#/?nodes={nodes}&demo_rtt=100"))).unwrap();
+    assert!(text_of(&browser, ".demo-note").contains("n1 is slow on purpose"));
+    fill_field(&browser, "f-load-entities", "12");
+    click_button(&browser, "Start");
+    let finish = || {
+        wait_for_successes(&browser, 200);
+        click_button(&browser, "Stop");
+    };
+    finish();
+
+    click_button(&browser, "Run again with stickiness off");
+    wait(&browser, "location.hash === '#/run'");
+    finish();
+    assert!(text_of(&browser, ".compare .answer").starts_with("Not sticky: read latency"));
+    choose(&browser, "Reads");
+    fill_field(&browser, "filter-to", "3");
+    content_with(&browser, "at=0-3");
+    let link = shared_link(&browser);
+
+    let other = Browser::start().unwrap();
+    other.open(&link).unwrap();
+    let content = content_with(&other, "kind=reads");
+    let own = content_with(&browser, "kind=reads");
+    // Throughput is exact in every link.
+    assert_eq!((content.len(), &content[2]), (own.len(), &own[2]));
+    assert_eq!(content[0].split("throughput").nth(1), own[0].split("throughput").nth(1));
+    assert_eq!(wait(&other, "document.getElementById('filter-to').value"), "3");
+    assert_eq!(other.take_console_errors().unwrap(), Vec::<String>::new());
+
+    other.open("about:blank").unwrap();
+    other.open(&link[..link.len() - 200]).unwrap();
+    assert!(text_of(&other, "main [role=alert]").contains("cut off"));
+}
+
+#[test]
+fn long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_library(&page);
+    let script = "const plan = fwit.preset('three regions');
+        Object.assign(plan.load, { duration_s: 5400, entities: 3 });
+        const ids = [];
+        for (const seed of [1, 2]) ids.push((await fwit.start({ ...plan, seed, name: `seed ${seed}` })).id);
+        location.hash = `#/compare/${ids}`;";
+    browser.eval(script, &[]).unwrap();
+    content_with(&browser, "");
+    click_button(&browser, "Show or hide data");
+    assert_eq!(text_of(&browser, ".chart-pages span"), "Rows 1 to 50 of 181");
+    fill_field(&browser, "filter-to", "120");
+    wait(&browser, "document.querySelector('.chart-pages span').innerText.endsWith('of 120')");
+    let before = content_with(&browser, "at=0-120");
+
+    let catch = "const make = URL.createObjectURL;
+        URL.createObjectURL = (blob) => { window.saved = blob; return make.call(URL, blob); };";
+    browser.eval(catch, &[]).unwrap();
+    click_button(&browser, "Share");
+    assert!(text_of(&browser, ".share [role=alert]").contains("too much data for a link"));
+    click_button(&browser, "Save as one file");
+    wait(&browser, "window.saved");
+    let report = browser.eval("return await saved.text();", &[]).unwrap();
+
+    let other = Browser::start().unwrap();
+    other.open(&page.url("#/")).unwrap();
+    wait(&other, "window.fwit");
+    let drop = "const dataTransfer = new DataTransfer();
+        dataTransfer.items.add(new File([args[0]], 'comparison.html'));
+        dispatchEvent(new DragEvent('drop', { dataTransfer, cancelable: true }));";
+    other.eval(drop, &[report]).unwrap();
+    assert_eq!(content_with(&other, "at=0-120"), before);
+}
+
+#[test]
+fn trend_marks_a_step_and_links_to_the_runs_around_it() {
+    let page = PageServer::serve().unwrap();
+    let browser = open_library(&page);
+    // Copies of one run. From the sixth on, its requests took a quarter longer to send.
+    let script = "const plan = fwit.preset('three regions');
+        plan.load.duration_s = 10;
+        const run = await fwit.start(plan);
+        const ids = [...Array(10).keys()].map((n) => `night-${n}`);
+        for (const [n, id] of ids.entries()) {
+            const window = { ...run.window, measured_s: n < 5 ? 10 : 12.5 };
+            await fwit.open(JSON.stringify({ ...run, id, window, started_at: `2026-01-1${n}T00:00:00Z` }));
+        }
+        location.hash = `#/trend/${ids}`;";
+    browser.eval(script, &[]).unwrap();
+    let steps = text_of(&browser, ".trend-steps");
+    assert!(
+        steps.starts_with("worse")
+            && steps.contains("throughput −20 %")
+            && steps.lines().count() == 1,
+        "{steps}"
+    );
+    wait(
+        &browser,
+        "document.querySelector('.chart-sentence').textContent.includes('throughput −20 %')",
+    );
+    browser.eval("document.querySelector('.trend-steps a').click();", &[]).unwrap();
+    wait(&browser, &format!("location.hash === '#/compare/night-4,night-5' && {IS_READY_JS}"));
+}
