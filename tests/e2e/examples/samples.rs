@@ -17,16 +17,25 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() -> Result<()> {
     let folder = std::env::args().nth(1).context("the argument is missing: a folder")?;
-    let cluster = TestCluster::start(3, &["--client-ms", "40,3,3", "--write-ms", "2"])?;
+    let cluster = TestCluster::start(3, &["--client-ms", "200,60,60", "--write-ms", "2"])?;
     let page = PageServer::serve()?;
     let browser = Browser::start()?;
     browser.open(&page.url("#/runs"))?;
     browser.wait_for("window.fwit", WAIT_TIMEOUT)?;
+    // Extra addresses keep the browser's connection limit from causing a warning.
+    let mut nodes = cluster.plan_nodes_json();
+    for node in nodes.as_array_mut().into_iter().flatten() {
+        let url = node["url"].as_str().unwrap_or_default().to_owned();
+        node["lanes"] = ["127.0.0.1", "a.localhost", "b.localhost"]
+            .map(|host| url.replace("127.0.0.1", host))
+            .to_vec()
+            .into();
+    }
     let plan = |name: &str, sticky: bool| {
         json!({
             "format": "fwit-plan", "name": name,
-            "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
-            "load": { "entities": 18, "think_ms": 100, "warmup_s": 2, "duration_s": 20 },
+            "cluster": { "dialect": "insi", "nodes": nodes },
+            "load": { "entities": 15, "think_ms": 200, "warmup_s": 2, "duration_s": 60 },
             "mix": { "get": 3, "set": 2, "bump": 1 },
             "disable_leader_stickiness": !sticky,
         })
@@ -51,7 +60,7 @@ fn main() -> Result<()> {
             { "name": "sticky", "changes": { "disable_leader_stickiness": false } },
             { "name": "not sticky", "changes": { "disable_leader_stickiness": true } },
         ],
-        "design": { "pairs": 8, "period_s": 4.0, "settle_s": 1.0 },
+        "design": { "pairs": 8, "period_s": 6.0, "settle_s": 1.0 },
     });
     save("sticky-or-not.json.gz", "fwit.experiment(args[0])", experiment)
 }
