@@ -79,10 +79,11 @@ fn dropped_files_and_folders_import_with_correct_totals() {
     std::fs::copy(fixture_path(locust), inner.join("old/b.json")).unwrap();
     std::fs::write(inner.join("notes.txt"), "remember the milk").unwrap();
     drag_and_drop_files(&browser, &[&inner]);
-    wait_for_run_names(&browser, 5);
     let shows_notice = "[...document.querySelectorAll('.notice')].some((n) =>
         n.innerText.includes('notes.txt') && n.innerText.includes('remember the milk'))";
-    browser.wait_for(shows_notice, WAIT_TIMEOUT).unwrap();
+    let is_compared = "location.hash.startsWith('#/compare/')";
+    browser.wait_for(&format!("{is_compared} && {shows_notice}"), WAIT_TIMEOUT).unwrap();
+    wait_for_run_names(&browser, 5);
 
     // The runs have the same numbers as the tools' output.
     for path in [k6, jtl, oha, locust] {

@@ -129,7 +129,10 @@ fn setting_differences(runs: &[&RunView]) -> Vec<RunDifference> {
     if kinds.windows(2).any(|pair| pair[0] != pair[1]) {
         list.push(difference(ColorTone::Warn, "Measured by", join_values(&kinds)));
     }
-    for setting in settings.iter().take(MAX_LISTED_SETTINGS) {
+    // A field of a list entry has only its path as a label, such as `outages.0.at_s`.
+    let labelled = settings.iter().filter(|setting| !setting.label.contains('.'));
+    let listed: Vec<_> = labelled.take(MAX_LISTED_SETTINGS).collect();
+    for setting in &listed {
         let text = if setting.has_short_values() {
             join_values(&setting.values)
         } else {
@@ -137,11 +140,11 @@ fn setting_differences(runs: &[&RunView]) -> Vec<RunDifference> {
         };
         list.push(difference(ColorTone::Plain, &setting.label, text));
     }
-    if let Some(more @ 1..) = settings.len().checked_sub(MAX_LISTED_SETTINGS) {
+    if let more @ 1.. = settings.len() - listed.len() {
         list.push(difference(
             ColorTone::Plain,
-            "Other settings",
-            format!("{more} differ, see Details"),
+            "Other changed settings",
+            format!("{more}, see Details"),
         ));
     } else if settings.is_empty() && runs.iter().all(|run| run.file.source.is_none()) {
         list.push(difference(ColorTone::Plain, "Load settings", "the same"));
