@@ -105,7 +105,7 @@ fn first_screen_has_headline_differences_filters_and_both_charts() {
     assert_eq!(is_on_first_screen(&browser, &[".chart-plot"]), json!([true]));
     browser.resize_viewport(1280, 800).unwrap();
     assert_eq!(
-        is_on_first_screen(&browser, &[latency, throughput, ".tiles"]),
+        is_on_first_screen(&browser, &[latency, throughput, ".tile:last-child .tile-value"]),
         json!([true; 3].to_vec())
     );
     browser.eval("location.hash = '#/';", &[]).unwrap();
