@@ -39,7 +39,11 @@ pub(crate) fn serve_all_pages() -> Result<Vec<BenchmarkedPage>> {
         Vec::from(serve_fwit_pages("fwit", &fwit_e2e::PageServer::dist_folder()?, &run)?);
     pages.push(comparison_link_page(&pages[0].url)?);
     if let Some(before) = fwit_e2e::PageServer::baseline_dist_folder() {
-        pages.extend(serve_fwit_pages("the build before", &before, &run)?);
+        // An older build may not read the current link format, so both builds open the first one.
+        let run = include_str!("../../../../tests/fixtures/formats/link-1.txt").trim();
+        let link = format!("{}#/link?run={run}", pages[0].url);
+        pages.push(benchmarked_page("fwit: a format 1 link's first chart", link, HAS_CHART));
+        pages.extend(serve_fwit_pages("the build before", &before, run)?);
         return Ok(pages);
     }
     let cache = tools::tools_cache_dir()?.join("load-time");
