@@ -261,13 +261,13 @@ fn build_chart(
             .with_secondary_series((0..lines.len()).filter(|i| lines[*i].is_secondary).collect())
             .with_style_indices(lines.iter().map(|line| line.line_style).collect())
             .with_annotations(annotations(runs));
+    let has_outage = runs.iter().any(|run| !run.whole.outages.is_empty());
     for line in lines {
         let values = |value: &dyn Fn(&Point) -> Option<f64>| -> Arc<[f64]> {
             times.iter().map(|t| line.points.get(t).and_then(value).unwrap_or(f64::NAN)).collect()
         };
         let has_bars =
             marks_idle_seconds && line.points.values().any(|point| point.has_idle_second);
-        let has_outage = runs.iter().any(|run| !run.whole.outages.is_empty());
         let band = (has_bars && has_outage).then(|| {
             [
                 values(&|p| p.has_idle_second.then_some(0.0)),

@@ -18,6 +18,7 @@ pub use self::view::{
     CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
     OperationIntervals, RatioIntervalEstimates, RunIntervalEstimates, interval_quantile_index,
 };
+use super::time_buckets::{end_of_complete_seconds, first_measured_second};
 use super::view::Measure;
 use fwit_run_file::format::RunFile;
 pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
@@ -91,9 +92,7 @@ impl PerSecondLatencies {
 /// Whether a whole second, counted from the start, is in the measured window and has its own
 /// histograms.
 fn is_usable_second(file: &RunFile, t_s: u32) -> bool {
-    let (from, to) = (file.window.warmup_s, file.window.warmup_s + file.window.measured_s + 0.05);
-    f64::from(t_s) >= from
-        && f64::from(t_s) + 1.0 <= to
+    (first_measured_second(file)..end_of_complete_seconds(file)).contains(&t_s)
         && file.series.resolution().histogram_s == 1
 }
 
