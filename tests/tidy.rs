@@ -26,7 +26,7 @@ const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("import", &["quantities", "plan", "stats", "run-file", "analysis"]),
     ("view-model", &["quantities", "plan", "stats", "run-file", "analysis", "chart"]),
     ("page-forms", &["quantities", "plan", "engine", "analysis", "view-model"]),
-    ("worker-protocol", &["engine", "analysis"]),
+    ("worker-protocol", &["plan", "engine", "analysis"]),
     (
         "worker",
         &[

@@ -1,6 +1,8 @@
 //! Runs plans and experiments in real browsers. `fwit-webdriver` drives the browsers, and the CLI
 //! serves their page.
 
+use crate::inputs;
+use fwit_plan::data::SuppliedInputs;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
@@ -40,11 +42,15 @@ pub fn run_plan_in_browsers(
     progress: &ProgressReporter,
 ) -> Result<BrowserRunOutcome> {
     serve::block_on_multi_thread(async {
-        let (settings, watch) = serve_page_for_browsers(flags, &plan.name, progress).await?;
+        let (mut plan, supplied) = (plan.clone(), inputs::read_supplied_inputs(flags)?);
+        inputs::load_plan_inputs(&mut plan, supplied.clone())?;
+        inputs::announce_unmeasured_requests(&plan, progress);
+        let (settings, watch) =
+            serve_page_for_browsers(flags, supplied, &plan.name, progress).await?;
         let mut on_progress =
             |status: &RemoteProgressSnapshot| show_progress(status, progress, &watch);
         let outcome =
-            fwit_webdriver::run_plan_in_browsers(plan, &settings, stop, &mut on_progress).await;
+            fwit_webdriver::run_plan_in_browsers(&plan, &settings, stop, &mut on_progress).await;
         outcome.map_err(|error| with_page_url_hint(error, flags))
     })
 }
@@ -56,7 +62,12 @@ pub fn run_experiment_in_browsers(
     progress: &ProgressReporter,
 ) -> Result<BrowserExperimentOutcome> {
     serve::block_on_multi_thread(async {
-        let (settings, watch) = serve_page_for_browsers(flags, &file.name, progress).await?;
+        let supplied = inputs::read_supplied_inputs(flags)?;
+        if let Ok(plan) = fwit_plan::plan::validate_plan(&file.base) {
+            inputs::announce_unmeasured_requests(&plan, progress);
+        }
+        let (settings, watch) =
+            serve_page_for_browsers(flags, supplied, &file.name, progress).await?;
         let mut on_progress =
             |status: &RemoteProgressSnapshot| show_progress(status, progress, &watch);
         let outcome =
@@ -82,6 +93,7 @@ fn with_page_url_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::E
 /// Serves the page, where the run can be watched too, and returns the browsers' settings.
 async fn serve_page_for_browsers(
     flags: &BrowserFlags,
+    supplied: SuppliedInputs,
     name: &str,
     progress: &ProgressReporter,
 ) -> Result<(BrowserSettings, SharedWatchedRun)> {
@@ -115,6 +127,7 @@ async fn serve_page_for_browsers(
         page,
         api_key,
         trusted_origins: flags.trust.clone(),
+        data_files: supplied.files,
     };
     Ok((settings, watch))
 }
@@ -209,6 +222,7 @@ impl From<&RemoteProgressSnapshot> for StatusLine {
             p50_p99_ms: [p50, p99],
             errors: status.sum.errors,
             search: None,
+            progress: None,
         }
     }
 }

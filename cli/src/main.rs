@@ -20,6 +20,7 @@ mod flags;
 mod gate;
 #[cfg(test)]
 mod generated_docs_tests;
+mod inputs;
 mod interrupt;
 mod metrics;
 mod native;

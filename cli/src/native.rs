@@ -1,5 +1,8 @@
 //! Runs plans and experiments without a browser: the CLI sends the load itself.
 
+use crate::inputs;
+use fwit_engine::workload::session::WorkloadSession;
+use fwit_plan::data::SuppliedInputs;
 use std::cell::{Cell, RefCell};
 use std::num::NonZero;
 use std::path::PathBuf;
@@ -59,6 +62,7 @@ pub struct NativeClientConfig {
     api_key: Option<String>,
     /// Origins that requests may go to, besides the plan's nodes.
     trusted_origins: Vec<String>,
+    inputs: SuppliedInputs,
 }
 
 impl NativeClientConfig {
@@ -81,6 +85,7 @@ impl NativeClientConfig {
             tls: OnceLock::new(),
             api_key: browsers::read_api_key_from_env(browser_flags)?,
             trusted_origins: browser_flags.trust.clone(),
+            inputs: inputs::read_supplied_inputs(browser_flags)?,
         })
     }
 
@@ -170,14 +175,16 @@ pub fn run_plan_natively(
     progress: &ProgressReporter,
 ) -> Result<RunFile> {
     add_trusted_origins(&mut plan.cluster, &client_config.trusted_origins)?;
+    let inputs = inputs::load_plan_inputs(&mut plan, client_config.inputs.clone())?;
+    inputs::announce_unmeasured_requests(&plan, progress);
     let (started_at, id, stop) =
         (run_metadata::now_rfc3339(), run_metadata::new_run_id()?, StopHandle::default());
     let transport = client_config.transport_for(&plan.cluster)?;
     block_on_local(async {
         let clock = client_config.network.clock;
         let (cluster, network) = (plan.cluster.clone(), transport.clone());
-        let run =
-            LiveRun::new(plan, transport, clock, id, client_config.api_key.clone(), stop.clone());
+        let session = WorkloadSession::new(&id, client_config.api_key.clone(), inputs.into());
+        let run = LiveRun::in_session(session, plan, transport, clock, id, stop.clone());
         run.capacity.replace(search.map(Rc::new));
         let (interim_analyses, cpu_monitor) =
             (RefCell::new(ThresholdCheckHistory::default()), CpuMonitor::default());
@@ -269,6 +276,13 @@ pub fn run_experiment_natively(
     for variant in &mut experiment.variants {
         add_trusted_origins(&mut variant.plan.cluster, &client_config.trusted_origins)?;
     }
+    let inputs =
+        experiment.load_inputs(client_config.inputs.clone()).map_err(|message| anyhow!(message))?;
+    experiment
+        .variants
+        .iter()
+        .take(1)
+        .for_each(|variant| inputs::announce_unmeasured_requests(&variant.plan, progress));
     let cpu_monitor = CpuMonitor::default();
     let setup = PeriodRunnerSetup {
         transports: experiment
@@ -278,6 +292,7 @@ pub fn run_experiment_natively(
             .collect::<Result<_>>()?,
         clock: client_config.network.clock,
         api_key: client_config.api_key.clone(),
+        inputs: inputs.into(),
         on_tick: &|disturbances, now| cpu_monitor.sample_utilization(disturbances, now),
         before_period,
         environment: describe_native_environment(),

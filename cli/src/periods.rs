@@ -24,8 +24,9 @@ pub struct PeriodRunnerSetup<'a, T, C> {
     /// A transport for each variant.
     pub transports: Vec<T>,
     pub clock: C,
-    /// For subscribers.
+    /// For the login and for subscribers.
     pub api_key: Option<String>,
+    pub inputs: std::sync::Arc<fwit_plan::data::RunInputs>,
     /// Reports the load generator's state. Called on each tick.
     pub on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
     /// Called before each period with the variant's index. An error ends the experiment.
@@ -54,6 +55,7 @@ pub async fn run_remaining_periods<T: Transport + Clone, C: Clock + Clone>(
         transports,
         clock,
         api_key,
+        inputs,
         on_tick: watch,
         before_period,
         environment,
@@ -70,6 +72,7 @@ pub async fn run_remaining_periods<T: Transport + Clone, C: Clock + Clone>(
         transport: &|variant| transports.get(variant).unwrap_or(fallback_transport).clone(),
         clock,
         api_key,
+        inputs,
         stop: stop.clone(),
         id,
         calibration: None,

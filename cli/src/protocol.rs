@@ -4,9 +4,11 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
-use fwit_page_forms::protocol::import_protocol_into_draft;
+use fwit_page_forms::protocol::apply_import_to_draft;
 use fwit_plan::plan::{PlanDraft, preset_plan, serialization};
-use fwit_plan::protocol::import::import_protocol;
+use fwit_plan::protocol::import::{
+    OperationChoice, import_selected_operations, list_openapi_operations,
+};
 
 use crate::files;
 use crate::flags::ProtocolImportFlags;
@@ -15,11 +17,24 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 /// Writes the protocol or the plan, and lists the parts of the input that were not imported.
 pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     let text = files::read_text(&flags.file)?;
-    let imported =
-        import_protocol(&text).map_err(|error| anyhow!("{}: {error}", flags.file.display()))?;
+    let in_file = |error: String| anyhow!("{}: {error}", flags.file.display());
+    if flags.list {
+        let choices = list_openapi_operations(&text)
+            .map_err(in_file)?
+            .context("--list needs an OpenAPI document")?;
+        let lines = choices.into_iter().map(|OperationChoice { label, id, risk }| {
+            let risk = risk.map(|risk| format!("  (off by default: {risk})")).unwrap_or_default();
+            format!("{label}  {id}{risk}").trim_end().replace(char::is_control, " ") + "\n"
+        });
+        return files::write_output(
+            &flags.output.clone().unwrap_or_else(|| PathBuf::from("-")),
+            &lines.collect::<String>(),
+        );
+    }
+    let imported = import_selected_operations(&text, &flags.only).map_err(in_file)?;
     let json = if flags.plan {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").context("quick")?);
-        import_protocol_into_draft(&mut draft, &text).map_err(|error| anyhow!(error))?;
+        apply_import_to_draft(&mut draft, &imported);
         let mut plan =
             draft.to_plan().map_err(|problems| files::validation_error("the plan", &problems))?;
         // Without a name, each run is named after the load that the plan has at that time.
@@ -39,6 +54,10 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     if flags.plan && imported.file.operations.len() > 1 {
         let note = "All operations have the same weight. Edit “mix” before you run the plan, and \
                     remove operations that change the cluster's configuration or delete real data.";
+        sheet.add_list_item("-", TerminalTone::Plain, note);
+    }
+    if flags.plan && imported.file.operations.iter().any(|operation| operation.key_from.is_some()) {
+        let note = "Set “verify” to true to check the created items, and add \"cleanup\": true to delete them afterwards.";
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
     terminal::print_stderr_line(sheet.into_text().trim_end());

@@ -1,6 +1,8 @@
 //! `fwit run`, `fwit experiment`, `fwit check` and `fwit plan`: run a load, then show, save and
 //! evaluate the result.
 
+use fwit_plan::plan::{NODES_FIELD, preset_mix_for_protocol};
+use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, built_in_protocol};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail};
@@ -24,7 +26,28 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, show, simulate};
 
 pub fn print_preset_plan(flags: &PlanFlags) -> Result<()> {
-    let plan = preset_plan(&flags.name).ok_or_else(|| unknown_preset_error(&flags.name))?;
+    let mut plan = preset_plan(&flags.name).ok_or_else(|| unknown_preset_error(&flags.name))?;
+    if let Some(name) = &flags.protocol {
+        let protocol = built_in_protocol(name).with_context(|| {
+            format!(
+                "--protocol: there is no protocol “{name}”; there are: {}",
+                BUILT_IN_PROTOCOLS.join(", ")
+            )
+        })?;
+        plan.mix = preset_mix_for_protocol(&flags.name, &protocol).with_context(|| {
+            format!("{name} can't write and read by key, which {} needs", flags.name)
+        })?;
+        plan.subscribers *= u32::from(protocol.supports_event_subscriptions());
+        plan.cluster.protocol = protocol;
+    }
+    let mut file = serialization::to_plan_file(&plan);
+    if let Some(nodes) = &flags.nodes {
+        let nodes =
+            NODES_FIELD.parse_value(nodes).map_err(|message| anyhow!("--nodes: {message}"))?;
+        file.cluster.nodes = json::from_value(&nodes).context("--nodes")?;
+    }
+    let plan =
+        validate_plan(&file).map_err(|problems| files::validation_error("the plan", &problems))?;
     terminal::print_stdout(&(serialization::plan_to_json(&plan) + "\n"))?;
     Ok(())
 }

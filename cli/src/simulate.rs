@@ -115,6 +115,7 @@ pub fn run_simulated_experiment(
         transports: transports_for_variants(&sims, experiment.file.seed, &time),
         clock: time.clone(),
         api_key: None,
+        inputs: Default::default(),
         on_tick: &|_, _| {},
         before_period: &|_| Ok(()),
         environment: describe_simulated_environment(),

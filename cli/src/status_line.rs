@@ -12,6 +12,8 @@ pub struct StatusLine {
     pub phase: LiveRunPhase,
     /// Whether the run is known to check correctness.
     pub verify: bool,
+    /// The progress of the preloading or the cleanup.
+    pub progress: Option<String>,
     /// Time since the load began.
     pub elapsed: Micros,
     /// Length of the warm-up and the measured time.
@@ -46,7 +48,10 @@ impl StatusLine {
         let [p50, p99] = &self.p50_p99_ms;
         let phase = match self.phase {
             LiveRunPhase::Measuring => String::new(),
-            other => format!("{} ", messages::phase_label(other, self.verify)),
+            other => format!(
+                "{} ",
+                self.progress.as_deref().unwrap_or(messages::phase_label(other, self.verify))
+            ),
         };
         format!(
             "{phase}{elapsed} of {total} · {}/s · p50 {p50} ms · p99 {p99} ms · {errors}",
@@ -61,6 +66,7 @@ impl From<&LiveSnapshot> for StatusLine {
         StatusLine {
             phase: live.phase,
             verify: live.view.file.plan.verify,
+            progress: live.progress.clone(),
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
             rate_per_s: live.view.total.rate_per_s,
@@ -85,6 +91,7 @@ mod tests {
         let status = StatusLine {
             phase: LiveRunPhase::Measuring,
             verify: true,
+            progress: None,
             elapsed: Micros::from_secs(12.0),
             total: Micros::from_secs(30.0),
             rate_per_s: 1_234.0,

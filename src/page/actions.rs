@@ -49,7 +49,7 @@ fn validate_api_key(key: Option<&str>) -> Result<(), String> {
 #[derive(Clone, Copy)]
 pub struct PageActions {
     route: CurrentRoute,
-    engine: EngineClient,
+    pub(super) engine: EngineClient,
     library: RunLibrary,
     plan_form: PlanFormState,
     experiment_form: ExperimentFormState,
@@ -314,8 +314,8 @@ impl PageActions {
     }
 
     /// Saves a finished run, shows it, and calls `on_end`. If a run that the user started failed
-    /// because the leader's origin is not trusted, asks whether to trust it, and then calls
-    /// `retry_with_trust`.
+    /// because the origin of the leader or the login is not trusted, asks whether to trust it, and
+    /// then calls `retry_with_trust`.
     fn handle_run_end(
         self,
         outcome: RunOutcome,
@@ -346,13 +346,17 @@ impl PageActions {
                 Ok((item, saved)) => self.engine.mark_run_finished(item.id(), *saved),
                 Err(failure) => self.engine.mark_run_failed(failure.messages.clone()),
             }
-            if let Err(RunFailure { untrusted_origins: untrusted, .. }) = &outcome
+            if let Err(RunFailure { untrusted_origins: untrusted, is_untrusted_login, .. }) =
+                &outcome
                 && !untrusted.is_empty()
                 && on_end.is_none()
             {
                 let origins = untrusted.clone();
-                let yes = Callback::new(move |()| retry_with_trust(&origins));
-                let [text, label] = trust_origins_prompt(untrusted);
+                let yes = Callback::new(move |()| {
+                    self.engine.confirm_origins(&origins);
+                    retry_with_trust(&origins);
+                });
+                let [text, label] = trust_origins_prompt(untrusted, *is_untrusted_login);
                 let no = ("Cancel".to_string(), Callback::new(|()| {}));
                 self.notices.show_question(text, vec![(label, yes), no]);
             }

@@ -242,9 +242,10 @@ fn AppHeader() -> impl IntoView {
     }
 }
 
-const MANUAL_LINKS: [(&str, &str); 5] = [
+const MANUAL_LINKS: [(&str, &str); 6] = [
     ("tutorial.html", "Tutorial: from the first run to a decision"),
     ("your-cluster.html", "Test your own cluster"),
+    ("your-api.html", "Test your own API"),
     ("troubleshooting.html", "Messages, and what to do"),
     ("glossary.html", "Glossary"),
     ("index.html", "All pages of the manual"),

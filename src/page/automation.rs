@@ -1,6 +1,7 @@
 //! `window.fwit`, the API for scripts, headless browsers and CI jobs. It performs the same actions
 //! as the buttons. Its names and shapes are stable and documented in docs/automation.md.
 
+use super::state::read_data_file;
 use std::rc::Rc;
 
 use js_sys::{Array, Error, Function, JSON, Object, Promise, Reflect};
@@ -37,17 +38,28 @@ pub fn install_window_api() {
     set("preset", &unary_js_function(|name| preset_plan_to_js(&name)));
     set(
         "start",
-        &binary_js_function(move |plan, options| start_run(actions, &plan, &options).into()),
+        &binary_js_function(move |plan, options| {
+            with_data_files(actions, options, move |options| start_run(actions, &plan, options))
+                .into()
+        }),
     );
     set(
         "experiment",
         &binary_js_function(move |experiment, options| {
-            start_experiment(actions, &experiment, &options).into()
+            with_data_files(actions, options, move |options| {
+                start_experiment(actions, &experiment, options)
+            })
+            .into()
         }),
     );
     set(
         "extend",
-        &binary_js_function(move |id, options| extend_experiment(actions, &id, &options).into()),
+        &binary_js_function(move |id, options| {
+            with_data_files(actions, options, move |options| {
+                extend_experiment(actions, &id, options)
+            })
+            .into()
+        }),
     );
     set("run", &unary_js_function(move |id| Ok(load_saved_run(library, id).into())));
     set("combine", &unary_js_function(move |ids| Ok(combine_experiments(actions, ids).into())));
@@ -155,6 +167,48 @@ fn to_json_text(value: &JsValue) -> Result<String, JsValue> {
     }
 }
 
+/// Reads the files of `options.data`, and then calls `start`. Without files it is called at once,
+/// so that a script sees the run immediately.
+fn with_data_files(
+    actions: PageActions,
+    options: JsValue,
+    start: impl FnOnce(&JsValue) -> Promise + 'static,
+) -> Promise {
+    let data =
+        Reflect::get(&options, &"data".into()).ok().and_then(|data| data.dyn_into::<Object>().ok());
+    let entries = data.map(|data| Object::entries(&data)).unwrap_or_default();
+    if entries.length() == 0 {
+        actions.engine.set_script_files(Vec::new());
+        return start(&options);
+    }
+    future_to_promise(async move {
+        let mut files = Vec::new();
+        for entry in entries.iter().map(|entry| Array::from(&entry)) {
+            let (name, value) = (entry.get(0).as_string().unwrap_or_default(), entry.get(1));
+            let file = match value.as_string() {
+                Some(text) => InputFile::from_text(&name, &text),
+                None if value.is_instance_of::<web_sys::File>() => {
+                    Some(value.unchecked_into::<web_sys::File>().into())
+                }
+                None => value.dyn_into().ok().map(|blob| InputFile::from_blob(&name, blob)),
+            };
+            let invalid = || {
+                js_error_from_problems(&[ValidationProblem::new(
+                    format!("data.{name}"),
+                    "must be a File, a Blob or a text",
+                )])
+            };
+            files.push(
+                read_data_file(&name, &file.ok_or_else(invalid)?)
+                    .await
+                    .map_err(|message| js_error_from_messages(&[message]))?,
+            );
+        }
+        actions.engine.set_script_files(files);
+        start(&options).await
+    })
+}
+
 fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Promise {
     let plan = to_json_text(plan)
         .and_then(|json| serialization::parse_plan(&json).map_err(|p| js_error_from_problems(&p)));
@@ -162,6 +216,7 @@ fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Promise
         let ScriptOptions { api_key, trusted_origins: trusted, allow_concurrent, begin_at_ms } =
             parse_script_options(options)?;
         plan.cluster.add_trusted_origins(&trusted).map_err(|p| js_error_from_problems(&p))?;
+        actions.engine.confirm_origins(&trusted);
         Ok((plan, api_key, allow_concurrent, begin_at_ms))
     });
     let (plan, api_key, allow_concurrent, start_time_ms) = match parsed {
@@ -218,6 +273,7 @@ fn start_experiment(actions: PageActions, experiment: &JsValue, options: &JsValu
     let parsed = read.and_then(|(_, experiment)| {
         let ScriptOptions { api_key, trusted_origins: trusted, allow_concurrent, .. } =
             parse_script_options(options)?;
+        actions.engine.confirm_origins(&trusted);
         Ok((
             experiment.with_trusted_origins(&trusted).map_err(|p| js_error_from_problems(&p))?,
             api_key,

@@ -192,6 +192,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
                 })
                 .unwrap_or_else(|| expected_duration.clone())
             }
+            (None, _) if l.progress.is_some() => l.progress.clone().unwrap_or_default(),
             (None, LiveRunPhase::Starting) => String::new(),
             (None, LiveRunPhase::Draining) if l.view.file.plan.verify => {
                 "up to two minutes left".to_string()

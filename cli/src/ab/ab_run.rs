@@ -140,6 +140,15 @@ impl<'a> AbRun<'a> {
         let experiment = Experiment::from_file(file);
         let variants =
             experiment.map_err(|problems| files::validation_error("the plan", &problems))?.variants;
+        let keeps_state = |plan: &Plan| {
+            plan.has_cleanup_or_teardown()
+                || plan.keys.preload
+                || !plan.cluster.protocol.setup_requests().is_empty()
+        };
+        ensure!(
+            !one_at_a_time || !variants.iter().any(|variant| keeps_state(&variant.plan)),
+            "--one-at-a-time restarts the builds, so the plan can't have setup, teardown, preloading or cleanup: use --prepare instead"
+        );
         let has_faults = variants.iter().any(|variant| has_process_faults(&variant.plan));
         ensure!(
             !has_faults || builds.iter().all(VariantBuild::is_started_by_fwit),

@@ -71,6 +71,12 @@ pub struct ComparedBuildsFlags {
 
 #[derive(Debug, Args)]
 pub struct BisectFlags {
+    #[command(flatten)]
+    pub data: super::DataFlags,
+    /// The environment variable that contains the nodes' API key, or the credentials for the
+    /// protocol's login
+    #[arg(long, value_name = "VARIABLE")]
+    pub key_env: Option<String>,
     /// A plan file, as for `ab`
     #[arg(required_unless_present = "load")]
     pub plan: Option<PathBuf>,

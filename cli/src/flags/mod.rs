@@ -140,10 +140,16 @@ pub struct OpenFlags {
 
 #[derive(Debug, Args)]
 pub struct PlanFlags {
-    /// quick, fwit-t, or a simulated cluster: three regions, busy leader, drifting, no difference,
-    /// loses values
+    /// quick, fwit-t, ycsb-a, ycsb-b, ycsb-c, or a simulated cluster: three regions, busy leader,
+    /// drifting, no difference, loses values
     #[arg(default_value = "quick")]
     pub name: String,
+    /// Write the plan for this built-in protocol, such as etcd [default: insi]
+    #[arg(long, value_name = "NAME")]
+    pub protocol: Option<String>,
+    /// The nodes' addresses, separated by commas [default: the local cluster]
+    #[arg(long, value_name = "URLS")]
+    pub nodes: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -153,6 +159,13 @@ pub struct ProtocolImportFlags {
     /// Write a whole plan with this protocol and the addresses in the file
     #[arg(long)]
     pub plan: bool,
+    /// Import only these operations of an OpenAPI document: an operation's ID, a path, or
+    /// 'METHOD PATH'; * matches any text. May be repeated
+    #[arg(long, value_name = "PATTERN")]
+    pub only: Vec<String>,
+    /// List the operations of an OpenAPI document, and import nothing
+    #[arg(long, conflicts_with_all = ["plan", "only"])]
+    pub list: bool,
     /// Write to this file [default: standard output]
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
@@ -216,12 +229,24 @@ pub struct BrowserFlags {
     /// page
     #[arg(long, value_name = "URL", conflicts_with = "page")]
     pub page_url: Option<String>,
-    /// The environment variable that contains the nodes' API key
+    /// The environment variable that contains the nodes' API key, or the credentials for the
+    /// protocol's login
     #[arg(long, value_name = "VARIABLE")]
     pub key_env: Option<String>,
-    /// Another origin that the key may be sent to, besides the plan's nodes
+    /// Another origin that the key may be sent to, besides the plan's nodes: a leader's, or a login
+    /// server's
     #[arg(long, value_name = "ORIGIN")]
     pub trust: Vec<String>,
+    #[command(flatten)]
+    pub data: DataFlags,
+}
+
+#[derive(Clone, Debug, Default, Args)]
+pub struct DataFlags {
+    /// Supply a data file that the protocol uses: users=users.csv for ${users.email}. May be
+    /// repeated
+    #[arg(long, value_name = "NAME=FILE", help_heading = None)]
+    pub data: Vec<String>,
 }
 
 /// Load that this program sends itself.
@@ -334,12 +359,16 @@ pub struct CapacityFlags {
 /// How this program sends its load, and with which key.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ApiKeyAndTlsFlags {
-    /// The environment variable that contains the nodes' API key
+    /// The environment variable that contains the nodes' API key, or the credentials for the
+    /// protocol's login
     #[arg(long, value_name = "VARIABLE")]
     pub key_env: Option<String>,
-    /// Another origin that the key may be sent to, besides the plan's nodes
+    /// Another origin that the key may be sent to, besides the plan's nodes: a leader's, or a login
+    /// server's
     #[arg(long, value_name = "ORIGIN")]
     pub trust: Vec<String>,
+    #[command(flatten)]
+    pub data: DataFlags,
     /// A PEM file with a certificate to trust besides those of the system
     #[arg(long, value_name = "FILE")]
     pub ca: Vec<PathBuf>,
@@ -351,9 +380,9 @@ pub struct ApiKeyAndTlsFlags {
 impl ApiKeyAndTlsFlags {
     /// The same settings as flags of `run --native`.
     pub fn into_native_flags(self) -> (NativeLoadFlags, BrowserFlags) {
-        let ApiKeyAndTlsFlags { key_env, trust, ca, insecure } = self;
+        let ApiKeyAndTlsFlags { key_env, trust, data, ca, insecure } = self;
         let native = NativeLoadFlags { native: true, ca, insecure, ..NativeLoadFlags::default() };
-        (native, BrowserFlags { key_env, trust, ..BrowserFlags::default() })
+        (native, BrowserFlags { key_env, trust, data, ..BrowserFlags::default() })
     }
 }
 

@@ -180,6 +180,7 @@ fn checks_of_experiment(plan: &Value, defects: [ServerDefect; 2]) -> Vec<Check> 
     let (mut file, _) = experiment::read_experiment(text.as_bytes()).unwrap();
     let (clock, servers) = (VirtualClock::default(), defects.map(BrokenServer::new));
     let environment = ExperimentEnvironment {
+        inputs: Default::default(),
         transport: &|variant| VirtualTimeServer(servers[variant].clone(), clock.clone()),
         clock: clock.clone(),
         api_key: None,

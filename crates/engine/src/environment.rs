@@ -1,6 +1,7 @@
 //! The `Clock` and `Transport` traits, through which the engine does all I/O. The browser, the
 //! native transport and the simulation each implement both.
 
+use fwit_plan::protocol::Operation;
 use std::fmt::Debug;
 use std::future::Future;
 use std::pin::{Pin, pin};
@@ -20,6 +21,11 @@ pub trait Clock {
 
     /// Resolves at this time or soon after.
     fn sleep_until(&self, at: Micros) -> impl Future<Output = ()>;
+
+    /// The wall-clock time, ms since 1970. A clock without one starts in 1970.
+    fn unix_time_ms(&self) -> i64 {
+        (self.now().0 / 1_000) as i64
+    }
 }
 
 /// One request to one address.
@@ -80,6 +86,8 @@ pub struct TransportResponse {
     pub served_by: Option<String>,
     /// The node's id for this request, if the response has one.
     pub id: Option<String>,
+    /// The names and values of the headers that the request captures, as far as they can be read.
+    pub headers: Vec<(String, String)>,
     /// How long the browser may cache the CORS preflight (`Access-Control-Max-Age`), if the text
     /// was requested and the page may read the header.
     pub max_age: Option<Micros>,
@@ -92,6 +100,15 @@ pub struct TransportResponse {
 impl TransportResponse {
     /// The outcome of an operation with this response.
     pub fn outcome(&self, protocol: &Protocol, op: usize) -> RequestOutcome {
+        self.outcome_for(protocol, protocol.operations().get(op))
+    }
+
+    /// Like [`TransportResponse::outcome`], also for setup and teardown requests.
+    pub fn outcome_for(
+        &self,
+        protocol: &Protocol,
+        operation: Option<&Operation>,
+    ) -> RequestOutcome {
         if self.redirect || self.leader.is_some() {
             return RequestOutcome::NotLeader;
         }
@@ -99,8 +116,8 @@ impl TransportResponse {
             return RequestOutcome::Rejected;
         }
         let text = self.text.as_deref();
-        protocol.classify_response(
-            op,
+        protocol.classify_response_to(
+            operation,
             &ProtocolResponse { status: self.status, bytes: self.bytes, text },
         )
     }

@@ -25,3 +25,5 @@ pub mod recorder;
 pub mod run_state;
 pub mod run_windows;
 pub mod sim;
+mod start_error;
+pub mod workload;

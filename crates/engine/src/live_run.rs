@@ -1,9 +1,12 @@
 //! Executes a whole run: connecting, load, draining, and waiting for the last events.
 
+use crate::workload::session::WorkloadSession;
+use fwit_run_file::workload::CleanupResult;
 use std::cell::{Cell, RefCell};
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::task::{Poll, Waker};
 
 use futures_channel::mpsc::Receiver;
@@ -15,7 +18,6 @@ use super::environment::{Clock, Transport};
 use super::environment::{next_or_never, with_timeout};
 use super::run_state::SharedRunState;
 use crate::cluster::leader_search::ROLE_POLL_INTERVAL;
-use crate::cluster::trust::UntrustedLeader;
 use crate::consistency::results::ReadBackResult;
 use crate::events::subscriber;
 use crate::load::arrivals::ArrivalSchedule;
@@ -24,6 +26,7 @@ use crate::load::client::VirtualClient;
 use crate::load::controls::RunControl;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::run_windows::RunWindows;
+pub use crate::start_error::RunStartError;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::health::BrowserCalibration;
@@ -43,6 +46,9 @@ const DRAIN_TIMEOUT: Micros = Micros(3_000_000);
 
 /// Timeout of the verification after the load, once a stop was requested.
 const VERIFY_AFTER_STOP_TIMEOUT: Micros = Micros(2_000_000);
+
+/// After Stop, how long a run with cleanup waits for requests in flight, to learn their IDs.
+const STOP_DRAIN_TIMEOUT: Micros = Micros(5_000_000);
 
 /// Ends a run from outside.
 #[derive(Clone, Debug, Default)]
@@ -121,49 +127,15 @@ pub struct LiveRun<T, C> {
     pub controls: RefCell<Option<Receiver<RunControl>>>,
     /// If set, varies the rate of an open load, and ends it when the capacity is known.
     pub capacity: RefCell<Option<Rc<CapacitySearch>>>,
+    /// Whether the run cleans up at its end. An experiment does that after its last period.
+    pub cleans_up: Cell<bool>,
+    pub cleanup: RefCell<Option<CleanupResult>>,
     stop: StopHandle,
-    api_key: Option<String>,
-}
-
-/// Why a run could not start.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum RunStartError {
-    /// No node responds.
-    #[error("None of the plan's nodes responds. Are they running, and are their addresses right?")]
-    NoNodeResponds,
-    /// The nodes reject the API key. Contains their message.
-    #[error(
-        "The nodes refuse the API key (HTTP 401{}). If it is a token, it may have expired: get a \
-         new one.",
-        if .0.is_empty() { String::new() } else { format!(": {}", .0) }
-    )]
-    KeyRejected(String),
-    /// The variants of an experiment would not differ. Contains the reason.
-    #[error("Both variants would send the same requests, because {0}. Compare something else.")]
-    IdenticalVariants(String),
-    /// A fault of the plan can't be injected with this transport. The message says what is needed.
-    #[error("{0}")]
-    UnsupportedFault(String),
-    /// The leader is only known at an origin to which no requests may go.
-    #[error("{}", .0.iter().map(|s| format!("{s}.")).collect::<Vec<_>>().join("\n"))]
-    Untrusted(Vec<UntrustedLeader>),
-}
-
-impl RunStartError {
-    /// The origins that the plan would have to trust.
-    pub fn untrusted_origins(&self) -> Vec<String> {
-        match self {
-            RunStartError::Untrusted(untrusted_leaders) => {
-                untrusted_leaders.iter().map(|s| s.origin.clone()).collect()
-            }
-            _ => Vec::new(),
-        }
-    }
 }
 
 impl<T: Transport, C: Clock> LiveRun<T, C> {
-    /// A run of a plan. The API key is only for subscribers, because the transport adds it to
-    /// requests. With a key, requests only go to origins that the plan names or trusts.
+    /// A run of a plan without data files. The API key is only for the login and for subscribers,
+    /// because the transport adds it to requests.
     pub fn new(
         plan: Plan,
         transport: T,
@@ -172,8 +144,20 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         api_key: Option<String>,
         stop: StopHandle,
     ) -> LiveRun<T, C> {
-        let shared =
-            Rc::new(SharedRunState::new(plan, transport, clock, run_id, api_key.is_some()));
+        let session = WorkloadSession::new(&run_id, api_key, Arc::default());
+        LiveRun::in_session(session, plan, transport, clock, run_id, stop)
+    }
+
+    /// A run with the credentials and the data files of a session.
+    pub fn in_session(
+        session: Rc<WorkloadSession>,
+        plan: Plan,
+        transport: T,
+        clock: C,
+        run_id: String,
+        stop: StopHandle,
+    ) -> LiveRun<T, C> {
+        let shared = Rc::new(SharedRunState::new(plan, transport, clock, run_id, session));
         let clients = (0..shared.max_clients())
             .map(|e| Rc::new(VirtualClient::new(shared.clone(), e)))
             .collect();
@@ -191,8 +175,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             begin_at: Cell::default(),
             controls: RefCell::default(),
             capacity: RefCell::default(),
+            cleans_up: Cell::new(true),
+            cleanup: RefCell::default(),
             stop,
-            api_key,
         }
     }
 
@@ -227,10 +212,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 shared.disturbances.borrow_mut().record_heartbeat(due, shared.clock.now());
             }
         };
-        let subscribers = (0..shared.plan.subscribers as usize).map(|s| {
-            Box::pin(subscriber::run_subscriber(shared.clone(), s, self.api_key.clone()))
-                as BoxedTask
-        });
+        let subscribers = (0..shared.plan.subscribers as usize)
+            .map(|s| Box::pin(subscriber::run_subscriber(shared.clone(), s)) as BoxedTask);
         let watch = async {
             // The start of the run has already asked all nodes.
             shared.clock.sleep_until(shared.clock.now() + ROLE_POLL_INTERVAL).await;
@@ -252,7 +235,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             timed.into_iter().chain(subscribers).collect();
         // Subscribers may end. The other tasks never end.
         let background = async { while background.next().await.is_some() {} };
-        match select(pin!(self.run_phases()), pin!(background)).await {
+        match select(pin!(self.run_session()), pin!(background)).await {
             Either::Left((ended, _)) => {
                 shared.run_periodic_tasks();
                 on_snapshot(self);
@@ -263,15 +246,42 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         }
     }
 
-    async fn run_phases(&self) -> Result<RunEndReason, RunStartError> {
+    /// The run between its first login and its cleanup.
+    async fn run_session(&self) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
         self.phase.set(LiveRunPhase::Starting);
         shared
             .unsupported_fault_message()
             .map_or(Ok(()), |message| Err(RunStartError::UnsupportedFault(message)))?;
+        shared.check_inputs()?;
+        let run = async {
+            let ended = self.run_phases().await;
+            shared.keep_evidence_of_violations();
+            if self.cleans_up.get() && (ended.is_ok() || shared.session.is_set_up.get()) {
+                self.cleanup.replace(Box::pin(shared.clean_up()).await);
+            }
+            ended
+        };
+        if shared.protocol.login().is_none() {
+            return run.await;
+        }
+        match select(Box::pin(shared.log_in()), pin!(self.stop.wait_for_stop_request())).await {
+            Either::Left((result, _)) => result?,
+            Either::Right((_, login)) => {
+                drop(login);
+                return run.await;
+            }
+        }
+        Box::pin(shared.while_logged_in(run, || self.stop.request_stop())).await
+    }
+
+    async fn run_phases(&self) -> Result<RunEndReason, RunStartError> {
+        let shared = &self.shared;
         let start = async {
             let leader = shared.find_initial_leader().await?;
             shared.leader_cache.last_result.set(Some((shared.clock.now(), leader)));
+            Box::pin(shared.run_setup()).await.map_err(RunStartError::Preparation)?;
+            Box::pin(shared.preload_keys()).await.map_err(RunStartError::Preparation)?;
             let open = || {
                 (0..shared.plan.subscribers as usize)
                     .all(|s| shared.ledger.borrow().stream_status(s).was_opened)
@@ -301,7 +311,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         if all_unreachable {
             return Err(RunStartError::NoNodeResponds);
         }
-        let has_key = self.api_key.is_some() && shared.plan.cluster.sim.is_none();
+        let has_key = shared.session.api_key.is_some()
+            && shared.plan.cluster.sim.is_none()
+            && shared.protocol.login().is_none();
         if has_key
             && !self.stop.is_stop_requested()
             && let Some(rejection) = shared.probe_api_key_rejection().await
@@ -309,6 +321,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             return Err(RunStartError::KeyRejected(rejection));
         }
         shared.start_load();
+        if self.stop.is_stop_requested() && shared.protocol.is_dynamic() {
+            // Requests may need values of a setup that has not finished.
+            shared.permits.close_to_new_requests();
+        }
         let RunWindows { measured_from, measured_to, .. } = shared.windows.get();
         self.phase.set(if measured_from > shared.clock.now() {
             LiveRunPhase::Warmup
@@ -352,6 +368,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                     select(pin!(finished), pin!(self.stop.wait_for_stop_request())).await;
                 };
                 select(load, pin!(over)).await;
+            } else if shared.plan.cleanup {
+                shared.permits.close_to_new_requests();
+                let is_empty = || shared.recorder.borrow().requests_in_system() == 0;
+                select(load, pin!(self.wait_until(STOP_DRAIN_TIMEOUT, is_empty))).await;
             }
             ended
         };
@@ -517,7 +537,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     wants_text: &|_| false,
                     follow_redirects: false,
                 };
-                self.transport.send(&call).await.is_ok()
+                self.send(&call).await.is_ok()
             })
             .collect();
         let any = async {

@@ -1,7 +1,12 @@
 //! The state that the clients of a run share.
 
+use crate::workload::request_values::SharedPoolItem;
+use crate::workload::session::WorkloadSession;
+use fwit_plan::protocol::KeyPool;
+use fwit_stats::random::RandomStream;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
+use std::rc::Rc;
 use std::sync::Arc;
 
 use super::environment::{Clock, Transport};
@@ -39,6 +44,13 @@ pub struct SharedRunState<T, C> {
     pub transport: T,
     pub clock: C,
     pub run_id: String,
+    pub session: Rc<WorkloadSession>,
+    /// For the generated values of requests outside the load.
+    pub(crate) unmeasured_rng: RefCell<RandomStream>,
+    /// The keys of named pools that were written, for the verification.
+    pub(crate) written_items: RefCell<HashMap<(KeyPool, String), SharedPoolItem>>,
+    /// Whether a connection has failed during the load, so a browser may have sent a request twice.
+    pub(crate) has_connection_failed: Cell<bool>,
     /// The topic that this run publishes to.
     pub topic: String,
     /// Nodes and addresses.
@@ -93,18 +105,19 @@ pub struct SharedRunState<T, C> {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The state for a run of this plan. With an API key, requests only go to origins that the plan
-    /// names or trusts.
+    /// The state for a run of this plan. With an API key or a login, requests only go to origins
+    /// that the plan names or trusts.
     pub fn new(
         plan: Plan,
         transport: T,
         clock: C,
         run_id: String,
-        has_key: bool,
+        session: Rc<WorkloadSession>,
     ) -> SharedRunState<T, C> {
         let topology = ClusterTopology::new(&plan.cluster);
         let protocol = plan.cluster.protocol.clone();
         let limits = transport.concurrency_limits();
+        let has_key = session.api_key.is_some() || protocol.login().is_some();
         let (restricts_origins, resends) =
             (has_key || transport.allows_only_plan_origins(), transport.may_resend_writes());
         let slots = PermitPool::new(
@@ -118,6 +131,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             clock,
             topic: format!("fwit-{run_id}"),
             run_id,
+            session,
+            unmeasured_rng: RefCell::new(RandomStream::new(plan.seed, "unmeasured", 0)),
+            written_items: RefCell::default(),
+            has_connection_failed: Cell::default(),
             recorder: RefCell::new(Recorder::new(
                 Vec::new(),
                 Vec::new(),
@@ -173,6 +190,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.windows.set(RunWindows { start, measured_from: from, measured_to: to });
         self.leadership.borrow_mut().reset_at_load_start(start);
         self.timeline.borrow_mut().clear();
+        self.session.progress.set(None);
         self.server_metrics.borrow_mut().clear();
         self.disturbances.borrow_mut().reset_for_load_start(start, (from, to));
         self.resource_errors.borrow_mut().clear();

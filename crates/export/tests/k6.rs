@@ -237,3 +237,41 @@ fn api_key_is_not_sent_to_unknown_origin() {
     assert_eq!(with[1][0]["outcome"], "not_leader");
     assert!(!with[1].to_string().contains("hush"));
 }
+
+#[test]
+fn generated_values_are_in_their_ranges() {
+    let snippet = "one(setup()); return template('${int(3,3)|raw} ${choice(a b)|url} ${text(5)|raw} ${uuid|raw} ${$|raw}')({});";
+    let found = evaluate_in_script(&three_node_plan(|_| ()), snippet);
+    let words: Vec<&str> = found.as_str().unwrap().split(' ').collect();
+    assert_eq!(
+        (words[0], words[1], words[2].len(), words[3].len(), words[4]),
+        ("3", "a%20b", 5, 36, "$")
+    );
+}
+
+#[test]
+fn zipfian_keys_follow_the_distribution() {
+    let plan = three_node_plan(|file| {
+        file["keys"] = json!({ "distribution": "zipfian", "space": 100, "known": 10 });
+    });
+    let snippet = "one(setup()); const counts = Array(100).fill(0);
+        for (let i = 0; i < 20000; i++) counts[zipfianKey()]++;
+        return counts;";
+    let counts = evaluate_in_script(&plan, snippet);
+    let weight = |key: usize| (key as f64 + 1.0).powf(-0.99);
+    for key in [0, 1, 9, 99] {
+        let expected = 20_000.0 * weight(key) / (0..100).map(weight).sum::<f64>();
+        assert!(
+            (counts[key].as_f64().unwrap() - expected).abs() < 5.0 * expected.sqrt(),
+            "{counts}"
+        );
+    }
+}
+
+#[test]
+fn features_that_the_script_lacks_are_refused_by_name() {
+    let plan =
+        serialization::parse_plan(include_str!("../../../tests/fixtures/formats/plan-3.json"));
+    let error = export_k6_script(&plan.unwrap()).unwrap_err().to_string();
+    assert!(error.contains("data files"), "{error}");
+}

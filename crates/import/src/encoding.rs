@@ -9,11 +9,6 @@ use std::rc::Rc;
 use crate::input::{ChunkReader, ChunkSource};
 
 const CHUNK_BYTES: usize = 64 * 1024;
-/// Windows-1252 from 0x80 to 0x9f. All other characters are the same as in Latin-1.
-const WINDOWS_1252_HIGH: [char; 32] = [
-    '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
-    '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
-];
 /// The warning for a file that was converted.
 pub(crate) const NOT_UTF8_WARNING: &str = "The file is not in UTF-8. It was read as Western European text \
     (Windows-1252): names in other alphabets may be wrong.";
@@ -56,8 +51,7 @@ impl<R: Read> Windows1252FallbackReader<R> {
                 break;
             }
             for byte in invalid {
-                let character = WINDOWS_1252_HIGH.get(usize::from(*byte).wrapping_sub(0x80));
-                let character = character.copied().unwrap_or(char::from(*byte));
+                let character = fwit_plan::text_encoding::decode_windows_1252(*byte);
                 out.extend(character.encode_utf8(&mut [0; 4]).bytes());
             }
             // A file that is cut off within a character may still be UTF-8.

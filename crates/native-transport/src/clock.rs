@@ -20,6 +20,10 @@ impl NativeClock {
 }
 
 impl Clock for NativeClock {
+    fn unix_time_ms(&self) -> i64 {
+        std::time::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis() as i64)
+    }
+
     fn now(&self) -> Micros {
         Micros(self.0.elapsed().as_micros() as u64)
     }

@@ -127,13 +127,13 @@ impl ThreadHttpClient {
         set: &RequestHeaders,
         with_key: bool,
     ) -> Result<HeaderMap, TransportError> {
-        let cache_key = (set.index, with_key);
-        if let Some(known) = origin.headers.borrow().get(&cache_key) {
-            return Ok(known.clone());
+        let cache_key = set.index.map(|index| (index, with_key));
+        if let Some(known) = cache_key.and_then(|key| origin.headers.borrow().get(&key).cloned()) {
+            return Ok(known);
         }
         let auth = self.settings.auth.as_ref().filter(|_| with_key);
         let new = headers::build_request_headers(set, &origin.base, &origin.authority, auth)?;
-        origin.headers.borrow_mut().insert(cache_key, new.clone());
+        origin.headers.borrow_mut().extend(cache_key.map(|key| (key, new.clone())));
         Ok(new)
     }
 
@@ -141,8 +141,12 @@ impl ThreadHttpClient {
         &self,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Request<Full<Bytes>>, TransportError> {
-        let protocol::ProtocolRequest { method, body, headers, .. } = outgoing.request;
-        let mut request = Request::new(Full::new(Bytes::copy_from_slice(body.as_bytes())));
+        let protocol::ProtocolRequest { method, body, binary_body, headers, .. } = outgoing.request;
+        let body = binary_body
+            .clone()
+            .map_or_else(|| Bytes::copy_from_slice(body.as_bytes()), Bytes::from_owner);
+        let has_body = !body.is_empty();
+        let mut request = Request::new(Full::new(body));
         *request.method_mut() = match method {
             HttpMethod::Get => hyper::Method::GET,
             HttpMethod::Post => hyper::Method::POST,
@@ -150,13 +154,14 @@ impl ThreadHttpClient {
             HttpMethod::Delete => hyper::Method::DELETE,
             HttpMethod::Patch => hyper::Method::PATCH,
             HttpMethod::Head => hyper::Method::HEAD,
+            HttpMethod::Options => hyper::Method::OPTIONS,
         };
         *request.headers_mut() =
             self.cached_request_headers(outgoing.origin, headers, outgoing.with_key)?;
         if let Some(trace) = &outgoing.trace {
             request.headers_mut().insert("traceparent", trace.clone());
         }
-        if !body.is_empty() {
+        if has_body {
             request.headers_mut().entry(header::CONTENT_TYPE).or_insert(headers::TEXT_CONTENT_TYPE);
         } else if matches!(method, HttpMethod::Post | HttpMethod::Put | HttpMethod::Patch) {
             request.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from_static("0"));
@@ -359,8 +364,14 @@ impl ThreadHttpClient {
         let to = unread.response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok());
         let to = to.filter(|_| matches!(status, 301 | 302 | 303 | 307 | 308));
         let to = to.map(|to| resolve_redirect_url(to, origin, &outgoing.path));
+        let captured = call.request.headers.captured.iter().filter_map(|name| {
+            let value = headers::header_as_string(unread.response.headers(), name)?;
+            Some((name.clone(), self.settings.redactor.redact_owned(value)))
+        });
+        let captured = captured.collect();
         let mut completed =
             self.read_response_body(unread, origin, (call.wants_text)(status)).await?;
+        completed.reply.headers = captured;
         if id.is_some() {
             completed.reply.id = id;
         }

@@ -1,6 +1,7 @@
 //! Threads that send requests, so that a load uses more than one core. The engine stays on its own
 //! thread: clients, keys, events and thresholds work as with a single thread.
 
+use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::pin::pin;
@@ -37,6 +38,7 @@ struct RequestJob {
     method: HttpMethod,
     path: String,
     body: String,
+    binary_body: Option<Arc<[u8]>>,
     headers: Arc<RequestHeaders>,
     safe: bool,
     /// The lowest status whose text may be needed.
@@ -77,8 +79,9 @@ impl SenderThreadPool {
     }
 
     fn shared_header_set(&self, set: &RequestHeaders) -> Arc<RequestHeaders> {
+        let Some(index) = set.index else { return Arc::new(set.clone()) };
         let mut known = self.headers.borrow_mut();
-        known.entry(set.index).or_insert_with(|| Arc::new(set.clone())).clone()
+        known.entry(index).or_insert_with(|| Arc::new(set.clone())).clone()
     }
 
     pub(crate) async fn send_on_pool_thread(
@@ -93,7 +96,8 @@ impl SenderThreadPool {
             method: request.method,
             path: String::from(&*request.path),
             body: String::from(&*request.body),
-            headers: self.shared_header_set(request.headers),
+            binary_body: request.binary_body.clone(),
+            headers: self.shared_header_set(&request.headers),
             safe: request.safe,
             min_status_needing_text: call.min_status_needing_text(),
             follow: call.follow_redirects,
@@ -133,14 +137,21 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         method,
         path,
         body,
+        binary_body,
         headers,
         safe,
         min_status_needing_text,
         follow,
         mut response_sender,
     } = job;
-    let request =
-        ProtocolRequest { method, path: path.into(), body: body.into(), headers: &headers, safe };
+    let request = ProtocolRequest {
+        method,
+        path: path.into(),
+        body: body.into(),
+        binary_body,
+        headers: Cow::Borrowed(&headers),
+        safe,
+    };
     let wants_text = &|status| status >= min_status_needing_text;
     let call = TransportRequest {
         address: 0,

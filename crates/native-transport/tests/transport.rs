@@ -57,7 +57,7 @@ fn event_subscription(kind: EventStreamKind, path: &str, send: &str) -> EventSub
     EventSubscription {
         kind,
         path: path.into(),
-        headers: ProtocolRequest::get("").headers.clone(),
+        headers: ProtocolRequest::get("").headers.into_owned(),
         send: send.into(),
         position_header: String::new(),
         last_event_id: String::new(),

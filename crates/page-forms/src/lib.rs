@@ -10,3 +10,4 @@ pub mod node_list;
 pub mod preflights;
 pub mod protocol;
 pub mod reachability;
+pub mod request_rows;

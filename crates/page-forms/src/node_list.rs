@@ -35,7 +35,13 @@ impl NodeProbe {
     fn state(&self) -> NodeProbeState {
         match &self.facts {
             None => NodeProbeState::Pending,
-            Some(facts) if matches!(facts.status, Some(401 | 403)) => NodeProbeState::NeedsKey,
+            Some(facts) if matches!(facts.status, Some(401 | 403)) => {
+                if facts.has_login {
+                    NodeProbeState::Ready
+                } else {
+                    NodeProbeState::NeedsKey
+                }
+            }
             Some(facts) if facts.readable && facts.protocol_fits => NodeProbeState::Ready,
             Some(_) => NodeProbeState::Unusable,
         }

@@ -1,11 +1,11 @@
 //! The protocol section of the plan form: its options, notes on the selected protocol, and imports.
 
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
-use fwit_plan::protocol::import::import_protocol;
+use fwit_plan::protocol::import::ImportedProtocol;
 use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
 use fwit_view_model::page::plan_form;
 
-/// The available protocols: names in plans, and titles.
+/// The built-in protocols: names in plans, and titles.
 pub fn protocol_options() -> Vec<(&'static str, String)> {
     let built_in =
         BUILT_IN_PROTOCOLS.iter().filter_map(|name| Some((*name, built_in_protocol(name)?)));
@@ -13,18 +13,11 @@ pub fn protocol_options() -> Vec<(&'static str, String)> {
         let mark = if d.source_file().tested.is_empty() { " (untested)" } else { "" };
         format!("{}{mark}", d.source_file().title)
     };
-    let mut all: Vec<(&str, String)> = built_in.map(|(name, d)| (name, title(&d))).collect();
-    all.push((CUSTOM_PROTOCOL, "Your own, or any HTTP API".into()));
-    all
+    built_in.map(|(name, d)| (name, title(&d))).collect()
 }
 
 /// Notes on the selected protocol.
 pub fn describe_protocol(name: &str) -> String {
-    if name == CUSTOM_PROTOCOL {
-        return "A description of requests and responses, kept with the plan, its runs and its \
-                links."
-            .into();
-    }
     let Some(protocol) = built_in_protocol(name) else { return String::new() };
     let file = protocol.source_file();
     let tried = if file.tested.is_empty() {
@@ -48,19 +41,16 @@ pub fn default_custom_protocol_json() -> String {
     include_str!("first_custom.json").trim_end().into()
 }
 
-/// Converts a text (curl commands, HAR, OpenAPI) to a protocol, and puts it into the draft. Adds
-/// the nodes in the text to those that the user has entered. Returns a sentence about what was
-/// imported and what was left out.
-///
-/// # Errors
-/// The text has none of these formats. The error is a full sentence, and the draft does not change.
-pub fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<String, String> {
-    let imported = import_protocol(text)?;
+/// Puts an imported protocol into the draft, and adds its nodes to those that the user has entered.
+/// Returns sentences about what was imported and what was left out.
+pub fn apply_import_to_draft(draft: &mut PlanDraft, imported: &ImportedProtocol) -> Vec<String> {
     let count = imported.file.operations.len();
     let mut added = Vec::new();
     plan_form::edit_draft_updating_name(draft, |draft| {
-        draft.protocol = CUSTOM_PROTOCOL.into();
         draft.custom = fwit_plan::json::to_pretty_string(&imported.file);
+        if draft.protocol != CUSTOM_PROTOCOL {
+            plan_form::select_protocol(draft, CUSTOM_PROTOCOL);
+        }
         draft.adapt_to_new_protocol();
         added = add_missing_nodes(&mut draft.nodes, &imported.nodes);
     });
@@ -69,11 +59,7 @@ pub fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<S
     if !added.is_empty() && draft.nodes.len() > added.len() {
         message.push_str(&format!(" {} was added to the nodes.", added.join(", ")));
     }
-    for note in &imported.notes {
-        message.push(' ');
-        message.push_str(note);
-    }
-    Ok(message)
+    std::iter::once(message).chain(imported.notes.iter().cloned()).collect()
 }
 
 /// Adds the addresses that are not in the list yet, and returns them. The default addresses are
@@ -102,6 +88,12 @@ fn add_missing_nodes(nodes: &mut Vec<NodeDraft>, found: &[String]) -> Vec<String
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<String, String> {
+        Ok(apply_import_to_draft(draft, &fwit_plan::protocol::import::import_protocol(text)?)
+            .join(" "))
+    }
+
     use fwit_plan::protocol::parse_protocol;
 
     #[test]

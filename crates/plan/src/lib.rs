@@ -2,12 +2,14 @@
 //!
 //! - [`plan`]: the validated `Plan`, its file format, form draft, presets and link encoding.
 //! - [`protocol`]: builds requests from operations, and classifies responses.
+//! - [`data`]: reads the data files that the user supplies for a run.
 //! - [`json`]: reads and writes all of fwit's files.
 //! - [`link_compression`]: compresses text for links.
 //!
 //! Running a plan, clocks, statistics and browsers are out of scope. Of fwit's crates, this one
 //! depends only on `fwit-quantities`.
 
+pub mod data;
 pub mod json;
 pub mod link_compression;
 pub mod plan;

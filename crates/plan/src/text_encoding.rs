@@ -32,6 +32,27 @@ pub fn to_utf8_without_bom(bytes: &[u8]) -> Result<Cow<'_, [u8]>, InvalidUtf16Er
     if odd.is_empty() { Ok(text.into_bytes().into()) } else { Err(InvalidUtf16Error(at)) }
 }
 
+/// Windows-1252 from 0x80 to 0x9f. All other characters are the same as in Latin-1.
+const WINDOWS_1252_HIGH: [char; 32] = [
+    '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
+    '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
+];
+
+pub fn decode_windows_1252(byte: u8) -> char {
+    WINDOWS_1252_HIGH.get(usize::from(byte).wrapping_sub(0x80)).copied().unwrap_or(char::from(byte))
+}
+
+/// The text of a file in UTF-8, in UTF-16 with a byte order mark, or otherwise in Windows-1252.
+pub fn decode_text_file(bytes: &[u8]) -> Result<Cow<'_, str>, InvalidUtf16Error> {
+    Ok(match to_utf8_without_bom(bytes)? {
+        Cow::Borrowed(bytes) => match str::from_utf8(bytes) {
+            Ok(text) => text.into(),
+            Err(_) => bytes.iter().copied().map(decode_windows_1252).collect::<String>().into(),
+        },
+        Cow::Owned(bytes) => String::from_utf8(bytes).unwrap_or_default().into(),
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -27,6 +27,10 @@ pub enum CheckKind {
     Counters,
     Linearizable,
     EventsDelivered,
+    /// The server accepted every login.
+    Login,
+    /// The deletes of the cleanup and the teardown requests succeeded.
+    Cleanup,
     /// A threshold of the plan.
     Threshold,
     /// The limit of a capacity search.

@@ -1,6 +1,7 @@
 //! The file format of runs, version 2, described in docs/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
+use crate::workload::{CleanupResult, LoginResult};
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -104,6 +105,12 @@ pub struct RunFile {
     pub thresholds: Vec<ThresholdResult>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verification: Option<VerificationResult>,
+    /// The logins, if the protocol has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginResult>,
+    /// The cleanup and the teardown, if the plan has either.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<CleanupResult>,
     /// Which node led when; absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leadership: Option<LeadershipHistory>,
@@ -164,6 +171,8 @@ impl RunFile {
             faults: Vec::new(),
             thresholds: Vec::new(),
             verification: None,
+            login: None,
+            cleanup: None,
             leadership: None,
             timeline: Vec::new(),
             vitals: None,
@@ -196,6 +205,8 @@ impl RunFile {
             faults: self.faults.clone(),
             thresholds: self.thresholds.clone(),
             verification: self.verification.clone(),
+            login: self.login.clone(),
+            cleanup: self.cleanup.clone(),
             leadership: self.leadership.clone(),
             timeline: self.timeline.clone(),
             vitals: self.vitals.clone(),

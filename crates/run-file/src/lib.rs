@@ -37,6 +37,7 @@ mod upgrade;
 pub mod validation;
 pub mod verification;
 pub mod warning;
+pub mod workload;
 
 pub use read::{
     MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode, into_validated_run,

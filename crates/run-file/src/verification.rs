@@ -52,6 +52,8 @@ pub enum UncheckedReason {
     KeyLimit,
     HistoryLimit,
     NoReadOperation,
+    /// The server returned the ID of an existing item for a new one.
+    DuplicateId,
     /// A reason of a newer release.
     #[default]
     #[serde(other)]
@@ -79,6 +81,7 @@ impl UncheckedReason {
             Self::KeyLimit => "writes to more keys than are remembered (100,000)",
             Self::HistoryLimit => "the value is not remembered any more",
             Self::NoReadOperation => "the protocol has no operation that reads them",
+            Self::DuplicateId => "the server returned the same ID for different items",
             Self::Unknown => "unknown reason",
         }
     }

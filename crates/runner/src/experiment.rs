@@ -1,6 +1,12 @@
 //! Runs a whole experiment with the in-process engine.
 
+use fwit_engine::workload::session::WorkloadSession;
+use fwit_plan::data::RunInputs;
+use fwit_plan::plan::ClusterConfig;
+use fwit_run_file::workload::CleanupResult;
 use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::Arc;
 
 use crate::period::{self, PeriodEnvironment};
 use fwit_analysis::experiment::format::PeriodRecord;
@@ -28,8 +34,9 @@ pub struct ExperimentEnvironment<'a, T, C> {
     /// warm.
     pub transport: &'a dyn Fn(usize) -> T,
     pub clock: C,
-    /// API key for subscribers.
+    /// API key for the login and for subscribers.
     pub api_key: Option<String>,
+    pub inputs: Arc<RunInputs>,
     /// Stops the experiment. Finished pairs are kept.
     pub stop: StopHandle,
     pub id: String,
@@ -63,6 +70,7 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
         elapsed: &|| env.clock.now().since(start),
         is_stopped: &|| env.stop.is_stop_requested(),
     };
+    let sessions = create_sessions(experiment, &env);
     let pending_writes = vec![RefCell::default(); experiment.variants.len()];
     let period = async |which: PeriodId, since_start: Micros| {
         // Variants with the same nodes write the same keys.
@@ -71,7 +79,7 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
         let environment = PeriodEnvironment {
             transport: (env.transport)(which.variant),
             clock: &env.clock,
-            api_key: env.api_key.clone(),
+            session: sessions[which.variant].clone(),
             stop: &env.stop,
             id: &env.id,
             since_start,
@@ -89,7 +97,57 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
         };
         period::run_period(experiment, which, environment, &snapshot).await
     };
-    run_periods_in_order(experiment, begin, period, on_event).await
+    let outcome = run_periods_in_order(experiment, begin, period, on_event).await;
+    let mut cleanup: Option<CleanupResult> = None;
+
+    let mut cleaned: Vec<&Rc<WorkloadSession>> = Vec::new();
+    for (index, (variant, session)) in experiment.variants.iter().zip(&sessions).enumerate() {
+        if !variant.plan.has_cleanup_or_teardown()
+            || cleaned.iter().any(|other| Rc::ptr_eq(other, session))
+        {
+            continue;
+        }
+        cleaned.push(session);
+        let shared = SharedRunState::new(
+            variant.plan.clone(),
+            (env.transport)(index),
+            env.clock.clone(),
+            env.id.clone(),
+            session.clone(),
+        );
+        if let Some(result) = Box::pin(shared.clean_up_session()).await {
+            cleanup.get_or_insert_default().merge(result);
+        }
+    }
+    let outcome = outcome?;
+    let login_error = sessions.iter().find_map(|session| session.login_result().error);
+    Ok(ExperimentOutcome { cleanup, error: outcome.error.or(login_error), ..outcome })
+}
+
+/// A session for each variant. Variants with the same nodes and protocol share one.
+fn create_sessions<T, C>(
+    experiment: &Experiment,
+    env: &ExperimentEnvironment<'_, T, C>,
+) -> Vec<Rc<WorkloadSession>> {
+    let mut sessions: Vec<Rc<WorkloadSession>> = Vec::new();
+    for variant in &experiment.variants {
+        let cluster = &variant.plan.cluster;
+        let is_same = |other: &ClusterConfig| {
+            (&other.nodes, &other.protocol, &other.sim)
+                == (&cluster.nodes, &cluster.protocol, &cluster.sim)
+        };
+        let shared = experiment
+            .variants
+            .iter()
+            .zip(&sessions)
+            .find(|(other, _)| is_same(&other.plan.cluster));
+        sessions.push(shared.map_or_else(|| new_session(env), |(_, session)| session.clone()));
+    }
+    sessions
+}
+
+fn new_session<T, C>(env: &ExperimentEnvironment<'_, T, C>) -> Rc<WorkloadSession> {
+    WorkloadSession::new(&env.id, env.api_key.clone(), env.inputs.clone())
 }
 
 /// If the experiment compares leader stickiness, checks that there is a leader to stick to.
@@ -107,13 +165,19 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
     if !cluster.protocol.supports_leader_discovery() {
         return same_variants_error("nodes of this protocol do not name a leader");
     }
-    if cluster.sim.is_some() {
+    // Before the login, nodes may not report their status.
+    if cluster.sim.is_some() || cluster.protocol.login().is_some() {
         return Ok(());
     }
     let (transport, clock) = ((env.transport)(0), env.clock.clone());
-    let has_key = env.api_key.is_some();
-    let shared =
-        SharedRunState::new(variant.plan.clone(), transport, clock, env.id.clone(), has_key);
+
+    let shared = SharedRunState::new(
+        variant.plan.clone(),
+        transport,
+        clock,
+        env.id.clone(),
+        new_session(env),
+    );
     for _ in 0..LEADER_DISCOVERY_ATTEMPTS {
         let leader = shared.find_initial_leader().await?;
         // If no node responds, the first period reports the cause.
@@ -146,9 +210,15 @@ async fn check_leaders_are_trusted<T: Transport, C: Clock + Clone>(
         }
         seen.push(&variant.plan.cluster);
         let (transport, clock) = ((env.transport)(i), env.clock.clone());
-        SharedRunState::new(variant.plan.clone(), transport, clock, env.id.clone(), true)
-            .find_initial_leader()
-            .await?;
+        SharedRunState::new(
+            variant.plan.clone(),
+            transport,
+            clock,
+            env.id.clone(),
+            new_session(env),
+        )
+        .find_initial_leader()
+        .await?;
     }
     Ok(())
 }

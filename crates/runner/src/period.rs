@@ -1,6 +1,8 @@
 //! Runs one period with a variant's plan.
 
+use fwit_engine::workload::session::WorkloadSession;
 use std::cell::RefCell;
+use std::rc::Rc;
 
 use crate::report::{RunMetadata, RunReporter};
 use fwit_analysis::experiment::format::PeriodRecord;
@@ -21,8 +23,8 @@ pub struct PeriodEnvironment<'a, T, C> {
     /// stay warm.
     pub transport: T,
     pub clock: &'a C,
-    /// API key for subscribers.
-    pub api_key: Option<String>,
+    /// The login, setup and created keys, which the periods on one cluster share.
+    pub session: Rc<WorkloadSession>,
     /// Stops the period.
     pub stop: &'a StopHandle,
     /// The experiment's id. The run's id is derived from it.
@@ -58,15 +60,16 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
     let started_s = environment.since_start.as_secs();
     let PeriodId { pair, attempt, variant } = period_id;
     let run_id = format!("{}-p{}-{attempt}-{}", environment.id, pair + 1, variant + 1);
-    let run = LiveRun::new(
+    let run = LiveRun::in_session(
+        environment.session,
         plan,
         environment.transport,
         environment.clock.clone(),
         run_id,
-        environment.api_key,
         environment.stop.clone(),
     );
     run.calibration.replace(environment.calibration);
+    run.cleans_up.set(false);
     run.shared.history.borrow_mut().inherit_unresolved_writes(environment.pending_writes.take());
     let first = RefCell::new(None);
     let ended = run

@@ -26,6 +26,7 @@ use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::measurements::RunPhase;
 use fwit_run_file::slowest::SlowRequest;
 use fwit_run_file::warning::WarningKind;
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 use fwit_stats::slowest::SlowRequestRecord;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -122,11 +123,22 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .map(|slow| self.to_slow_request(slow))
                 .collect(),
             verification: collect_verification(self.run, ended),
+            login: shared.protocol.login().map(|_| shared.session.login_result()),
+            cleanup: self.cleanup_result(),
             vitals: cluster_events::collect_server_metrics(self.run, to),
             ..run
         };
         file.checks = checks::evaluate_checks(&file);
         file
+    }
+
+    /// Until the cleanup is over, the file is only saved in case the run is interrupted.
+    fn cleanup_result(&self) -> Option<CleanupResult> {
+        let is_expected =
+            self.run.cleans_up.get() && self.run.shared.plan.has_cleanup_or_teardown();
+        let interrupted =
+            || is_expected.then(|| CleanupResult::skipped(CleanupSkipReason::Interrupted));
+        self.run.cleanup.borrow().clone().or_else(interrupted)
     }
 
     /// A capacity search overloads the cluster on purpose, so its limit replaces the default check
@@ -224,6 +236,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             events_received: shared.ledger.borrow().total_received(),
             pending_user_actions: cluster_events::pending_user_prompts(self.run),
             target_load: shared.target_load(),
+            progress: shared.session.describe_progress(),
         }
     }
 

@@ -5,7 +5,6 @@ use fwit_engine::consistency::results::ReadBackResult;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_plan::protocol::KeyPool;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::verification::{
@@ -66,9 +65,9 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
         .collect();
     examples.sort_unstable();
     let protocol = &run.shared.protocol;
-    let mut readers = [KeyPool::Values, KeyPool::Blobs].into_iter().filter_map(|pool| {
+    let mut readers = protocol.key_pools().filter_map(|pool| {
         let is_written =
-            run.shared.plan.operations_in_mix().any(|o| o.written_key_pool() == Some(pool));
+            run.shared.plan.stores_in_pool(pool) && protocol.has_comparable_values(pool);
         protocol.read_back_operation_index(pool).filter(|_| is_written)
     });
     let start = run.shared.windows.get().start;

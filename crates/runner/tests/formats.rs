@@ -133,6 +133,18 @@ fn files_of_the_last_release_open_with_their_checks() {
 }
 
 #[test]
+fn plans_and_protocols_with_workload_features_open() {
+    let plan = serialization::parse_plan(as_utf8(fixture!("plan-3.json"))).unwrap();
+    assert_eq!(
+        (plan.cleanup, plan.data["users"].rows, serialization::to_plan_file(&plan).version),
+        (true, 40, 3)
+    );
+    let protocol =
+        fwit_plan::protocol::parse_protocol("custom", as_utf8(fixture!("dialect-2.json"))).unwrap();
+    assert_eq!((protocol.operations().len(), protocol.features().len()), (4, 7));
+}
+
+#[test]
 fn a_file_has_the_newest_version_only_if_it_needs_it() {
     let version = |plan: &fwit_plan::plan::Plan| serialization::to_plan_file(plan).version;
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);

@@ -16,6 +16,7 @@ mod formats;
 mod hostile;
 mod link;
 mod merge;
+mod workload;
 use fwit_test_support::hashed_run;
 #[path = "../../stats/src/reference_values.rs"]
 mod vectors;

@@ -99,6 +99,32 @@ impl RandomStream {
         median * libm::exp(sigma * self.standard_normal())
     }
 
+    /// A Zipf-distributed integer in `0..count`: `n` has a probability in proportion to
+    /// `1 / (n + 1)^exponent`. The exponent must be positive.
+    ///
+    /// Source: rejection sampling from the continuous envelope `min(1, x^-exponent)`; Devroye,
+    /// "Non-Uniform Random Variate Generation", 1986, section II.3.
+    pub fn zipf_below(&mut self, count: u32, exponent: f64) -> u32 {
+        let (last, power) = (f64::from(count.max(1)), 1.0 - exponent);
+        let is_harmonic = power.abs() < 1e-9;
+        let area = if is_harmonic {
+            1.0 + libm::log(last)
+        } else {
+            (libm::pow(last, power) - exponent) / power
+        };
+        loop {
+            let x = match self.uniform_unit() * area {
+                part if part < 1.0 => return 0,
+                part if is_harmonic => libm::exp(part - 1.0),
+                part => libm::pow(part * power + exponent, 1.0 / power),
+            };
+            let rank = (x.floor() + 1.0).min(last);
+            if self.uniform_unit() < libm::pow(x / rank, exponent) {
+                return rank as u32 - 1;
+            }
+        }
+    }
+
     /// Shuffles the items uniformly (Fisher-Yates, Durstenfeld's version). In slices longer than
     /// 2^32, items after that position keep their order.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
@@ -223,4 +249,21 @@ mod tests {
     const GOLDEN_BITS: [u64; 3] = [6716449535318756915, 9370584088566849858, 16510987802492409791];
     const GOLDEN_DRAWS: [u64; 4] =
         [4600230652667240642, 4619671313635826680, 13833858616281656567, 4614286755568003974];
+
+    #[test]
+    fn zipf_frequencies_fit_the_distribution() {
+        for exponent in [0.5, 0.99, 1.0, 2.0] {
+            let (mut stream, mut counts) = (RandomStream::new(1, "zipf", 0), [0.0; 20]);
+            (0..100_000).for_each(|_| counts[stream.zipf_below(20, exponent) as usize] += 1.0);
+            let weights: Vec<f64> = (1..=20).map(|rank| f64::from(rank).powf(-exponent)).collect();
+            let scale = 100_000.0 / weights.iter().sum::<f64>();
+            let terms = counts
+                .iter()
+                .zip(&weights)
+                .map(|(count, weight)| (count - weight * scale).powi(2) / (weight * scale));
+            // The 99.9th percentile of chi-squared with 19 degrees of freedom.
+            assert!(terms.sum::<f64>() < 43.8, "{exponent}: {counts:?}");
+            assert_eq!(stream.zipf_below(1, exponent), 0);
+        }
+    }
 }

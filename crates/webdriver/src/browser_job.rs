@@ -25,7 +25,13 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts the job. Its outcome is saved on `window`.
 const START_JOB_SCRIPT: &str = "const part = window.fwitPart = { over: null };
-    fwit[args.what](args.text, args.options).then(
+    const toFile = (name, base64) => {
+        const text = atob(base64), bytes = new Uint8Array(text.length);
+        for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+        return new File([bytes], name);
+    };
+    const data = Object.fromEntries(args.data.map(([name, file, bytes]) => [name, toFile(file, bytes)]));
+    fwit[args.what](args.text, { ...args.options, data }).then(
         (file) => { part.over = { file }; },
         (error) => { part.over = { problems:
             error?.problems?.map((p) => p.field ? `${p.field}: ${p.message}` : p.message) ??
@@ -51,6 +57,9 @@ pub(crate) struct BrowserRunRequest {
     /// The plan's or the experiment's file.
     pub(crate) file_json: String,
     pub(crate) options: Value,
+    pub(crate) data_files: Value,
+    /// Extra time for the requests before and after the load, also after a stop.
+    pub(crate) cleanup_time: Duration,
     /// Time limit. A run that takes longer has failed.
     pub(crate) timeout: Duration,
 }
@@ -123,16 +132,16 @@ async fn start_and_poll_run(
     saved: &mut FetchedRunData,
 ) -> Result<(), BrowserCommandError> {
     let session = &browser.session;
-    let begin = json!({ "what": request.api_function, "text": request.file_json, "options": request.options });
+    let begin = json!({ "what": request.api_function, "text": request.file_json, "options": request.options, "data": request.data_files });
     session.execute_script(START_JOB_SCRIPT, begin, COMMAND_TIMEOUT).await?;
-    let mut deadline = Instant::now() + request.timeout;
+    let mut deadline = Instant::now() + request.timeout + request.cleanup_time;
     let (mut stopped, mut missed_polls) = (false, 0);
     loop {
         tokio::select! {
             () = sleep(POLL_INTERVAL) => {}
             () = stop.wait_for_stop_request(), if !stopped => {
                 stopped = true;
-                deadline = deadline.min(Instant::now() + STOP_TIMEOUT);
+                deadline = deadline.min(Instant::now() + STOP_TIMEOUT + request.cleanup_time);
                 // The next polls show whether this worked.
                 let _ = session.execute_script("fwit.stop();", Value::Null, POLL_TIMEOUT).await;
             }

@@ -69,6 +69,12 @@ pub(crate) async fn run_experiment_in_one_browser(
         api_function: "experiment",
         file_json: fwit_plan::json::to_compact_string(&experiment.file),
         options: page_options(settings, None),
+        data_files: plan::encode_data_files(settings),
+        cleanup_time: experiment
+            .variants
+            .iter()
+            .map(|variant| plan::cleanup_allowance(&variant.plan))
+            .sum(),
         // Each pair may have to be repeated.
         timeout: Duration::from_micros(experiment.estimated_duration().0.saturating_mul(2))
             + EXPERIMENT_TIME_ALLOWANCE,

@@ -1,5 +1,7 @@
 //! Runs a plan that is split between the browsers: they start together, and the result is one run.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use std::pin::pin;
 use std::time::Duration;
 
@@ -56,6 +58,8 @@ pub(crate) async fn run_split_plan(
             api_function: "start",
             file_json: serialization::plan_to_json(part),
             options: page_options(settings, begin),
+            data_files: encode_data_files(settings),
+            cleanup_time: cleanup_allowance(part),
             timeout: Duration::from_micros(part.load.total_duration().0 + part.load.timeout.0)
                 + RUN_TIME_ALLOWANCE,
         }
@@ -73,6 +77,20 @@ pub(crate) async fn run_split_plan(
         outcome.file.health.add_hint(fwit_run_file::warning::WarningKind::SplitPlan, note);
     }
     Ok(outcome)
+}
+
+/// How long the preloading, or the cleanup and the teardown, may take.
+pub(crate) fn cleanup_allowance(plan: &Plan) -> Duration {
+    Duration::from_secs(if plan.has_cleanup_or_teardown() || plan.keys.preload { 900 } else { 0 })
+}
+
+/// Each data file as its name in the protocol, its own name, and its bytes in Base64.
+pub(crate) fn encode_data_files(settings: &BrowserSettings) -> Value {
+    settings
+        .data_files
+        .iter()
+        .map(|file| json!([file.name, file.file_name, STANDARD.encode(&file.bytes)]))
+        .collect()
 }
 
 /// The options that a page gets with the plan.

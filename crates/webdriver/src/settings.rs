@@ -32,6 +32,8 @@ pub struct BrowserSettings {
     pub api_key: Option<String>,
     /// Origins that the key may be sent to besides the plan's own.
     pub trusted_origins: Vec<String>,
+    /// The plan's data files. Every browser gets a copy.
+    pub data_files: Vec<fwit_plan::data::SuppliedFile>,
 }
 
 impl BrowserSettings {
@@ -44,6 +46,7 @@ impl BrowserSettings {
             page: page.to_string(),
             api_key: None,
             trusted_origins: Vec::new(),
+            data_files: Vec::new(),
         }
     }
 }

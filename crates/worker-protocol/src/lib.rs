@@ -11,6 +11,9 @@
 
 pub mod run_cache;
 
+use fwit_plan::data::{SuppliedFile, SuppliedInputs};
+
+use fwit_plan::protocol::import::OperationChoice;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
@@ -173,13 +176,25 @@ define_queries! {
         plan_json: String,
         /// Never saved.
         api_key: Option<String>,
+        inputs: SuppliedInputs,
     } -> Vec<TrialRequestResult>;
+    /// Check a data file against a protocol. The reply is its `DataFileEntry` as JSON.
+    DescribeDataFile {
+        protocol_json: String,
+        file: SuppliedFile,
+    } -> String;
+    /// List the operations of an OpenAPI document. The reply is `None` for other formats.
+    ListOperations {
+        text: String,
+    } -> Option<Vec<OperationChoice>>;
     /// Create a protocol from curl commands, a HAR file or an OpenAPI document. The reply has the
-    /// new form, and a message that describes it.
+    /// new form, and sentences that describe it.
     ImportProtocol {
         draft_json: String,
         text: String,
-    } -> (String, String);
+        /// The chosen operations of an OpenAPI document.
+        only: Vec<String>,
+    } -> (String, Vec<String>);
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
     ExportK6Script {
         plan_json: String,
@@ -266,6 +281,8 @@ pub struct StartRequest {
     pub plan_json: String,
     /// Never saved, never printed.
     pub api_key: Option<String>,
+    /// The data files, and the origins that the user has confirmed.
+    pub inputs: SuppliedInputs,
     /// The run's id: letters, digits and `-`.
     pub run_id: String,
     /// Wall clock at the start, RFC 3339.
@@ -294,11 +311,13 @@ pub struct RunFailure {
     pub messages: Vec<String>,
     /// Reported origins of the leader. The run could start if the plan trusted them.
     pub untrusted_origins: Vec<String>,
+    /// Whether the untrusted origin is that of the login.
+    pub is_untrusted_login: bool,
 }
 
 impl From<Vec<String>> for RunFailure {
     fn from(messages: Vec<String>) -> RunFailure {
-        RunFailure { messages, untrusted_origins: Vec::new() }
+        RunFailure { messages, untrusted_origins: Vec::new(), is_untrusted_login: false }
     }
 }
 
@@ -445,8 +464,11 @@ pub fn decode_message<T: for<'a> Deserialize<'a>>(bytes: &[u8]) -> Result<T, Mes
 
 impl From<RunStartError> for RunFailure {
     fn from(error: RunStartError) -> RunFailure {
-        let mut failure =
-            RunFailure { untrusted_origins: error.untrusted_origins(), ..error.to_string().into() };
+        let mut failure = RunFailure {
+            untrusted_origins: error.untrusted_origins(),
+            is_untrusted_login: matches!(error, RunStartError::UntrustedLogin(_)),
+            ..error.to_string().into()
+        };
         if error == RunStartError::NoNodeResponds {
             failure.messages.push(
                 "If they are running, this page may not read their responses (CORS): “Check \
@@ -486,6 +508,7 @@ mod tests {
     #[test]
     fn debug_output_omits_the_api_key() {
         let start = StartRequest {
+            inputs: SuppliedInputs::default(),
             plan_json: String::new(),
             api_key: Some("secret".into()),
             run_id: "r".into(),

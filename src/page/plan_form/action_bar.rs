@@ -1,5 +1,7 @@
 //! Actions on the plan: start it, check its nodes, share, save and load it.
 
+use fwit_plan::protocol::CUSTOM_PROTOCOL;
+use fwit_view_model::page::plan_form::has_leader;
 use leptos::prelude::*;
 
 use super::capacity::CapacitySearchPanel;
@@ -73,6 +75,12 @@ pub fn PlanActionBar(
             )
         })
     });
+    let shows_stickiness =
+        Memo::new(move |_| form.draft.with(|d| d.protocol != CUSTOM_PROTOCOL || has_leader(d)));
+    let unmeasured_requests = Memo::new(move |_| {
+        let plan = form.draft.with(PlanDraft::to_plan);
+        plan.map(|plan| messages::describe_unmeasured_requests(&plan).join(" ")).unwrap_or_default()
+    });
     let has_key = Memo::new(move |_| form.api_key.with(|key| !key.trim().is_empty()));
     let preflight_warning = Memo::new(move |_| {
         let has_key = has_key.get();
@@ -107,12 +115,7 @@ pub fn PlanActionBar(
         }
     };
     let is_trial_running = Memo::new(move |_| engine.trial.get() == TrialState::Running);
-    let run_trial = move |_| {
-        if let Some(plan) = plan_or_show_problems(form) {
-            engine.run_protocol_trial(&plan, form.entered_api_key());
-            request_animation_frame(|| document::reveal_and_focus("trial"));
-        }
-    };
+    let run_trial = move |_| super::trial::start_trial(form, engine);
     let copy = move |_| {
         let Some(plan) = plan_or_show_problems(form) else { return };
         actions.copy_plan_link(&plan);
@@ -154,8 +157,11 @@ pub fn PlanActionBar(
         <CapacitySearchPanel open=capacity />
         <div class="actions">
             {children()}
-            <super::load_fields::StickinessSwitch form />
+            <Show when=move || shows_stickiness.get()>
+                <super::load_fields::StickinessSwitch form />
+            </Show>
             <p class="actions-sentence">{description}</p>
+            <p class="unmeasured-requests" tabindex="0" hidden=move || unmeasured_requests.read().is_empty()>{unmeasured_requests}</p>
             <div class="row">
                 <button
                     type="submit"
@@ -170,6 +176,7 @@ pub fn PlanActionBar(
                     type="button"
                     class="button wide-only"
                     disabled=move || busy.get()
+                    hidden=move || !shows_stickiness.get()
                     title="An experiment: this plan with leader stickiness and without, in turn"
                     on:click=open_sticky_experiment
                 >

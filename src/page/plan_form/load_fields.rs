@@ -1,6 +1,7 @@
 //! The form's load settings: size, operations and duration. The essential fields come first; the
 //! others are under "More settings".
 
+use fwit_view_model::page::plan_form::apply_preset;
 use leptos::prelude::*;
 
 use super::field::{SelectField, TextAreaField, TextField, ToggleField};
@@ -140,7 +141,8 @@ fn PresetButtons(form: PlanFormState) -> impl IntoView {
                             type="button"
                             class="choice"
                             aria-pressed=move || if on.get() { "true" } else { "false" }
-                            on:click=move |_| form.apply_preset(preset.name)
+                            disabled=move || form.draft.with(|d| apply_preset(d, preset.name).is_none())
+                        on:click=move |_| form.apply_preset(preset.name)
                         >
                             <strong>{preset.name}</strong>
                             <span>{preset.description}</span>

@@ -11,11 +11,14 @@ mod error_summary;
 mod examples;
 mod extra_addresses;
 mod field;
+mod http_api_inputs;
 mod load_fields;
 mod network_access;
 mod node_status;
 mod nodes;
 mod protocol;
+mod protocol_import;
+mod request_rows;
 mod start;
 mod start_prompt;
 mod trial;
@@ -79,8 +82,8 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             <div class="view-head">
                 <h1>"New run"</h1>
                 <p class="lead">
-                    "Concurrent clients in this page send requests to a cluster and measure latency \
-                     and throughput."
+                    "Concurrent clients in this page send requests to a cluster or an API, and \
+                     measure latency and throughput."
                 </p>
                 <PendingComparisonNote />
             </div>

@@ -1,6 +1,11 @@
 //! The form's cluster section: one row per node, with extra addresses in a collapsible section, and
 //! the API key.
 
+use super::http_api_inputs::HttpApiInputs;
+use super::protocol::ProtocolJsonEditor;
+use super::protocol_import::ProtocolImportForm;
+use super::request_rows::RequestRows;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, Login, LoginCredentials, SIMULATED_PROTOCOL};
 use leptos::prelude::*;
 
 use super::extra_addresses::{ExtraAddressButtons, ExtraAddressNotes};
@@ -22,24 +27,27 @@ use fwit_plan::secret::invalid_api_key_message;
 use fwit_view_model::document::Block;
 use fwit_view_model::page::plan_form::simulated_cluster_preset_name;
 
-/// The cluster: the user's own, or a simulated one.
+/// The target: the user's cluster, their HTTP API, or a simulated cluster.
 #[component]
 pub fn ClusterSection(form: PlanFormState) -> impl IntoView {
     let notices = expect_context::<NoticeQueue>();
-    let simulated = Memo::new(move |_| form.draft.with(PlanDraft::is_simulated));
-    let choice = move |value: bool, label: &'static str, about: &'static str| {
+    let target = Memo::new(move |_| {
+        form.draft.with(|d| match d.protocol.as_str() {
+            SIMULATED_PROTOCOL => LoadTarget::Simulation,
+            CUSTOM_PROTOCOL => LoadTarget::HttpApi,
+            _ => LoadTarget::Cluster,
+        })
+    });
+    let choice = move |value: LoadTarget, label: &'static str, about: &'static str| {
         view! {
             <label class="radio">
                 <input
                     type="radio"
                     name="cluster"
-                    prop:checked=move || simulated.get() == value
-                    on:change=move |_| {
-                        if value {
-                            form.apply_simulation_preset(SIM_PRESETS[0].name, notices);
-                        } else {
-                            form.restore_own_cluster();
-                        }
+                    prop:checked=move || target.get() == value
+                    on:change=move |_| match value {
+                        LoadTarget::Simulation => form.apply_simulation_preset(SIM_PRESETS[0].name, notices),
+                        own => form.select_own_target(own == LoadTarget::HttpApi),
                     }
                 />
                 <span>
@@ -51,20 +59,25 @@ pub fn ClusterSection(form: PlanFormState) -> impl IntoView {
     };
     view! {
         <fieldset class="panel">
-            <legend>"Cluster"</legend>
+            <legend>"Target"</legend>
             <div class="radios">
-                {choice(false, "My cluster", "")}
-                {choice(true, "Simulated cluster", "nothing is sent; ten minutes pass in seconds")}
+                {choice(LoadTarget::Cluster, "My cluster", "etcd, Consul, Vault and others")}
+                {choice(LoadTarget::HttpApi, "My HTTP API", "from curl commands or OpenAPI")}
+                {choice(LoadTarget::Simulation, "Simulated cluster", "nothing is sent")}
             </div>
-            {move || {
-                if simulated.get() {
-                    view! { <SimulatedClusterFields form /> }.into_any()
-                } else {
-                    view! { <OwnClusterFields form /> }.into_any()
-                }
+            {move || match target.get() {
+                LoadTarget::Simulation => view! { <SimulatedClusterFields form /> }.into_any(),
+                own => view! { <OwnClusterFields form is_http_api=own == LoadTarget::HttpApi /> }.into_any(),
             }}
         </fieldset>
     }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LoadTarget {
+    Cluster,
+    HttpApi,
+    Simulation,
 }
 
 /// Selects a simulated cluster, and shows its parameters.
@@ -109,7 +122,7 @@ fn SimulatedClusterFields(form: PlanFormState) -> impl IntoView {
 
 /// The user's own cluster: its addresses, each node's status, and the details.
 #[component]
-fn OwnClusterFields(form: PlanFormState) -> impl IntoView {
+fn OwnClusterFields(form: PlanFormState, is_http_api: bool) -> impl IntoView {
     let has_node_errors = Memo::new(move |_| {
         let is_shown = |field: &str| {
             field.starts_with("cluster.nodes") && form.validation.should_show_problems(field)
@@ -125,11 +138,15 @@ fn OwnClusterFields(form: PlanFormState) -> impl IntoView {
     });
     let typing = RwSignal::new(false);
     view! {
-        <NodeAddressesField form typing />
+        {is_http_api.then(|| view! { <ProtocolImportForm form /> <RequestRows form /> })}
+        <NodeAddressesField form typing label=if is_http_api { "Server URLs" } else { "Node URLs" } />
         <NodeStatusList form typing />
         {move || describe_slow_demo_node(form).map(|text| view! { <p class="note demo-note">{text}</p> })}
         <ApiKeyField form />
-        <ProtocolPicker form />
+        {match is_http_api {
+            true => view! { <HttpApiInputs form /> <ProtocolJsonEditor form /> }.into_any(),
+            false => view! { <ProtocolPicker form /> }.into_any(),
+        }}
         <NetworkAccessNotes form />
         <details
             class="node-details"
@@ -167,7 +184,11 @@ fn describe_slow_demo_node(form: PlanFormState) -> Option<String> {
 
 /// A single field for all nodes. It accepts a list of addresses in any format.
 #[component]
-fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoView {
+fn NodeAddressesField(
+    form: PlanFormState,
+    typing: RwSignal<bool>,
+    label: &'static str,
+) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let value = Memo::new(move |_| form.draft.with(|draft| format_node_list(&draft.nodes)));
     let apply_addresses = move |text: String| {
@@ -186,7 +207,7 @@ fn NodeAddressesField(form: PlanFormState, typing: RwSignal<bool>) -> impl IntoV
     };
     view! {
         <div class="field field-wide">
-            <label for="f-addresses">"Node URLs"</label>
+            <label for="f-addresses">{label}</label>
             <textarea
                 id="f-addresses"
                 class="addresses"
@@ -228,17 +249,26 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
         drop(node_status::probe_nodes(form, engine, form.entered_api_key(), |_| true));
         drop(find_addresses_on_user_request(form, engine));
     };
+    let labels = Memo::new(move |_| {
+        let protocol = form.draft.with(PlanDraft::resolve_protocol);
+        match protocol.as_ref().and_then(|protocol| protocol.login()).map(Login::credentials) {
+            Some(LoginCredentials::UserAndPassword) => ("Credentials", "user:password"),
+            Some(LoginCredentials::Key) => ("Credentials", "the login's secret"),
+            Some(LoginCredentials::None) => ("Credentials", "the login needs none"),
+            None => ("API key", "none"),
+        }
+    });
     let key_error =
         Memo::new(move |_| form.api_key.with(|key| invalid_api_key_message(key.trim())));
     view! {
         <div class="field field-key" class:field-wrong=move || key_error.with(Option::is_some)>
-            <label for="f-api-key">"API key"</label>
+            <label for="f-api-key">{move || labels.get().0}</label>
             <span class="field-box">
                 <input
                     type="password"
                     id="f-api-key"
                     autocomplete="off"
-                    placeholder="none"
+                    placeholder=move || labels.get().1
                     aria-describedby="f-api-key-hint"
                     aria-invalid=move || key_error.with(Option::is_some).to_string()
                     prop:value=move || form.api_key.get()
@@ -248,7 +278,7 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
                     type="button"
                     class="button"
                     title="Sends the key to the nodes, and searches for their extra addresses with it"
-                    hidden=move || form.api_key.read().is_empty()
+                    hidden=move || form.api_key.read().is_empty() || labels.get().0 != "API key"
                     on:click=try_key
                 >
                     "Try and add connections"

@@ -1,24 +1,21 @@
 //! The protocol of the nodes: a built-in one, or one that the user defines.
 
+use fwit_page_forms::request_rows::parse_draft_protocol;
 use leptos::prelude::*;
 
 use super::field::TextAreaField;
-use crate::browser::files::InputFile;
-use crate::page::components::{FilePicker, ManualLink};
-use crate::page::state::EngineClient;
+use crate::page::components::ManualLink;
 use crate::page::state::PlanFormState;
 use fwit_page_forms::protocol::{
     custom_protocol_json_from_built_in, describe_protocol, protocol_options,
 };
-use fwit_plan::json;
-use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
-use fwit_worker_protocol::ImportProtocol;
+use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, built_in_protocol};
 
 /// Selects the protocol, and shows which systems it was tested with.
 #[component]
 pub fn ProtocolPicker(form: PlanFormState) -> impl IntoView {
     let selected_protocol = Memo::new(move |_| form.draft.with(|d| d.protocol.clone()));
-    let is_custom = Memo::new(move |_| selected_protocol.get() == CUSTOM_PROTOCOL);
+
     view! {
         <div class="field field-wide">
             <label for="f-cluster-dialect">"Protocol"</label>
@@ -41,18 +38,24 @@ pub fn ProtocolPicker(form: PlanFormState) -> impl IntoView {
             </select>
             <p class="hint">{move || describe_protocol(&selected_protocol.get())}</p>
         </div>
-        <Show when=move || is_custom.get()>
-            <CustomProtocolEditor form />
-        </Show>
+
     }
 }
 
 /// An editor for a user-defined protocol, as JSON.
 #[component]
-fn CustomProtocolEditor(form: PlanFormState) -> impl IntoView {
+pub fn ProtocolJsonEditor(form: PlanFormState) -> impl IntoView {
+    // Opens if the rows can't show the protocol. Only the user closes it.
+    let open = RwSignal::new(false);
+    Effect::new(move |_| {
+        if form.draft.with(parse_draft_protocol).is_none() {
+            open.set(true);
+        }
+    });
     let value = Signal::derive(move || form.draft.with(|d| d.custom.clone()));
     view! {
-        <div class="custom-protocol">
+        <details class="node-details custom-protocol" prop:open=move || open.get() on:toggle:target=move |event| open.set(event.target().open())>
+            <summary>"Edit the protocol as JSON"</summary>
             <div class="field field-wide">
                 <label for="f-custom-from">"Start from"</label>
                 <select
@@ -81,7 +84,7 @@ fn CustomProtocolEditor(form: PlanFormState) -> impl IntoView {
                         .collect_view()}
                 </select>
             </div>
-            <ProtocolImportForm form />
+
             <TextAreaField
                 form
                 field="cluster.custom"
@@ -98,84 +101,6 @@ fn CustomProtocolEditor(form: PlanFormState) -> impl IntoView {
             <p class="hint">
                 <ManualLink page="dialects.html" text="How to describe a protocol" />
             </p>
-        </div>
-    }
-}
-
-/// Creates a protocol from curl commands, a HAR file or an OpenAPI document.
-#[component]
-fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
-    let text = RwSignal::new(String::new());
-    let import_result = RwSignal::new(None::<Result<String, String>>);
-    let engine = expect_context::<EngineClient>();
-    let import_protocol = move |from: &str| {
-        let request = ImportProtocol {
-            draft_json: form.draft.with_untracked(json::to_compact_string),
-            text: from.into(),
-        };
-        engine.send_request(request, move |reply| {
-            import_result.try_set(Some(reply.and_then(|(draft, message)| {
-                form.apply_edited_draft(
-                    json::parse_json(draft.as_bytes()).map_err(|error| error.to_string())?,
-                );
-                text.try_set(String::new());
-                Ok(message)
-            })));
-        });
-    };
-    let on_picked = move |files: Vec<InputFile>| {
-        let Some(file) = files.into_iter().next() else { return };
-        leptos::task::spawn_local(async move {
-            match file.read_bytes().await {
-                Ok(bytes) => import_protocol(&String::from_utf8_lossy(&bytes)),
-                Err(read_error) => {
-                    import_result.set(Some(Err(format!("{}: {read_error}", file.name))));
-                }
-            }
-        });
-    };
-    view! {
-        <details open class="node-lanes">
-            <summary>"Make it from curl commands, a HAR file or an OpenAPI document"</summary>
-            <div class="field field-wide">
-                <label for="f-custom-import">"Paste it here"</label>
-                <textarea
-                    id="f-custom-import"
-                    rows="5"
-                    spellcheck="false"
-                    placeholder="curl -X PUT https://node1.example/items/a -d 'text'"
-                    prop:value=move || text.get()
-                    on:input:target=move |event| text.set(event.target().value())
-                ></textarea>
-                <p class="hint">
-                    "OpenAPI may be JSON or YAML. Developer tools save their network list as a HAR \
-                     file. Write ${key} and ${value} where key and value belong."
-                </p>
-            </div>
-            <div class="row">
-                <button
-                    type="button"
-                    class="button"
-                    disabled=move || text.with(|t| t.trim().is_empty())
-                    on:click=move |_| import_protocol(&text.get_untracked())
-                >
-                    "Create operations"
-                </button>
-                <FilePicker
-                    label="Open a file"
-                    accept=".har,.json,.yaml,.yml,.sh,.ps1,.bat,.md,.txt,application/json"
-                    on_files=on_picked
-                />
-            </div>
-            <div aria-live="polite">
-                {move || {
-                    import_result.get()
-                        .map(|result| match result {
-                            Ok(text) => view! { <p class="hint">{text}</p> }.into_any(),
-                            Err(text) => view! { <p class="wrong">{text}</p> }.into_any(),
-                        })
-                }}
-            </div>
         </details>
     }
 }

@@ -1,6 +1,11 @@
 //! The report of a trial, which sends one request per operation: the request, the response, and how
 //! the protocol classifies it.
 
+use crate::browser::document;
+use fwit_engine::diagnostics::response_fields::ResponseField;
+use fwit_engine::diagnostics::trial::TrialRole;
+use fwit_page_forms::request_rows::{is_picked_as_token, pick_response_field};
+use fwit_quantities::units::capitalize;
 use leptos::prelude::*;
 
 use crate::page::components::{Badge, BadgeTone};
@@ -8,6 +13,14 @@ use crate::page::state::{EngineClient, PlanFormState, TrialState};
 use fwit_engine::diagnostics::trial::TrialRequestResult;
 use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
+
+/// Starts a trial, and moves the focus to its report.
+pub(super) fn start_trial(form: PlanFormState, engine: EngineClient) {
+    if let Some(plan) = super::plan_or_show_problems(form) {
+        engine.run_protocol_trial(&plan, form.entered_api_key());
+        request_animation_frame(|| document::reveal_and_focus("trial"));
+    }
+}
 
 /// The report. Empty until the user starts a trial.
 #[component]
@@ -50,10 +63,12 @@ fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
     let failed = steps.iter().filter(|s| s.is_error).count();
     let not_found = steps.iter().filter(|s| s.status == 404).count();
     let count = steps.len();
+    // After a 404, the user probably has to pick the ID in another response.
+    let needs_id = not_found > 0;
     let summary = match failed {
         0 if not_found > 0 => format!(
             "All {count} operations received a response, {not_found} of them with “not found”. If \
-             the key should exist, the path may be wrong."
+             the server chooses the IDs, click the ID in the response that creates an item."
         ),
         0 => format!("All {count} operations received the response that the protocol expects."),
         _ => format!("{failed} of {count} operations failed: open them to see why."),
@@ -62,14 +77,47 @@ fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
         <h2>"One request of each operation"</h2>
         <p>{summary}</p>
         <ul class="check-list">
-            {steps.into_iter().map(|s| view! { <li>{render_trial_step(s)}</li> }).collect_view()}
+            {steps.into_iter().map(|s| view! { <li>{render_trial_step(s, needs_id)}</li> }).collect_view()}
         </ul>
     }
 }
 
-fn render_trial_step(step: TrialRequestResult) -> impl IntoView {
-    let tone = if step.is_error { BadgeTone::Bad } else { BadgeTone::Good };
+/// The values of a response. A click uses one as the ID or the token, and repeats the trial.
+fn render_response_fields(role: TrialRole, fields: Vec<ResponseField>) -> impl IntoView {
+    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let button = move |field: ResponseField| {
+        let action =
+            if is_picked_as_token(role, &field) { "Use as the token" } else { "Use as the ID" };
+        let (place, text) = (field.place.to_string(), field.text.clone());
+        let pick = move |_| {
+            form.edit_draft(|draft| pick_response_field(draft, role, &field));
+            // The change discards the current report first.
+            request_animation_frame(move || start_trial(form, engine));
+        };
+        view! {
+            <button type="button" class="response-field" on:click=pick>
+                <code>{place}</code>
+                <code>{text}</code>
+                <span>{action}</span>
+            </button>
+        }
+    };
+    view! { <div class="response-fields">{fields.into_iter().map(button).collect_view()}</div> }
+}
+
+fn render_trial_step(step: TrialRequestResult, needs_id: bool) -> impl IntoView {
+    let tone = match step.status {
+        _ if step.is_error => BadgeTone::Bad,
+        404 => BadgeTone::Warn,
+        _ => BadgeTone::Good,
+    };
+    let can_pick = !step.fields.is_empty()
+        && step.captured.is_none()
+        && (needs_id || step.fields.iter().any(|field| field.is_secret));
     let status = if step.status == 0 { String::new() } else { format!("HTTP {} · ", step.status) };
+    let captured = step.captured.map(|text| format!(" · {text}")).unwrap_or_default();
+    let facts =
+        (!step.request.is_empty()).then(|| format!("{status}{}{captured}", Micros(step.took_us)));
     let needs_preflight = !step.preflight_reasons.is_empty();
     let lines: Vec<(&str, String)> = [
         ("sent", step.body),
@@ -95,10 +143,10 @@ fn render_trial_step(step: TrialRequestResult) -> impl IntoView {
         }
     });
     view! {
-        <details class="trial-step" open=step.is_error>
+        <details class="trial-step" open=step.is_error || can_pick>
             <summary>
                 <strong>{step.op}</strong>
-                <span class="check-facts">{format!("{status}{}", Micros(step.took_us))}</span>
+                <span class="check-facts">{facts}</span>
                 <span class="badges">
                     <Badge text=step.class tone />
                 </span>
@@ -110,6 +158,8 @@ fn render_trial_step(step: TrialRequestResult) -> impl IntoView {
                     .map(|(name, text)| view! { <dt>{name}</dt><dd><code>{text}</code></dd> })
                     .collect_view()}
             </dl>
+            {step.problem.map(|text| view! { <p class="wrong">{format!("{}.", capitalize(&text))}</p> })}
+            {render_response_fields(step.role, step.fields)}
             {failure_advice}
         </details>
     }

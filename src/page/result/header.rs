@@ -320,7 +320,9 @@ pub(super) fn RunActionButtons(
                         let used = plan.clone();
                         let use_plan = move |_| form.open_with_plan(&used);
                         view! {
-                            <MenuItem label="Sticky or not?" on_click=sticky_experiment_click_handler(plan.clone()) />
+                            {has_leader(&plan).then(|| view! {
+                                <MenuItem label="Sticky or not?" on_click=sticky_experiment_click_handler(plan.clone()) />
+                            })}
                             <MenuItem label="Use this plan" on_click=use_plan />
                             <MenuItem
                                 label="Copy plan link"

@@ -4,6 +4,7 @@
 //! Snapshots are written to signals at most once per frame.
 
 mod checkpoint;
+mod inputs;
 mod requests;
 mod watchdog;
 
@@ -16,6 +17,7 @@ use leptos::prelude::*;
 
 use self::checkpoint::acquire_run_locks;
 pub use self::checkpoint::{ProgressCheckpoint, run_lock_name, run_name_from_lock};
+pub use self::inputs::read_data_file;
 use self::requests::AddressSearch;
 pub use self::requests::{CalibrationState, ConnectionCheckState, TrialState};
 use self::watchdog::WorkerWatchdog;
@@ -120,6 +122,7 @@ pub struct EngineClient {
     pub check: RwSignal<ConnectionCheckState>,
     /// The state of the trial, which sends one request of each operation.
     pub trial: RwSignal<TrialState>,
+    pub inputs: RwSignal<inputs::UserInputs>,
     /// Whether a search for extra addresses is in progress.
     pub is_searching_addresses: RwSignal<bool>,
     /// Seconds since the worker's last message during a run. `None` until the watchdog's threshold
@@ -204,6 +207,7 @@ impl EngineClient {
             history,
             check: RwSignal::new(ConnectionCheckState::NotStarted),
             trial: RwSignal::new(TrialState::NotStarted),
+            inputs: RwSignal::default(),
             is_searching_addresses: RwSignal::new(false),
             unresponsive_s: RwSignal::new(None),
             calibration: RwSignal::new(CalibrationState::default()),
@@ -321,6 +325,7 @@ impl EngineClient {
         let message = message(Box::new(StartRequest {
             plan_json,
             api_key,
+            inputs: self.take_inputs_for(&plan),
             run_id: run_id.clone(),
             started_at,
             environment: environment::describe_environment(),

@@ -1,5 +1,6 @@
 //! The state of the plan form.
 
+use fwit_view_model::page::plan_form::select_protocol;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use leptos::prelude::*;
@@ -66,7 +67,7 @@ impl PlanFormState {
             prefs::get_preference("plan").and_then(|json| serialization::parse_plan(&json).ok());
         // Visitors of a hosted page have no cluster yet.
         let simulates = last.is_none() && !is_loopback_host(&document::page_host_and_port());
-        let plan = last.or_else(|| preset_plan("quick"));
+        let plan = last.or_else(|| preset_plan("quick").map(|plan| Plan { cleanup: true, ..plan }));
         let first = before.unwrap_or_else(|| {
             let mut first = plan.as_ref().map(PlanDraft::from_plan).unwrap_or_default();
             // Replaces the name of a preset by one that describes the plan.
@@ -120,16 +121,25 @@ impl PlanFormState {
         self.replace_draft_and_reset_rows(draft);
     }
 
+    /// Switches between a cluster with a built-in protocol and the user's own HTTP API.
+    pub fn select_own_target(self, is_http_api: bool) {
+        if self.draft.with_untracked(PlanDraft::is_simulated) {
+            self.restore_own_cluster();
+        }
+        if self.draft.with_untracked(|d| d.protocol == CUSTOM_PROTOCOL) != is_http_api {
+            self.select_protocol(if is_http_api { CUSTOM_PROTOCOL } else { "insi" });
+        }
+    }
+
     /// Selects the protocol, and adapts the mix to it.
     pub fn select_protocol(self, protocol: &str) {
         // Results obtained with another protocol are not valid for this one.
         self.address_cache.update(AddressSearchOutcomes::clear);
         self.edit_draft(|d| {
-            d.protocol = protocol.to_string();
             if protocol == CUSTOM_PROTOCOL && d.custom.trim().is_empty() {
                 d.custom = default_custom_protocol_json();
             }
-            d.adapt_to_new_protocol();
+            select_protocol(d, protocol);
         });
     }
 

@@ -1,6 +1,9 @@
 //! A user-defined protocol, created in the page from pasted curl commands, for a server that is not
 //! a cluster: a simple store of items.
 
+use fwit_quantities::units::Micros;
+use fwit_test_support::rest_api::{CREDENTIALS, RestApi, TOKEN_PREFIX};
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
@@ -45,15 +48,36 @@ fn start_item_server() -> (String, Arc<Mutex<ItemStore>>) {
     (url, store)
 }
 
+/// Clicks the first element that matches `selector` and contains `text`.
+fn click_containing(browser: &Browser, selector: &str, text: &str) {
+    let element = format!(
+        "[...document.querySelectorAll('{selector}')].find((e) => e.textContent.includes('{text}'))"
+    );
+    browser.wait_for(&element, RUN_TIMEOUT).unwrap();
+    browser.eval(&format!("{element}.click();"), &[]).unwrap();
+}
+
+fn choose_http_api(browser: &Browser) {
+    click_containing(browser, "label", "My HTTP API");
+    browser.wait_for("document.getElementById('f-custom-import')", RUN_TIMEOUT).unwrap();
+}
+
+/// Presses Start, and returns the saved run's JSON.
+fn run_from_form(browser: &Browser) -> String {
+    click_button(browser, "Start");
+    browser.wait_for("document.documentElement.dataset.fwit === 'done'", RUN_TIMEOUT).unwrap();
+    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
+    let script = "return JSON.stringify(await fwit.run(location.hash.split('/').pop()));";
+    browser.eval(script, &[]).unwrap().as_str().unwrap().into()
+}
+
 #[test]
 fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     let (url, store) = start_item_server();
     let page = PageServer::serve().unwrap();
     let browser = Browser::from_pool().unwrap();
     browser.open(&page.url(&format!("#/?nodes=n1={url}"))).unwrap();
-    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
-    fill_field(&browser, "f-cluster-dialect", "custom");
-    browser.wait_for("document.getElementById('f-custom-import')", RUN_TIMEOUT).unwrap();
+    choose_http_api(&browser);
     let curl = format!(
         "curl -X PUT '{url}/items/${{key}}' -H 'Content-Type: text/plain' -d '${{value}}'\n\
          curl '{url}/items/${{key}}'\ncurl -X DELETE '{url}/items/${{key}}'"
@@ -71,14 +95,8 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     fill_field(&browser, "f-load-duration_s", "4");
     fill_field(&browser, "f-load-entities", "6");
     store.lock().unwrap().counts.clear();
-    click_button(&browser, "Start");
-    browser.wait_for("document.documentElement.dataset.fwit === 'done'", RUN_TIMEOUT).unwrap();
-    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
-    let text = browser
-        .eval("return JSON.stringify(await fwit.run(location.hash.split('/').pop()));", &[])
-        .unwrap();
-    let (file, view) =
-        fwit_analysis::run::read_run_with_view(text.as_str().unwrap().as_bytes()).unwrap();
+    let text = run_from_form(&browser);
+    let (file, view) = fwit_analysis::run::read_run_with_view(text.as_bytes()).unwrap();
     let server_counts = store.lock().unwrap().counts.clone();
     println!("{server_counts:?}; {:?}", file.totals);
     for (op, method) in [("put_items", "PUT"), ("get_items", "GET"), ("delete_items", "DELETE")] {
@@ -100,4 +118,71 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     assert!(server_counts["OPTIONS"] > 0);
     // The plan includes the protocol.
     assert!(file.plan.cluster.custom.is_some_and(|own| own.operations.len() == 3));
+}
+
+#[test]
+fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
+    let api = RestApi::default();
+    api.state().token_lifetime = Some(Micros(3_000_000));
+    let url = api.serve();
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
+    browser.open(&page.url("#/")).unwrap();
+    choose_http_api(&browser);
+    // The filter is wrong, so the user has to pick the ID.
+    let curl = fwit_test_support::rest_api::curl_commands(&url).replace("jq -r .id", "jq -r .uid");
+    fill_field(&browser, "f-custom-import", &curl);
+    click_button(&browser, "Create operations");
+    browser.wait_for("document.querySelectorAll('.request').length === 4", RUN_TIMEOUT).unwrap();
+    fill_field(&browser, "f-api-key", CREDENTIALS);
+    click_button(&browser, "Send one of each");
+    click_containing(&browser, ".response-field", "/id");
+    let trial = "document.getElementById('trial')?.innerText.includes('All 4 operations received')";
+    browser.wait_for(trial, RUN_TIMEOUT).unwrap();
+    let shown = browser.eval("return document.body.textContent;", &[]).unwrap().to_string();
+    assert!(!shown.contains(TOKEN_PREFIX));
+
+    for (id, text) in
+        [("f-load-duration_s", "5"), ("f-load-warmup_s", "0"), ("f-load-entities", "4")]
+    {
+        fill_field(&browser, id, text);
+    }
+    browser
+        .eval(
+            "for (const id of ['f-verify', 'f-cleanup']) document.getElementById(id).click();",
+            &[],
+        )
+        .unwrap();
+    api.state().items.clear();
+    let text = run_from_form(&browser);
+    let (file, _) = fwit_analysis::run::read_run_with_view(text.as_bytes()).unwrap();
+    assert!(
+        file.totals["get_items"].ok > 0 && file.totals["get_items"].not_found == 0,
+        "{:?}",
+        file.totals
+    );
+    assert!(file.login.unwrap().succeeded >= 2 && file.verification.is_some());
+    assert!(api.state().items.is_empty(), "{:?}", file.cleanup);
+    assert!(!text.contains("correct-horse") && !text.contains(TOKEN_PREFIX));
+}
+
+#[test]
+fn data_files_reach_the_server_unchanged_and_are_not_saved() {
+    let api = RestApi::default();
+    let request = json!({ "method": "POST", "path": "/upload/${users.name}", "body": "${file(image)}", "type": "image/png" });
+    let plan = json!({
+        "cluster": { "dialect": "custom", "nodes": [{ "name": "n1", "url": api.serve() }], "custom": {
+            "title": "Uploads",
+            "operations": [{ "name": "upload", "kind": "write", "key": "any", "pool": "none", "request": request }] } },
+        "load": { "entities": 2, "warmup_s": 0, "duration_s": 2 },
+    });
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
+    browser.open(&page.url("#/")).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let script = "const data = { users: 'name\\nfirst-user\\n', image: new Blob([new Uint8Array([0, 255, 128])]) };
+        return JSON.stringify(await fwit.start(args[0], { data }));";
+    let saved = browser.eval(script, &[plan]).unwrap().to_string();
+    assert_eq!(api.state().requests_to("POST", "/upload/first-user")[0].body, [0, 255, 128]);
+    assert!(saved.contains("sha256") && !saved.contains("first-user"), "{saved}");
 }

@@ -4,4 +4,5 @@
 pub mod faulty_server;
 pub mod hashed_run;
 pub mod linearizability;
+pub mod rest_api;
 pub mod simulated;

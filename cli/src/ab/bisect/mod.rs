@@ -92,9 +92,15 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
     let good = worktree::resolve_commit(&flags.good)?;
     let folder = create_cache_folder(plan.as_ref(), flags, &good)?;
     let skipped_checks = plan.as_mut().map(remove_verify_and_thresholds).unwrap_or_default();
-    let client_config =
-        NativeClientConfig::new(&NativeLoadFlags::default(), &BrowserFlags::default())?
-            .with_faults(SignalFaultInjector);
+    let client_config = NativeClientConfig::new(
+        &NativeLoadFlags::default(),
+        &BrowserFlags {
+            data: flags.data.clone(),
+            key_env: flags.key_env.clone(),
+            ..BrowserFlags::default()
+        },
+    )?
+    .with_faults(SignalFaultInjector);
     let bisection = Bisection { flags, plan, good, folder, client_config, interrupt, progress };
     let print = bisection.progress.line_printer();
     if !skipped_checks.is_empty() {

@@ -48,7 +48,9 @@ pub(super) fn evaluate_correctness_check(
     Some(match kind {
         CheckKind::WritesKept => evaluate_write_durability(
             v,
-            counts_for_operation_kind(file, OperationKind::Write).issued,
+            counts_for_operation_kind(file, OperationKind::Write)
+                .issued
+                .max(file.plan.keys.preload.into()),
         ),
         CheckKind::NodesAgree => match v.compared_across_nodes {
             0 => (Inconclusive, "no key was read at more than one node".into()),

@@ -9,6 +9,7 @@ mod correctness;
 mod events;
 mod planned;
 mod requests;
+mod workload;
 
 use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
@@ -33,8 +34,13 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     // The user may inject faults that are not in the plan, and a violation counts even if the plan
     // has no check for it.
     let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
-    for check in faults.chain(correctness::violated_check_kinds(file).map(check_with_default_name))
-    {
+    let with_results =
+        [(CheckKind::Login, file.login.is_some()), (CheckKind::Cleanup, file.cleanup.is_some())];
+    let with_results =
+        with_results.into_iter().filter_map(|(kind, has_result)| has_result.then_some(kind));
+    for check in faults.chain(
+        correctness::violated_check_kinds(file).chain(with_results).map(check_with_default_name),
+    ) {
         if !checks.iter().any(|known| (known.kind, &known.name) == (check.kind, &check.name)) {
             checks.push(check);
         }
@@ -51,6 +57,8 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
             file.faults.iter().find(|f| f.text == check.name).map(evaluate_fault_injection)
         }
         CheckKind::LoadCompleted => Some(evaluate_load_completed(file)),
+        CheckKind::Login => file.login.as_ref().map(workload::evaluate_login),
+        CheckKind::Cleanup => file.cleanup.as_ref().map(workload::evaluate_cleanup),
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
         CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
         CheckKind::ReadsReturnValues => Some(requests::evaluate_reads_return_values(file)),
@@ -67,6 +75,12 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
     let (status, detail) =
         evaluation.unwrap_or_else(|| (NotChecked, "the run has no result for it".into()));
     check.with_result(status, detail)
+}
+
+/// The check of an experiment's cleanup.
+pub fn cleanup_check(cleanup: &fwit_run_file::workload::CleanupResult) -> Check {
+    let (status, detail) = workload::evaluate_cleanup(cleanup);
+    check_with_default_name(CheckKind::Cleanup).with_result(status, detail)
 }
 
 /// The check of a threshold, also for a run in progress.

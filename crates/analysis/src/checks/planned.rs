@@ -38,6 +38,8 @@ pub fn check_with_default_name(kind: CheckKind) -> Check {
         CheckKind::Counters => "counters add up",
         CheckKind::Linearizable => "keys are linearizable",
         CheckKind::EventsDelivered => "events are delivered",
+        CheckKind::Login => "logins succeed",
+        CheckKind::Cleanup => "cleanup succeeds",
         CheckKind::BenchmarkNumbers => "the compared numbers vary",
         CheckKind::Bisection => "the commit is confirmed",
         // These are named after their text in the plan or on the command line.
@@ -54,9 +56,9 @@ pub fn check_with_default_name(kind: CheckKind) -> Check {
 fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> {
     let protocol = &plan.cluster.protocol;
     let mix: Vec<&Operation> = plan.operations_in_mix().collect();
-    let stores = |pool| mix.iter().any(|op| op.written_key_pool() == Some(pool));
+    let stores = |pool| plan.stores_in_pool(pool);
     let reads = |pool| mix.iter().any(|op| op.read_key_pool() == Some(pool));
-    let pools = [KeyPool::Values, KeyPool::Blobs];
+    let pools: Vec<KeyPool> = protocol.key_pools().collect();
     let is_read_back =
         pools.iter().any(|p| stores(*p) && protocol.read_back_operation_index(*p).is_some());
     let increments =

@@ -79,6 +79,7 @@ pub fn assemble_experiment_result(
     file.calibration = BTreeMap::from_iter(metadata.calibration);
     (file.ended, file.problem, file.periods) =
         (Some(outcome.ended), outcome.error, outcome.periods);
+    file.cleanup = outcome.cleanup;
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
     Ok((file, view))
@@ -93,4 +94,6 @@ pub struct ExperimentOutcome {
     pub ended: RunEndReason,
     /// The error that ended it early, if it was not stopped on request.
     pub error: Option<String>,
+    /// The result of the cleanup after the last period, if the plan has one.
+    pub cleanup: Option<fwit_run_file::workload::CleanupResult>,
 }

@@ -26,6 +26,7 @@ pub(super) fn evaluate_experiment_checks(
         .any(|c| c.kind == CheckKind::BenchmarkNumbers && c.is_failed_or_unchecked());
     let mut checks = vec![load_completed_check(file, view)];
     checks.extend(benchmark);
+    checks.extend(file.cleanup.iter().map(crate::checks::cleanup_check));
     for (index, variant) in file.variants.iter().enumerate() {
         checks.extend(evaluate_variant_checks(file, index, variant));
     }

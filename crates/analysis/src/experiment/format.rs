@@ -63,6 +63,9 @@ pub struct ExperimentFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "trouble")]
     pub problem: Option<String>,
+    /// The cleanup and the teardown after the last period, if the plan has either.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<fwit_run_file::workload::CleanupResult>,
     /// Browser and machine: label to text.
     #[serde(default)]
     pub environment: BTreeMap<String, String>,

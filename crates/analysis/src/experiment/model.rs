@@ -1,6 +1,7 @@
 //! An experiment that can be run: the plans of its variants, the order of its periods, its
 //! defaults.
 
+use fwit_plan::data::{RunInputs, SuppliedInputs};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -40,6 +41,23 @@ pub struct ExperimentVariant {
 }
 
 impl Experiment {
+    /// Reads the data files of all variants, and records them in the base plan.
+    ///
+    /// # Errors
+    /// As for [`RunInputs::load`].
+    pub fn load_inputs(&mut self, supplied: SuppliedInputs) -> Result<RunInputs, String> {
+        let protocols: Vec<_> =
+            self.variants.iter().map(|variant| &*variant.plan.cluster.protocol).collect();
+        let inputs = RunInputs::load(&protocols, supplied)?;
+        // An entry would make a variant invalid whose protocol does not use the file.
+        if let Some(first) =
+            protocols.first().filter(|first| protocols.iter().all(|other| other == *first))
+        {
+            inputs.describe_files(first, &mut self.file.base.data);
+        }
+        Ok(inputs)
+    }
+
     pub fn pair_count(&self) -> usize {
         self.order.len()
     }
@@ -136,6 +154,7 @@ pub fn default_experiment_file(
     variants: Vec<VariantSpec>,
 ) -> ExperimentFile {
     let mut file = ExperimentFile {
+        cleanup: None,
         format: "fwit-experiment".into(),
         version: super::format::EXPERIMENT_FORMAT_VERSION,
         id: String::new(),

@@ -78,6 +78,7 @@ pub async fn run_periods_in_order<E: Display>(
         .map(|(pair, tried)| (pair, tried + 1))
         .collect();
     let mut outcome = ExperimentOutcome {
+        cleanup: None,
         periods: start.finished_periods.clone(),
         ended: RunEndReason::Completed,
         error: None,

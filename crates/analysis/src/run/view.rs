@@ -419,7 +419,7 @@ impl RunView {
 
     /// Whether leader stickiness was on.
     pub fn is_sticky(&self) -> bool {
-        !self.file.plan.disable_leader_stickiness
+        self.file.plan.has_leader() && !self.file.plan.disable_leader_stickiness
     }
 
     /// Whether it ran on a simulated cluster, without sending requests.
@@ -472,11 +472,14 @@ pub struct LiveSnapshot {
     /// The current target of the plan or the user: a number of clients, or requests per second.
     #[serde(rename = "wanted")]
     pub target_load: f64,
+    /// The progress of the preloading or the cleanup, while one is running.
+    pub progress: Option<String>,
 }
 
 impl Default for LiveSnapshot {
     fn default() -> LiveSnapshot {
         LiveSnapshot {
+            progress: None,
             view: RunView::new(RunFile::new(PlanFile::default())),
             phase: LiveRunPhase::default(),
             elapsed_us: 0,

@@ -128,7 +128,7 @@ fn verify_addresses_reach_node(
     let [node_result, alias_results @ ..] = probe_results else {
         return Err(ExtraAddressError::NodeUnreachable);
     };
-    if matches!(node_result.status, Some(401 | 403)) {
+    if matches!(node_result.status, Some(401 | 403)) && !node_result.has_login {
         return Err(ExtraAddressError::NeedsKey);
     }
     if !responds_as_node(node_result) {

@@ -118,7 +118,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 wants_text: &|_| false,
                 follow_redirects: false,
             };
-            self.transport.send(&call).await.is_ok()
+            self.send(&call).await.is_ok()
         };
         with_timeout(&self.clock, PROBE_TIMEOUT, probe).await == Some(true)
     }

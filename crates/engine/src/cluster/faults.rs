@@ -394,7 +394,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             wants_text: &|_| true,
             follow_redirects: false,
         };
-        match with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.transport.send(&call)).await {
+        match with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.send(&call)).await {
             None => Err(FaultError::NoResponse("in time".into())),
             Some(Err(error)) => Err(FaultError::NoResponse(error.0)),
             Some(Ok(reply)) if (200..300).contains(&reply.status) => Ok(()),

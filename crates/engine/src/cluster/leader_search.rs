@@ -202,7 +202,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             wants_text: &|_| false,
             follow_redirects: true,
         };
-        let sent = self.transport.send(&call);
+        let sent = self.send(&call);
         let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
         let served_by = reply.served_by.as_deref();
         let leader =
@@ -270,7 +270,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             follow_redirects: false,
         };
         let sent = self.clock.now();
-        let Ok(reply) = self.transport.send(&call).await else {
+        let Ok(reply) = self.send(&call).await else {
             self.record_node_downtime(node, sent);
             self.record_missing_status(node);
             return None;

@@ -15,11 +15,10 @@ use super::register::hash_value;
 use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement};
 use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
 use super::value_locator::ResponseValueLocator;
-use crate::load::request_generator::pool_for_key_selection;
 use fwit_run_file::verification::ViolationKind;
 
 /// Maximum number of keys that are tracked and read back.
-const MAX_TRACKED_KEYS: usize = 100_000;
+pub(crate) const MAX_TRACKED_KEYS: usize = 100_000;
 /// Maximum number of tracked writes, for all keys together: about 32 MB.
 const MAX_TRACKED_WRITES: usize = 1_000_000;
 /// Maximum number of keys that are read back although no value was stored in them.
@@ -41,12 +40,23 @@ pub fn observed_value_from_outcome(
     }
 }
 
+/// Whether a write that failed with this outcome may have been applied, or may be applied later.
+pub(crate) fn may_have_taken_effect(outcome: RequestOutcome) -> bool {
+    matches!(
+        outcome,
+        RequestOutcome::Unavailable
+            | RequestOutcome::Network
+            | RequestOutcome::Timeout
+            | RequestOutcome::Aborted
+            | RequestOutcome::WrongAnswer
+    )
+}
+
 /// What a run wrote and read.
 #[derive(Debug, Default)]
 pub struct OperationHistory {
     pub(crate) is_enabled: bool,
-    values: BTreeMap<String, KeyWriteHistory>,
-    blobs: BTreeMap<String, KeyWriteHistory>,
+    pools: BTreeMap<KeyPool, BTreeMap<String, KeyWriteHistory>>,
     counters: BTreeMap<String, CounterHistory>,
     /// The number of tracked writes, and the number of the next write.
     tracked_writes: usize,
@@ -55,6 +65,8 @@ pub struct OperationHistory {
     pub values_compared: u64,
     /// Acknowledged writes to keys beyond [`MAX_TRACKED_KEYS`].
     pub(crate) untracked_writes: u64,
+    /// Items whose ID the server had already returned for an item that still existed.
+    pub(crate) duplicate_keys: u64,
     reads: BTreeMap<(u8, u16), ReadCheckCounts>,
     /// Checks whether each key is linearizable.
     pub linearizability: LinearizabilityChecker,
@@ -138,11 +150,35 @@ impl OperationHistory {
         &mut self,
         pool: KeyPool,
     ) -> Option<&mut BTreeMap<String, KeyWriteHistory>> {
-        match pool {
-            KeyPool::None => None,
-            KeyPool::Values => Some(&mut self.values),
-            KeyPool::Blobs => Some(&mut self.blobs),
-        }
+        (pool != KeyPool::None).then(|| self.pools.entry(pool).or_default())
+    }
+
+    fn key_history(&self, pool: KeyPool, key: &str) -> Option<&KeyWriteHistory> {
+        self.pools.get(&pool)?.get(key)
+    }
+
+    /// Records an acknowledged write whose key came with the response, at `done`.
+    pub(crate) fn record_created_key(
+        &mut self,
+        operation: &Operation,
+        (key, value): (&str, &str),
+        write: TimedOperation,
+        done: Micros,
+    ) {
+        let Some(pool) = operation
+            .key
+            .pool()
+            .filter(|_| self.is_enabled && operation.kind == OperationKind::Write)
+        else {
+            return;
+        };
+        let must_exist = |register: &KeyWriteHistory| {
+            matches!(register.classify_read(ObservedValue::Absent, done), ReadVerdict::Stale(_))
+        };
+        self.duplicate_keys += u64::from(self.key_history(pool, key).is_some_and(must_exist));
+        let started = self.record_write_start(operation, key, value, write);
+        self.record_write_end(operation, key, started, RequestOutcome::Ok, write.node, done);
+        self.value_locations.record_write(key, value);
     }
 
     /// Records that a write is being sent. `None` if it is not tracked.
@@ -161,14 +197,14 @@ impl OperationHistory {
             self.counters.entry(key.to_string()).or_default().unacknowledged += 1;
             return Some(WriteInProgress { number, value: None });
         }
-        let pool = pool_for_key_selection(operation.key)?;
+        let pool = operation.key.pool()?;
         let deletes = matches!(operation.key, KeySelection::Forget(_));
         let value = (!deletes).then(|| hash_value(value));
         self.next_write_number = self.next_write_number.wrapping_add(1);
         if let (KeyPool::Values, Some(value)) = (pool, value) {
             self.linearizability.record_write_start(key, value, write);
         }
-        let has_capacity = self.values.len() + self.blobs.len() < MAX_TRACKED_KEYS;
+        let has_capacity = self.pools.values().map(BTreeMap::len).sum::<usize>() < MAX_TRACKED_KEYS;
         let full = self.tracked_writes >= MAX_TRACKED_WRITES;
         let registers = self.key_histories_mut(pool)?;
         let register = match registers.get_mut(key) {
@@ -200,14 +236,7 @@ impl OperationHistory {
         let gone =
             outcome == RequestOutcome::NotFound && matches!(operation.key, KeySelection::Forget(_));
         let is_acknowledged = outcome == RequestOutcome::Ok || gone;
-        let is_outcome_unknown = matches!(
-            outcome,
-            RequestOutcome::Unavailable
-                | RequestOutcome::Network
-                | RequestOutcome::Timeout
-                | RequestOutcome::Aborted
-                | RequestOutcome::WrongAnswer
-        );
+        let is_outcome_unknown = may_have_taken_effect(outcome);
         if operation.key == KeySelection::Counter {
             if let Some(counter) = self.counters.get_mut(key).filter(|_| !is_outcome_unknown) {
                 counter.unacknowledged = counter.unacknowledged.saturating_sub(1);
@@ -215,7 +244,7 @@ impl OperationHistory {
             }
             return;
         }
-        let pool = pool_for_key_selection(operation.key).unwrap_or(KeyPool::None);
+        let pool = operation.key.pool().unwrap_or(KeyPool::None);
         if let (KeyPool::Values, true, Some(value)) =
             (pool, is_acknowledged, started_write.and_then(|b| b.value))
         {
@@ -358,8 +387,9 @@ impl OperationHistory {
     }
 
     fn iter_key_histories(&self) -> impl Iterator<Item = (KeyPool, &String, &KeyWriteHistory)> {
-        let values = self.values.iter().map(|(key, register)| (KeyPool::Values, key, register));
-        values.chain(self.blobs.iter().map(|(key, register)| (KeyPool::Blobs, key, register)))
+        self.pools
+            .iter()
+            .flat_map(|(pool, keys)| keys.iter().map(|(key, register)| (*pool, key, register)))
     }
 
     /// The keys in which a value was stored. It may have been deleted later.
@@ -387,8 +417,7 @@ impl OperationHistory {
         pool: KeyPool,
         key: &str,
     ) -> Option<WriteAcknowledgement> {
-        let registers = if pool == KeyPool::Blobs { &self.blobs } else { &self.values };
-        registers.get(key)?.last_acknowledged_write(Micros::MAX)
+        self.key_history(pool, key)?.last_acknowledged_write(Micros::MAX)
     }
 
     /// The writes of this run whose outcome is unknown, without those that it inherited.
@@ -431,8 +460,10 @@ impl OperationHistory {
         key: &str,
         found: ObservedValue,
     ) -> ReadVerdict {
-        let registers = if pool == KeyPool::Blobs { &self.blobs } else { &self.values };
-        match registers.get(key).map(|register| register.classify_read(found, Micros(u64::MAX))) {
+        match self
+            .key_history(pool, key)
+            .map(|register| register.classify_read(found, Micros(u64::MAX)))
+        {
             Some(ReadVerdict::Rejected) if !self.rejections_are_final => ReadVerdict::Allowed,
             verdict => verdict.unwrap_or(ReadVerdict::Allowed),
         }

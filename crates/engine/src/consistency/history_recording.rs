@@ -2,7 +2,7 @@
 
 use super::history::{ReadContext, WriteInProgress, observed_value_from_outcome};
 use crate::environment::{Clock, Transport, TransportResponse};
-use crate::load::request_generator::{GeneratedRequest, pool_for_key_selection};
+use crate::load::request_generator::GeneratedRequest;
 use crate::run_state::SharedRunState;
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
@@ -22,12 +22,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// value.
     pub(crate) fn must_discover_value_location(&self, op: usize) -> bool {
         let reads = self.protocol.operations().get(op).is_some_and(|operation| {
-            let pool = pool_for_key_selection(operation.key).unwrap_or(KeyPool::None);
-            operation.kind == OperationKind::Read && pool != KeyPool::None
+            let pool = operation.key.pool().unwrap_or(KeyPool::None);
+            operation.kind == OperationKind::Read
+                && pool != KeyPool::None
+                && self.has_comparable_value(op)
         });
         reads
             && !self.protocol.response_has_value(op)
             && self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
+    }
+
+    fn has_comparable_value(&self, op: usize) -> bool {
+        let pool = self.protocol.operations().get(op).and_then(|operation| operation.key.pool());
+        pool.is_none_or(|pool| self.protocol.has_comparable_values(pool))
     }
 
     /// The value in a successful response to a read of a key.
@@ -35,7 +42,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if self.must_discover_value_location(op) {
             return self.history.borrow_mut().value_locations.extract_value(op, key, text);
         }
-        self.protocol.extract_value(op, text)
+        self.protocol.extract_value(op, text).filter(|_| self.has_comparable_value(op))
     }
 
     /// Records a request that has ended, with its outcome and the node.
@@ -48,7 +55,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         (outcome, node): (RequestOutcome, u16),
     ) {
         let Some(operation) = self.protocol.operations().get(request.op) else { return };
-        if !self.history.borrow().is_enabled() {
+        // Keys from responses are recorded when they are captured.
+        if !self.history.borrow().is_enabled() || operation.key_source().is_some() {
             return;
         }
         let text = reply.and_then(|r| r.text.as_deref()).filter(|_| outcome == RequestOutcome::Ok);
@@ -64,7 +72,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         // These responses are not real rejections: the write may have happened.
         let is_outcome_unknown = reply.is_some_and(|r| r.too_long || r.status == 408);
-        let ended = if is_outcome_unknown { RequestOutcome::Timeout } else { outcome };
+        // Only one client knows such a key. So if its delete finds nothing, the item was lost,
+        // unless a browser has sent the delete twice.
+        let may_be_resent = self.transport.may_resend_writes() && self.has_connection_failed.get();
+        let ended = match outcome {
+            _ if is_outcome_unknown => RequestOutcome::Timeout,
+            RequestOutcome::NotFound if operation.named_pool().is_some() && !may_be_resent => {
+                RequestOutcome::Rejected
+            }
+            outcome => outcome,
+        };
         history.record_write_end(operation, &request.key, started_write, ended, node, sample.done);
         let found = reply.and_then(|_| observed_value_from_outcome(outcome, value.as_deref()));
         let start = self.windows.get().start;

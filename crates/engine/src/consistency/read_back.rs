@@ -263,6 +263,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let history = self.history.borrow();
         UncheckedCount::new(UncheckedReason::KeyLimit, history.untracked_writes)
             .merge_into(&mut result.unchecked);
+        UncheckedCount::new(UncheckedReason::DuplicateId, history.duplicate_keys)
+            .merge_into(&mut result.unchecked);
         let keys =
             history.ever_stored_keys().into_iter().map(|(pool, key)| ReadBackItem::Key(pool, key));
         let counters = history
@@ -491,9 +493,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         else {
             return Err(UncheckedReason::NoReadOperation.description().into());
         };
-        let request =
-            self.protocol.build_request(op, &OperationArgs { key, ..OperationArgs::default() });
+        let values = self.protocol.is_dynamic().then(|| {
+            self.unmeasured_values(self.written_items.borrow().get(&(pool, key.into())).cloned())
+        });
+        let args = OperationArgs { key, ..OperationArgs::default() };
+        let request = self.protocol.operations()[op]
+            .build_request(&args, values.as_ref().map(|values| values as _));
         let _permit = self.permits.acquire_for_next_hop(address).await;
+        self.wait_for_token().await;
+        let sent_at = self.clock.now();
         let wants_text =
             |status| self.protocol.needs_body_text(op, status) || self.needs_response_value(op);
         let call = TransportRequest {
@@ -503,10 +511,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             wants_text: &wants_text,
             follow_redirects: false,
         };
-        let sent = with_timeout(&self.clock, self.plan.load.timeout, self.transport.send(&call));
-        let response = sent.await.transpose();
-        if let Ok(Some(reply)) = &response {
+        let sent = with_timeout(&self.clock, self.plan.load.timeout, self.send(&call));
+        let mut response = sent.await.transpose();
+        if let Ok(Some(reply)) = &mut response {
             let outcome = reply.outcome(&self.protocol, op);
+            values.iter().for_each(|values| values.mask_response(reply, outcome.is_error()));
+            if reply.status == 401 && outcome.is_error() {
+                self.session.token.record_unauthorized(sent_at, self.clock.now());
+            }
             let text = reply.text.as_deref().filter(|_| outcome == RequestOutcome::Ok);
             let value = text.and_then(|text| self.extract_value(op, key, text));
             if let Some(found) = observed_value_from_outcome(outcome, value.as_deref()) {

@@ -16,8 +16,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) async fn probe_api_key_rejection(&self) -> Option<String> {
         let operations = self.protocol.operations();
         let mut weighted = self.plan.mix.iter().zip(operations).enumerate();
-        let (op, _) = weighted
-            .find(|(_, ((_, weight), op))| *weight > 0 && op.kind == OperationKind::Read)?;
+        let (op, _) = weighted.find(|(_, ((_, weight), op))| {
+            *weight > 0 && op.kind == OperationKind::Read && !op.is_dynamic()
+        })?;
         let (address, base) =
             self.topology.borrow().first_address(self.leader_cache.cached_leader().unwrap_or(0))?;
         let mut chosen = GeneratedRequest::default();
@@ -32,9 +33,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             wants_text: &|_| true,
             follow_redirects: false,
         };
-        let reply = with_timeout(&self.clock, self.plan.load.timeout, self.transport.send(&call))
-            .await?
-            .ok()?;
+        let reply =
+            with_timeout(&self.clock, self.plan.load.timeout, self.send(&call)).await?.ok()?;
         let text = reply.text.unwrap_or_default();
         (reply.status == 401).then(|| text.trim().chars().take(MAX_REJECTION_CHARS).collect())
     }

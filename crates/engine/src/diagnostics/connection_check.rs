@@ -16,6 +16,8 @@ pub struct AddressProbeResult {
     pub path: String,
     /// The check sends a `traceparent` header, as the plan's requests do.
     pub traceparent: bool,
+    /// The protocol has a login, which the check does not send.
+    pub has_login: bool,
     /// The page was loaded over https.
     pub page_is_secure: bool,
     /// The page was loaded from this machine.
@@ -117,6 +119,7 @@ impl AddressProbeResult {
             findings.push(finding(FindingSeverity::Limited, "slow", advice));
         }
         match self.status {
+            Some(401 | 403) if self.has_login => {}
             Some(401 | 403) if self.redirects_to.is_some() => findings.push(finding(
                 FindingSeverity::Bad,
                 "not authorized",

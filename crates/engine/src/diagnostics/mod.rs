@@ -4,4 +4,5 @@
 pub(crate) mod api_key_check;
 pub mod connection_check;
 pub mod preflights;
+pub mod response_fields;
 pub mod trial;

@@ -175,7 +175,7 @@ pub fn forecast_preflights(
 ) -> Vec<OperationPreflights> {
     let protocol = &*plan.cluster.protocol;
     // Both the key and `traceparent` are headers that a simple request can't have.
-    let has_api_key = has_api_key || plan.cluster.traceparent;
+    let has_api_key = has_api_key || plan.cluster.traceparent || protocol.login().is_some();
     if plan.cluster.sim.is_some() || !mix_needs_preflight(protocol, plan, has_api_key) {
         return Vec::new();
     }

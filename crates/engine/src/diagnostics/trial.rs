@@ -3,14 +3,24 @@
 //!
 //! This writes to the cluster like a run, with the same keys.
 
-use futures_util::future::join_all;
+use super::response_fields::{ResponseField, list_response_fields, mask_secret_fields};
+use crate::consistency::register::hash_value;
+use crate::run_state::SharedRunState;
+use crate::start_error::RunStartError;
+use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::login::LoginAttempt;
+use crate::workload::session::WorkloadSession;
+use crate::workload::setup::StepResult;
+use crate::workload::unmeasured::{Repetition, UnmeasuredResult};
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, KeySelection, Operation, OperationKind};
 use serde::{Deserialize, Serialize};
+use std::rc::Rc;
 
-use crate::cluster::topology::ClusterTopology;
-use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
+use crate::environment::{Clock, Transport, with_timeout};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use fwit_plan::plan::Plan;
-use fwit_plan::protocol::{NodeStatus, ProtocolRequest};
+use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
@@ -46,113 +56,265 @@ pub struct TrialRequestResult {
     /// The parts of the request that need a CORS preflight.
     #[serde(rename = "asks_leave_for")]
     pub preflight_reasons: Vec<String>,
+    pub role: TrialRole,
+    /// What was taken from the response: `ID 17`.
+    pub captured: Option<String>,
+    /// Why it failed or was not sent, if the response does not show that.
+    pub problem: Option<String>,
+    /// The values in the response, from which the user can pick an ID or a token.
+    pub fields: Vec<ResponseField>,
 }
 
-/// Sends one request for every operation with a weight, in sequence. They go to the node that
-/// reports that it leads, or else to the first one.
+/// The part of the protocol that a trial request belongs to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum TrialRole {
+    Login,
+    /// The operation with this index.
+    Operation(usize),
+    /// Setup or teardown.
+    #[default]
+    Step,
+}
+
+/// Logs in, and sends the setup, one request for every operation with a weight, and the teardown.
+/// They go to the leader, or else to the first node that responds.
+///
+/// # Errors
+/// A data file or the credentials are missing, or the login's origin is not confirmed.
 pub async fn send_trial_requests<T: Transport, C: Clock>(
-    plan: &Plan,
-    has_api_key: bool,
-    transport: &T,
-    clock: &C,
-    run_id: &str,
-) -> Vec<TrialRequestResult> {
-    let protocol = &*plan.cluster.protocol;
-    let operations = protocol.operations();
-    let topology = ClusterTopology::new(&plan.cluster);
-    let node = find_trial_leader(plan, &topology, transport, clock).await.unwrap_or(0);
-    let Some((address, base)) = topology.first_address(node) else { return Vec::new() };
-    let mut generator = RequestGenerator::new(plan, 0, run_id);
-    let topic = format!("fwit-{run_id}");
-    let mut steps = Vec::new();
-    for (op, operation) in operations.iter().enumerate() {
-        if plan.mix.get(op).is_none_or(|(_, weight)| *weight == 0) {
-            continue;
-        }
-        let mut chosen = GeneratedRequest::default();
-        chosen.op = op;
-        generator.fill_key_and_value(operations, &topic, clock.now(), &mut chosen);
-        let request = protocol.build_request(op, &chosen.as_operation_args());
+    mut plan: Plan,
+    session: Rc<WorkloadSession>,
+    transport: T,
+    clock: C,
+) -> Result<Vec<TrialRequestResult>, RunStartError> {
+    // With the plan's seed, a later run would generate the same values again.
+    (plan.verify, plan.keys.preload, plan.seed) =
+        (false, false, plan.seed ^ hash_value(&session.id));
+    let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
+    shared.check_inputs()?;
+    let mut trial = Trial { shared: &shared, node: 0, results: Vec::new() };
+    if trial.log_in().await {
+        shared.while_logged_in(Box::pin(trial.send_requests()), || ()).await;
+    }
+    Ok(trial.results)
+}
+
+struct Trial<'a, T, C> {
+    shared: &'a SharedRunState<T, C>,
+    node: u16,
+    results: Vec<TrialRequestResult>,
+}
+
+impl<T: Transport, C: Clock> Trial<'_, T, C> {
+    /// Returns whether the trial can continue.
+    async fn log_in(&mut self) -> bool {
+        let Some(login) = self.shared.protocol.login() else { return true };
+        let sent = self.shared.clock.now();
+        let LoginAttempt { base_url, response, error } = self.shared.attempt_login(login).await;
         let mut step = TrialRequestResult {
-            op: operation.name.clone(),
-            request: format!("{} {base}{}", request.method.name(), request.path),
-            body: text_excerpt(&request.body),
-            preflight_reasons: preflight_reasons(&request, has_api_key, protocol.auth_header(""))
-                .into_iter()
-                .chain(plan.cluster.traceparent.then(|| "the header traceparent".to_string()))
-                .collect(),
+            op: "login".into(),
+            role: TrialRole::Login,
+            request: login.label().replacen(' ', &format!(" {base_url}"), 1),
+            took_us: self.shared.clock.now().since(sent).0,
+            class: if error.is_some() { "failed" } else { "ok" }.into(),
+            is_error: error.is_some(),
+            captured: error.is_none().then(|| format!("token from {}", login.token_place())),
+            problem: error.map(|error| error.message),
             ..TrialRequestResult::default()
         };
-        let sent = clock.now();
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request: &request,
-            wants_text: &|_| true,
-            follow_redirects: false,
-        };
-        let reply = with_timeout(clock, plan.load.timeout, transport.send(&call)).await;
-        step.took_us = clock.now().since(sent).0;
-        let outcome = match reply {
-            None => RequestOutcome::Timeout,
-            Some(Err(error)) => {
-                step.failure = Some(error.0);
-                RequestOutcome::Network
+        match response {
+            // The text is not shown, because any part of it may be the token.
+            Ok(Some(reply)) => {
+                let text = reply.text.filter(|_| reply.status < 300).unwrap_or_default();
+                (step.status, step.fields) = (reply.status, list_response_fields(&text, &[], true));
             }
-            Some(Ok(reply)) => {
-                let text = reply.text.as_deref();
-                let outcome = reply.outcome(protocol, op);
-                step.status = reply.status;
-                step.response = text_excerpt(text.unwrap_or_default());
-                if outcome == RequestOutcome::Ok {
-                    step.value =
-                        text.and_then(|t| protocol.extract_value(op, t)).map(|v| text_excerpt(&v));
-                    step.version = protocol.extract_version(op, text);
-                    generator.remember_key_after_success(operations, &chosen, step.version.clone());
-                }
-                outcome
-            }
-        };
-        step.class = outcome.label().into();
-        step.is_error = outcome.is_error();
-        steps.push(step);
+            Ok(None) => {}
+            Err(error) => step.failure = Some(error.0),
+        }
+        let is_logged_in = !step.is_error;
+        self.results.push(step);
+        is_logged_in
     }
-    steps
-}
 
-/// The leader, according to the nodes' statuses that arrive in time.
-async fn find_trial_leader<T: Transport, C: Clock>(
-    plan: &Plan,
-    topology: &ClusterTopology,
-    transport: &T,
-    clock: &C,
-) -> Option<u16> {
-    let protocol = &*plan.cluster.protocol;
-    if !protocol.supports_leader_discovery() {
-        return None;
+    async fn send_requests(&mut self) {
+        let shared = self.shared;
+        self.node = with_timeout(&shared.clock, STATUS_TIMEOUT, shared.find_node_for_writes())
+            .await
+            .unwrap_or_default();
+        for step in shared.protocol.setup_requests() {
+            if !self.send_step("setup", step).await {
+                return;
+            }
+        }
+        self.send_operations().await;
+        shared.delete_created_keys().await;
+        for step in shared.protocol.teardown_requests() {
+            self.send_step("teardown", step).await;
+        }
     }
-    let statuses = join_all((0..topology.nodes.len() as u16).map(|node| async move {
-        let (address, base) = topology.first_address(node)?;
-        let request = protocol.status_request();
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request: &request,
-            wants_text: &|_| true,
-            follow_redirects: false,
+
+    /// Returns whether it succeeded.
+    async fn send_step(&mut self, name: &str, step: &Operation) -> bool {
+        let StepResult { request, result, error } = self.shared.send_step(step, self.node).await;
+        let is_error = error.is_some();
+        let mut described = self.describe_exchange(&request, &result);
+        described.fields.clear();
+        if is_error && !described.is_error {
+            (described.class, described.problem) = ("failed".into(), error);
+        }
+        self.results.push(TrialRequestResult { op: name.into(), is_error, ..described });
+        !is_error
+    }
+
+    /// Items are created first and deleted last.
+    async fn send_operations(&mut self) {
+        let shared = self.shared;
+        let operations = shared.protocol.operations();
+        let mut order: Vec<usize> = (0..operations.len())
+            .filter(|op| shared.plan.mix.get(*op).is_some_and(|(_, weight)| *weight > 0))
+            .collect();
+        order.sort_by_key(|op| match (operations[*op].kind, operations[*op].key) {
+            (_, KeySelection::Forget(_)) => 3,
+            (OperationKind::Read, _) => 1,
+            (_, KeySelection::Known(_)) => 2,
+            _ => 0,
+        });
+        let keys = ClientKeys::new(shared.plan.seed, 0);
+        let mut generator = RequestGenerator::new(&shared.plan, 0, &shared.run_id);
+        for op in order {
+            let mut reserved = keys.reserve(shared, || op);
+            let provider = reserved.op;
+            let has_failed = |results: &[TrialRequestResult]| {
+                results.iter().any(|step| {
+                    step.role == TrialRole::Operation(provider)
+                        && (step.is_error || step.captured.is_none())
+                })
+            };
+            if reserved.sent_for.is_some() && !has_failed(&self.results) {
+                self.send_operation(&keys, &mut generator, &reserved).await;
+                reserved = keys.reserve(shared, || op);
+            }
+            match reserved.sent_for {
+                None => self.send_operation(&keys, &mut generator, &reserved).await,
+                Some(_) => self.results.push(TrialRequestResult {
+                    op: operations[op].name.clone(),
+                    role: TrialRole::Operation(op),
+                    class: "not sent".into(),
+                    is_error: true,
+                    problem: Some(format!("it needs an ID from “{}”", operations[provider].name)),
+                    ..TrialRequestResult::default()
+                }),
+            }
+        }
+    }
+
+    async fn send_operation(
+        &mut self,
+        keys: &ClientKeys,
+        generator: &mut RequestGenerator,
+        reserved: &ReservedOperation,
+    ) {
+        let (shared, op) = (self.shared, reserved.op);
+        let (protocol, operations) = (&shared.protocol, shared.protocol.operations());
+        let mut chosen = GeneratedRequest::default();
+        chosen.op = op;
+        generator.fill_key_and_value(operations, &shared.topic, shared.clock.now(), &mut chosen);
+        let values = keys.prepare(shared, reserved, &mut chosen);
+        let mut request = operations[op].build_request(&chosen.as_operation_args(), Some(&values));
+        let may_return_id =
+            protocol.name() == CUSTOM_PROTOCOL && request.method == HttpMethod::Post;
+        if may_return_id {
+            let headers = request.headers.to_mut();
+            headers.index = None;
+            headers.captured.push("Location".into());
+        }
+        let result = shared
+            .send_unmeasured(&operations[op], (&request, &values), self.node, Repetition::Forbidden)
+            .await;
+        let mut step = TrialRequestResult {
+            op: operations[op].name.clone(),
+            role: TrialRole::Operation(op),
+            ..self.describe_exchange(&request, &result)
         };
-        let timeout = plan.load.timeout.min(STATUS_TIMEOUT);
-        let reply = with_timeout(clock, timeout, transport.send(&call)).await?.ok()?;
-        protocol.parse_node_status(reply.text.as_deref()?)
-    }))
-    .await;
-    let leads = |status: &Option<NodeStatus>| {
-        status.as_ref().is_some_and(|status| status.is_leader == Some(true))
-    };
-    if let Some(leader) = statuses.iter().position(leads) {
-        return Some(leader as u16);
+        if shared.plan.cleanup {
+            let mut created = shared.session.created.borrow_mut();
+            created.record_write_start(op, &operations[op], &chosen.key, result.node);
+            created.record_write_end(op, &operations[op], &chosen.key, result.outcome);
+            if result.outcome == RequestOutcome::Ok {
+                created.record_deleted(operations, op, &chosen.key);
+            }
+        }
+        match keys.complete(
+            shared,
+            reserved,
+            (&chosen.key, &values),
+            (result.outcome, result.node),
+            result.reply(),
+        ) {
+            Ok(new_keys) => {
+                step.captured = new_keys.first().map(|key| format!("ID {}", text_excerpt(key)));
+            }
+            Err(error) => {
+                (step.class, step.is_error, step.problem) = ("no ID".into(), true, Some(error));
+            }
+        }
+        if result.outcome == RequestOutcome::Ok {
+            let text = result.reply().and_then(|reply| reply.text.as_deref());
+            step.value = text
+                .and_then(|text| protocol.extract_value(op, text))
+                .map(|value| text_excerpt(&value));
+            step.version = protocol.extract_version(op, text);
+            generator.remember_key_after_success(operations, &chosen, step.version.clone());
+        }
+        if !may_return_id && !operations[op].fills_pool {
+            step.fields.clear();
+        }
+        self.results.push(step);
     }
-    statuses.iter().flatten().find_map(|status| topology.leader_named_in_status(status))
+
+    fn describe_exchange(
+        &self,
+        request: &ProtocolRequest<'_>,
+        result: &UnmeasuredResult,
+    ) -> TrialRequestResult {
+        let Self { shared, .. } = self;
+        let base = shared
+            .topology
+            .borrow()
+            .first_address(result.node)
+            .map(|(_, base)| base.to_string())
+            .unwrap_or_default();
+        let has_key = shared.session.api_key.is_some() || shared.protocol.login().is_some();
+        let reasons =
+            preflight_reasons(request, has_key, shared.protocol.token_header("")).into_iter();
+        let text = result.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();
+        let fields = match result.reply() {
+            Some(reply) if result.outcome == RequestOutcome::Ok => {
+                list_response_fields(text, &reply.headers, false)
+            }
+            _ => Vec::new(),
+        };
+        TrialRequestResult {
+            request: format!("{} {base}{}", request.method.name(), request.path),
+            body: match &request.binary_body {
+                Some(bytes) => format!("{} bytes", bytes.len()),
+                None => text_excerpt(&request.body),
+            },
+            status: result.reply().map_or(0, |reply| reply.status),
+            response: text_excerpt(&mask_secret_fields(text)),
+            took_us: result.duration.0,
+            class: result.outcome.label().into(),
+            is_error: result.outcome.is_error(),
+            failure: result.response.as_ref().err().map(|error| error.0.clone()),
+            preflight_reasons: reasons
+                .chain(
+                    shared.plan.cluster.traceparent.then(|| "the header traceparent".to_string()),
+                )
+                .collect(),
+            fields,
+            ..TrialRequestResult::default()
+        }
+    }
 }
 
 /// The beginning of a text, with an ellipsis if it is truncated.
@@ -199,13 +361,21 @@ mod tests {
         let sim = plan.cluster.sim.as_ref().unwrap();
         let transport = SimTransport::new(sim, plan.seed, clock.clone());
         let steps = clock
-            .block_on(send_trial_requests(&plan, false, &transport, &clock, "t"))
+            .block_on(send_trial_requests(
+                plan.clone(),
+                WorkloadSession::new("t", None, Default::default()),
+                transport,
+                clock.clone(),
+            ))
+            .unwrap()
             .expect("it comes to an end");
         let names: Vec<&str> = steps.iter().map(|s| s.op.as_str()).collect();
-        let all: Vec<&str> = plan.mix.iter().map(|(op, _)| op.as_str()).collect();
-        assert_eq!(names, all);
+        assert_eq!(
+            names.join(" "),
+            "set cache_set publish bump blob_set get blob_get delete blob_delete"
+        );
         assert!(steps.iter().all(|s| !s.is_error && s.took_us > 0), "{steps:#?}");
-        assert!(steps[1].request.contains("/db/api/v1/get?key=stress-key-"), "{:?}", steps[1]);
+        assert!(steps[5].request.contains("/db/api/v1/get?key=stress-key-"), "{:?}", steps[5]);
     }
 
     #[test]

@@ -49,11 +49,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 pub async fn run_subscriber<T: Transport, C: Clock>(
     shared: Rc<SharedRunState<T, C>>,
     subscriber: usize,
-    api_key: Option<String>,
 ) {
-    let Some(stream) = shared.protocol.subscription(&shared.topic, api_key.as_deref()) else {
-        return;
-    };
+    shared.wait_for_first_token().await;
+    let subscription =
+        || shared.protocol.subscription(&shared.topic, shared.subscription_key().as_deref());
+    let Some(stream) = subscription() else { return };
     // The stream's URL can contain the API key, so only the plan's own nodes are used.
     let nodes = &shared.plan.cluster.nodes;
     let node_index = shared.subscriber_node(subscriber);
@@ -81,10 +81,15 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
         };
         let reason = loop {
             let after = reader.position.as_ref().and_then(|p| {
-                shared.protocol.resumed_subscription(&shared.topic, api_key.as_deref(), p)
+                shared.protocol.resumed_subscription(
+                    &shared.topic,
+                    shared.subscription_key().as_deref(),
+                    p,
+                )
             });
             let requested_at = shared.clock.now();
-            let events = shared.transport.subscribe(&url, after.as_ref().unwrap_or(&stream));
+            let Some(current) = after.or_else(subscription) else { return };
+            let events = shared.transport.subscribe(&url, &shared.authorize_subscription(current));
             match reader.read_until_end(requested_at, events).await {
                 StreamEnd::Interrupted(reason) => match reader.error.take() {
                     Some(error) => break format!("{reason}, after the error “{error}”"),

@@ -1,6 +1,9 @@
 //! One simulated client. In a loop it chooses an operation, waits for a connection permit, sends
 //! the request, records the result, and waits for its think time.
 
+use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::request_values::RequestValues;
+use fwit_plan::protocol::KeySelection;
 use std::cell::{Cell, RefCell};
 use std::pin::pin;
 use std::rc::Rc;
@@ -58,6 +61,8 @@ pub struct VirtualClient<T, C> {
     /// Source of the jitter of its backoff pauses.
     backoff_rng: RefCell<RandomStream>,
     generator: RefCell<RequestGenerator>,
+    /// Only for protocols with generated values, data files or keys from responses.
+    keys: Option<Box<ClientKeys>>,
     /// The previous request's parameters, kept to reuse their string buffers.
     reusable_request: RefCell<GeneratedRequest>,
     /// The address that it uses at each node.
@@ -177,7 +182,14 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 "pause",
                 u64::from(number),
             )),
-            generator: RefCell::new(RequestGenerator::new(&shared.plan, number, &shared.run_id)),
+            generator: RefCell::new(
+                RequestGenerator::new(&shared.plan, number, &shared.run_id)
+                    .with_session_id(&shared.session.id),
+            ),
+            keys: shared
+                .protocol
+                .is_dynamic()
+                .then(|| Box::new(ClientKeys::new(shared.plan.seed, number))),
             reusable_request: RefCell::default(),
             addresses: RefCell::new(Vec::new()),
             shared,
@@ -194,6 +206,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
         shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
         loop {
+            if shared.protocol.login().is_some() {
+                Box::pin(shared.wait_for_token()).await;
+            }
             self.execute_request(shared.clock.now()).await;
             if shared.permits.is_closed_to_new_requests() {
                 return;
@@ -274,7 +289,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let shared = &*self.shared;
         self.update_sticky_node();
         let operations = shared.protocol.operations();
-        let op = self.generator.borrow_mut().pick_operation(operations);
+        let pick = || self.generator.borrow_mut().pick_operation(operations);
+        let reserved = self.keys.as_deref().map(|keys| (keys, keys.reserve(shared, pick)));
+        let op = reserved.as_ref().map_or_else(pick, |(_, reserved)| reserved.op);
         shared.recorder.borrow_mut().record_request_arrival(due, shared.clock.now());
         let mut pending = PendingRequest {
             client: self,
@@ -307,6 +324,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pending.sample.first_node = node;
         let Some(mut permit) = self.acquire_permit(node, false).await else { return };
 
+        if shared.protocol.login().is_some() {
+            Box::pin(shared.wait_for_token()).await;
+        }
         let mut chosen = self.reusable_request.take();
         chosen.op = op;
         self.generator.borrow_mut().fill_key_and_value(
@@ -315,7 +335,18 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             shared.clock.now(),
             &mut chosen,
         );
-        let request = shared.protocol.build_request(chosen.op, &chosen.as_operation_args());
+        if chosen.is_shared_blob
+            && let Some(version) = shared.session.blob_versions.borrow().get(&chosen.key)
+        {
+            chosen.version.clone_from(version);
+        }
+        let values = reserved
+            .as_ref()
+            .map(|(keys, reserved)| Box::new(keys.prepare(shared, reserved, &mut chosen)));
+        let request = operations[op].build_request(
+            &chosen.as_operation_args(),
+            values.as_deref().map(|values| values as _),
+        );
         pending.record_issued();
         let issued = pending.sample.issued;
         let (operation, key) = (&operations[chosen.op], &chosen.key);
@@ -324,16 +355,23 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         let write =
             TimedOperation::new(true, op as u8, pending.sample.first_node, self.number, issued);
-        let history_entry =
-            shared.history.borrow_mut().record_write_start(operation, key, &chosen.value, write);
+        let history_entry = match operation.key_source() {
+            None => {
+                shared.history.borrow_mut().record_write_start(operation, key, &chosen.value, write)
+            }
+            Some(_) => None,
+        };
+        if shared.plan.cleanup {
+            shared.session.created.borrow_mut().record_write_start(op, operation, key, node);
+        }
         if let Some(seq) = chosen.event {
             shared.ledger.borrow_mut().record_published(self.number, seq);
         }
         let mut deadline = issued + shared.plan.load.timeout;
         let mut hop = 0;
-        let (reply, hop_result, permit) = loop {
+        let (mut reply, mut hop_result, permit) = loop {
             let reply = self.send_hop(&permit, chosen.op, &request, deadline).await;
-            pending.sample.bytes.sent += request.body.len() as u64;
+            pending.sample.bytes.sent += request.body_bytes().len() as u64;
             if let Ok(Some(reply)) = &reply {
                 pending.sample.bytes.received += reply.bytes;
                 if reply.preflight {
@@ -375,6 +413,16 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             pending.record_next_hop(node, redirect);
             hop += 1;
         };
+        if let (Some((keys, reserved)), Some(values)) = (&reserved, &values) {
+            let response = reply.as_mut().ok().and_then(Option::as_mut);
+            self.capture_from_response(
+                (keys, reserved, values),
+                &mut chosen,
+                write,
+                response,
+                &mut hop_result,
+            );
+        }
         self.finish_request(&mut pending, &chosen, &reply, &hop_result);
         let response = reply.as_ref().ok().and_then(Option::as_ref);
         shared.record_in_history(
@@ -386,6 +434,50 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         );
         self.reusable_request.replace(chosen);
         drop(permit);
+    }
+
+    /// Takes the keys and values from the response of a dynamic protocol. If one is missing, the
+    /// request has failed.
+    fn capture_from_response(
+        &self,
+        (keys, reserved, values): (&ClientKeys, &ReservedOperation, &RequestValues<'_>),
+        chosen: &mut GeneratedRequest,
+        write: TimedOperation,
+        response: Option<&mut TransportResponse>,
+        hop_result: &mut HopResult,
+    ) {
+        let shared = &*self.shared;
+        let operation = &shared.protocol.operations()[chosen.op];
+        let ended = (hop_result.outcome, hop_result.node);
+        match keys.complete(shared, reserved, (&chosen.key, values), ended, response.as_deref()) {
+            Ok(new_keys) if operation.key_source().is_some() => {
+                for key in new_keys {
+                    shared.history.borrow_mut().record_created_key(
+                        operation,
+                        (&key, &chosen.value),
+                        write,
+                        shared.clock.now(),
+                    );
+                    if !values.has_cell(&key) {
+                        chosen.key = key;
+                    }
+                }
+            }
+            Ok(_) => {}
+            Err(message) => {
+                *hop_result = HopResult {
+                    outcome: RequestOutcome::WrongAnswer,
+                    error_message: Some(message),
+                    ..*hop_result
+                }
+            }
+        }
+        if let Some(response) = response {
+            values.mask_response(response, hop_result.outcome.is_error());
+            if ended.0 == RequestOutcome::WrongAnswer {
+                hop_result.error_message = Some(protocol_mismatch_message(response));
+            }
+        }
     }
 
     /// The next node for a request that a node redirected, or rejected because it is not the
@@ -514,9 +606,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             wants_text: &wants_text,
             follow_redirects: false,
         };
-        match select(pin!(shared.transport.send(&call)), pin!(shared.clock.sleep_until(deadline)))
-            .await
-        {
+        match select(pin!(shared.send(&call)), pin!(shared.clock.sleep_until(deadline))).await {
             Either::Left((reply, _)) => reply.map(Some),
             Either::Right(_) => Ok(None),
         }
@@ -565,6 +655,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             shared.topology.borrow_mut().mark_responded(hop_result.node);
         } else if matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
             shared.topology.borrow_mut().mark_no_response(hop_result.node);
+            shared.has_connection_failed.set(true);
             shared.record_node_downtime(hop_result.node, pending.sample.sent);
         }
         pending.record_outcome(
@@ -589,6 +680,19 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 text: replace_item_key_with_placeholder(message, &chosen.key),
             };
             shared.record_error(key, self.number, status, pending.sample.issued);
+            if status == 401 {
+                shared.session.token.record_unauthorized(pending.sample.sent, shared.clock.now());
+            }
+        }
+        if shared.plan.cleanup {
+            let (operations, mut created) =
+                (shared.protocol.operations(), shared.session.created.borrow_mut());
+            created.record_write_end(chosen.op, &operations[chosen.op], &chosen.key, outcome);
+            if outcome == RequestOutcome::Ok
+                && matches!(operations[chosen.op].key, KeySelection::Forget(_))
+            {
+                created.record_deleted(operations, chosen.op, &chosen.key);
+            }
         }
         if outcome == RequestOutcome::Aborted {
             shared.record_local_resource_error(failure_message(reply), pending.sample.issued);
@@ -603,6 +707,15 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             let version = shared
                 .protocol
                 .extract_version(chosen.op, response.and_then(|reply| reply.text.as_deref()));
+            if chosen.is_shared_blob
+                && let Some(version) = &version
+            {
+                shared
+                    .session
+                    .blob_versions
+                    .borrow_mut()
+                    .insert(chosen.key.clone(), version.clone());
+            }
             self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
             if let Some(seq) = chosen.event {
                 shared.ledger.borrow_mut().record_acknowledged(

@@ -8,6 +8,8 @@ use crate::environment::{MAX_BODY_BYTES, TransportError, TransportResponse};
 const MAX_EXAMPLE_CHARS: usize = 100;
 /// Maximum number of characters of any other message.
 const MAX_MESSAGE_CHARS: usize = 240;
+/// A key of this length does not occur in a message by chance.
+const MIN_DISTINCTIVE_KEY_BYTES: usize = 8;
 /// Longer bodies are not parsed, bytes.
 const MAX_PARSED_BYTES: usize = 16 * 1024;
 /// The fields of a JSON error that may have its message, the most specific first.
@@ -57,7 +59,27 @@ pub fn extract_error_message(body: &str) -> String {
 
 /// Replaces a request's key in its message, so that errors of different keys form one group.
 pub fn replace_item_key_with_placeholder(message: String, key: &str) -> String {
-    if key.is_empty() { message } else { message.replace(key, "${key}") }
+    // A server's ID may be a short number, which must not replace the HTTP status.
+    match message.split_once(": ") {
+        _ if key.len() >= MIN_DISTINCTIVE_KEY_BYTES => message.replace(key, "${key}"),
+        Some((status, text)) => format!("{status}: {}", replace_whole_word(text, key, "${key}")),
+        None => message,
+    }
+}
+
+/// Replaces a word where no letter or digit is next to it.
+pub(crate) fn replace_whole_word(text: &str, word: &str, replacement: &str) -> String {
+    let (mut out, mut copied) = (String::new(), 0);
+    for (start, _) in text.match_indices(word).take_while(|_| !word.is_empty()) {
+        let end = start + word.len();
+        if !text[..start].ends_with(char::is_alphanumeric)
+            && !text[end..].starts_with(char::is_alphanumeric)
+        {
+            out.extend([&text[copied..start], replacement]);
+            copied = end;
+        }
+    }
+    out + &text[copied..]
 }
 
 /// The error in a message of an event stream, if it reports one.

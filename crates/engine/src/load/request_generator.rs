@@ -2,6 +2,7 @@
 //! operations and keys. Each purpose has its own random stream, so that the cluster's responses
 //! don't change the other choices.
 
+use fwit_plan::plan::KeyDistribution;
 use std::collections::HashMap;
 
 use crate::consistency::register::hash_value;
@@ -12,6 +13,7 @@ use fwit_stats::random::RandomStream;
 
 /// Maximum number of counters that the clients of a plan share.
 pub const MAX_COUNTERS: u32 = 100;
+const VALUE_KEY_PREFIX: &str = "stress-key-";
 const COUNTER_KEY_PREFIX: &str = "stress-counter-";
 
 pub fn counter_key(number: u32) -> String {
@@ -24,6 +26,9 @@ pub struct RequestGenerator {
     client: u32,
     run_id: String,
     keys: KeyValueConfig,
+    /// The pool whose keys were all written before the load, and the ID in the names of such blobs.
+    preloaded_pool: Option<KeyPool>,
+    session_id: String,
     /// Cumulative sums of the weights.
     cumulative_weights: Vec<u32>,
     operation_rng: RandomStream,
@@ -60,6 +65,8 @@ pub struct GeneratedRequest {
     pub version: String,
     /// Sequence number, if the operation publishes an event.
     pub event: Option<u64>,
+    /// Whether the key is a preloaded blob, whose version all clients share.
+    pub is_shared_blob: bool,
     key_number: u32,
 }
 
@@ -86,6 +93,8 @@ impl RequestGenerator {
             client,
             run_id: run.to_string(),
             keys: plan.keys,
+            preloaded_pool: plan.preloaded_pool(),
+            session_id: String::new(),
             cumulative_weights: sums.collect(),
             operation_rng: stream("operation"),
             key_rng: stream("key"),
@@ -99,6 +108,28 @@ impl RequestGenerator {
             fresh_key_count: 0,
             published_count: 0,
         }
+    }
+
+    /// Sets the ID in the names of preloaded blobs. The periods of an experiment share it.
+    #[must_use]
+    pub fn with_session_id(self, id: &str) -> RequestGenerator {
+        RequestGenerator { session_id: id.into(), ..self }
+    }
+
+    /// The write that preloads the key with this number.
+    pub fn preload_request(&mut self, op: usize, number: u32) -> GeneratedRequest {
+        let mut request =
+            GeneratedRequest { op, version: "0".into(), ..GeneratedRequest::default() };
+        request.key = match self.preloaded_pool {
+            Some(KeyPool::Blobs) => self.shared_blob_key(number),
+            _ => format!("{VALUE_KEY_PREFIX}{}", u64::from(self.keys.first) + u64::from(number)),
+        };
+        self.append_random_value(&mut request.value);
+        request
+    }
+
+    fn shared_blob_key(&self, number: u32) -> String {
+        format!("stress-blob-{}-{number}", self.session_id)
     }
 
     /// A random think time: the minimum, plus up to the jitter.
@@ -141,11 +172,24 @@ impl RequestGenerator {
         out.version.clear();
         // Every operation draws once for the key, so that the pools don't affect later draws.
         let pick = self.key_rng.next_u64();
-        let random_key = (pick % u64::from(self.keys.space)) as u32;
+        let random_key = match self.keys.distribution {
+            KeyDistribution::Uniform => (pick % u64::from(self.keys.space)) as u32,
+            KeyDistribution::Zipfian => {
+                self.key_rng.zipf_below(self.keys.space, self.keys.exponent)
+            }
+        };
         let operation = operations.get(out.op);
         let key_use = operation.map_or(KeySelection::Counter, |o| o.key);
         let mut forgotten = None;
+        out.is_shared_blob = key_use == KeySelection::Known(KeyPool::Blobs)
+            && self.preloaded_pool == Some(KeyPool::Blobs);
+        // A client only knows the versions of the values that it remembers.
+        let uses_key_space = out.is_shared_blob
+            || key_use == KeySelection::Known(KeyPool::Values)
+                && self.preloaded_pool == Some(KeyPool::Values)
+                && operation.is_some_and(|o| !o.sends_version);
         out.key_number = match key_use {
+            _ if uses_key_space => random_key,
             KeySelection::Known(pool) => {
                 self.key_pool_mut(pool).and_then(|p| p.random_key(pick)).unwrap_or(random_key)
             }
@@ -169,10 +213,14 @@ impl RequestGenerator {
             append_integer(&mut out.key, number);
         };
         match key_use {
-            KeySelection::Any(_)
+            _ if out.is_shared_blob => out.key = self.shared_blob_key(out.key_number),
+            // The caller inserts a key of the pool.
+            KeySelection::Known(KeyPool::Named(_))
+            | KeySelection::Forget(KeyPool::Named(_))
+            | KeySelection::Any(_)
             | KeySelection::Known(KeyPool::Values | KeyPool::None)
             | KeySelection::Forget(KeyPool::Values | KeyPool::None) => {
-                write_key(&["stress-key-"], first + number);
+                write_key(&[VALUE_KEY_PREFIX], first + number);
             }
             KeySelection::Fresh(_)
             | KeySelection::Known(KeyPool::Blobs)
@@ -209,7 +257,7 @@ impl RequestGenerator {
             _ => {}
         }
         if operation.is_some_and(|o| o.has_version) {
-            let known = pool_for_key_selection(key_use).and_then(|pool| self.key_pool_mut(pool));
+            let known = key_use.pool().and_then(|pool| self.key_pool_mut(pool));
             let version = known.and_then(|known| known.versions.get(&out.key_number).cloned());
             let version = version.or(forgotten);
             out.version.push_str(version.as_deref().unwrap_or("0"));
@@ -223,10 +271,12 @@ impl RequestGenerator {
         chosen: &GeneratedRequest,
         version: Option<String>,
     ) {
+        if chosen.is_shared_blob {
+            return;
+        }
         let cap = self.keys.known as usize;
         let Some(key) = operations.get(chosen.op).map(|o| o.key) else { return };
-        let Some(pool) = pool_for_key_selection(key).and_then(|pool| self.key_pool_mut(pool))
-        else {
+        let Some(pool) = key.pool().and_then(|pool| self.key_pool_mut(pool)) else {
             return;
         };
         if matches!(key, KeySelection::Any(_) | KeySelection::Fresh(_)) {
@@ -246,7 +296,7 @@ impl RequestGenerator {
     ) {
         let key = operations.get(chosen.op).filter(|o| o.sends_version).map(|o| o.key);
         if let Some(pool) =
-            key.and_then(pool_for_key_selection).and_then(|pool| self.key_pool_mut(pool))
+            key.and_then(KeySelection::pool).and_then(|pool| self.key_pool_mut(pool))
         {
             pool.versions.remove(&chosen.key_number);
         }
@@ -254,7 +304,7 @@ impl RequestGenerator {
 
     fn key_pool_mut(&mut self, pool: KeyPool) -> Option<&mut RememberedKeys> {
         match pool {
-            KeyPool::None => None,
+            KeyPool::None | KeyPool::Named(_) => None,
             KeyPool::Values => Some(&mut self.value_keys),
             KeyPool::Blobs => Some(&mut self.blob_keys),
         }
@@ -277,17 +327,6 @@ impl RequestGenerator {
             out.push_str(str::from_utf8(&letters[..len]).unwrap_or_default());
             left -= len;
         }
-    }
-}
-
-/// The pool in which a key with this use is remembered. `None` for counters and topics.
-pub(crate) fn pool_for_key_selection(key: KeySelection) -> Option<KeyPool> {
-    match key {
-        KeySelection::Any(pool)
-        | KeySelection::Known(pool)
-        | KeySelection::Forget(pool)
-        | KeySelection::Fresh(pool) => Some(pool),
-        KeySelection::Counter | KeySelection::Topic => None,
     }
 }
 

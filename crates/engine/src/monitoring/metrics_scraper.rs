@@ -83,7 +83,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             wants_text: &|_| true,
             follow_redirects: false,
         };
-        let reply = self.transport.send(&call).await.ok()?;
+        let reply = self.send(&call).await.ok()?;
         reply.text.filter(|_| reply.status == 200)
     }
 }

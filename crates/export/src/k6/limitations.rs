@@ -18,6 +18,7 @@ pub fn describe_limitations(plan: &Plan) -> Vec<String> {
         ),
     );
     add(plan.verify, "Verification: no key is read back, and no history is checked.".into());
+    add(plan.cleanup, "Cleanup: the keys that k6 writes remain.".into());
     add(
         plan.load.failover && plan.cluster.nodes.len() > 1,
         "Failover: if a node can't be reached, k6 neither pauses nor uses another one.".into(),

@@ -17,6 +17,7 @@ mod protocol;
 
 use fwit_plan::json;
 use fwit_plan::plan::{Plan, serialization};
+use fwit_plan::protocol::ProtocolFeature;
 
 pub use limitations::describe_limitations;
 
@@ -49,12 +50,23 @@ pub enum K6ExportError {
          nodes of a real one."
     )]
     Simulated,
+    /// The plan uses features that the script lacks. Contains their names.
+    #[error(
+        "The k6 script can't reproduce a plan with {0}. Remove that, or use `fwit run --native` for a higher load."
+    )]
+    Unsupported(String),
 }
 
 /// Generates the k6 script for a plan.
 pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     if plan.cluster.sim.is_some() {
         return Err(K6ExportError::Simulated);
+    }
+    let features = plan.cluster.protocol.features().into_iter().map(ProtocolFeature::label);
+    let unsupported: Vec<&str> =
+        features.chain(plan.keys.preload.then_some("preloaded keys")).collect();
+    if !unsupported.is_empty() {
+        return Err(K6ExportError::Unsupported(unsupported.join(", ")));
     }
     let limitations = describe_limitations(plan);
     let mut file = serialization::to_plan_file(plan);

@@ -2,6 +2,7 @@
 //! explicit encoder.
 
 use fwit_plan::json;
+use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::file::{ProtocolFile, RequestSpec};
 use serde_json::Value;
 
@@ -13,26 +14,80 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
     (file.notes, file.tested, file.spare_parameter) = (String::new(), String::new(), None);
     (file.events, file.vitals, file.faults) = (None, None, Vec::new());
     for operation in &mut file.operations {
-        normalize_request(&mut operation.request);
+        operation.deleted_by = None;
+        normalize_request(
+            &mut operation.request,
+            file.version >= 2 && operation.kind != OperationKind::Publish,
+        );
     }
     if let Some(leader) = &mut file.leader {
         leader.redirected = None;
-        normalize_request(&mut leader.request);
+        normalize_request(&mut leader.request, false);
     }
     file
 }
 
-fn normalize_request(request: &mut RequestSpec) {
+/// `escapes_text`: whether a text body is escaped according to its content type.
+fn normalize_request(request: &mut RequestSpec, escapes_text: bool) {
+    let content_type = request.content_type.clone().filter(|_| escapes_text).unwrap_or_default();
+    let text_encoder =
+        ["json", "xml"].into_iter().find(|kind| content_type.contains(kind)).unwrap_or("raw");
     request.path = add_default_encoders(&request.path, "url");
     request.body = request.body.take().map(|body| {
         Value::String(match body {
             Value::String(text) if request.content_type.as_deref() == Some(FORM_CONTENT_TYPE) => {
                 add_default_encoders(&text, "form")
             }
-            Value::String(text) => add_default_encoders(&text, "raw"),
-            json => add_default_encoders(&json::to_compact_string(&json), "json"),
+            Value::String(text) => add_default_encoders(&text, text_encoder),
+            json => json_template(&json),
         })
     });
+}
+
+/// The text of a JSON body. A value that is one number or one typed placeholder has no quotes.
+fn json_template(body: &Value) -> String {
+    let join = |items: Vec<String>| items.join(",");
+    match body {
+        Value::Array(items) => format!("[{}]", join(items.iter().map(json_template).collect())),
+        Value::Object(members) => {
+            let member = |(name, value): (&String, &Value)| {
+                format!("{}:{}", json_string_template(name), json_template(value))
+            };
+            format!("{{{}}}", join(members.iter().map(member).collect()))
+        }
+        Value::String(text) => {
+            let only = text
+                .strip_prefix("${")
+                .and_then(|text| text.strip_suffix('}'))
+                .filter(|inner| !inner.contains('}'));
+            let is_number = |inner: &str| {
+                !inner.contains('|')
+                    && ["int(", "float(", "now_"].iter().any(|name| inner.trim().starts_with(name))
+            };
+            match only {
+                Some(inner) if is_number(inner) || inner.trim().ends_with("typed") => {
+                    add_default_encoders(text, "raw")
+                }
+                _ => json_string_template(text),
+            }
+        }
+        scalar => json::to_compact_string(scalar),
+    }
+}
+
+/// A JSON string whose text is escaped, but not its placeholders.
+fn json_string_template(text: &str) -> String {
+    let escape = |text: &str| {
+        let quoted = json::to_compact_string(text);
+        quoted[1..quoted.len() - 1].to_string()
+    };
+    let mut parts = text.split("${");
+    let start = escape(parts.next().unwrap_or_default());
+    let escaped = parts.fold(start, |out, part| {
+        let (placeholder, rest) = part.split_once('}').unwrap_or((part, ""));
+        format!("{out}${{{placeholder}}}{}", escape(rest))
+    });
+    format!("\"{}\"", add_default_encoders(&escaped, "json"))
 }
 
 /// Adds the default encoder to placeholders that have none: `${key}` becomes `${key|url}`.

@@ -296,7 +296,7 @@ function pick() {
 /** The key's number and text, the value, and the version that is known of the key. */
 function choose({ key, pool: poolName = "values", request }, now) {
   const pool = user.pools[poolName];
-  const any = Math.floor(user.keys() * PLAN.keys.space);
+  const any = PLAN.keys.distribution === "zipfian" ? zipfianKey() : Math.floor(user.keys() * PLAN.keys.space);
   const place = pool && pool.keys.length > 0 ? Math.floor(user.keys() * pool.keys.length) : -1;
   let [number, version] = [any, null];
   if (key === "fresh") number = user.fresh += 1;
@@ -322,6 +322,20 @@ function choose({ key, pool: poolName = "values", request }, now) {
     value: request.takesValue ? newValue(PLAN.keys.value_bytes) : "",
     version: version || "0",
   };
+}
+
+/** A key's number, in proportion to 1 / (number + 1) ** exponent, by rejection sampling. */
+function zipfianKey() {
+  const { space, exponent = 0.99 } = PLAN.keys;
+  const power = 1 - exponent;
+  const area = power === 0 ? 1 + Math.log(space) : (space ** power - exponent) / power;
+  for (;;) {
+    const part = user.keys() * area;
+    if (part < 1) return 0;
+    const x = power === 0 ? Math.exp(part - 1) : (part * power + exponent) ** (1 / power);
+    const rank = Math.min(Math.floor(x) + 1, space);
+    if (user.keys() < (x / rank) ** exponent) return rank - 1;
+  }
 }
 
 /** Keys that the user wrote and may ask for, the oldest leaving first, and their versions. */

@@ -588,7 +588,7 @@ function pick() {
 /** The key's number and text, the value, and the version that is known of the key. */
 function choose({ key, pool: poolName = "values", request }, now) {
   const pool = user.pools[poolName];
-  const any = Math.floor(user.keys() * PLAN.keys.space);
+  const any = PLAN.keys.distribution === "zipfian" ? zipfianKey() : Math.floor(user.keys() * PLAN.keys.space);
   const place = pool && pool.keys.length > 0 ? Math.floor(user.keys() * pool.keys.length) : -1;
   let [number, version] = [any, null];
   if (key === "fresh") number = user.fresh += 1;
@@ -614,6 +614,20 @@ function choose({ key, pool: poolName = "values", request }, now) {
     value: request.takesValue ? newValue(PLAN.keys.value_bytes) : "",
     version: version || "0",
   };
+}
+
+/** A key's number, in proportion to 1 / (number + 1) ** exponent, by rejection sampling. */
+function zipfianKey() {
+  const { space, exponent = 0.99 } = PLAN.keys;
+  const power = 1 - exponent;
+  const area = power === 0 ? 1 + Math.log(space) : (space ** power - exponent) / power;
+  for (;;) {
+    const part = user.keys() * area;
+    if (part < 1) return 0;
+    const x = power === 0 ? Math.exp(part - 1) : (part * power + exponent) ** (1 / power);
+    const rank = Math.min(Math.floor(x) + 1, space);
+    if (user.keys() < (x / rank) ** exponent) return rank - 1;
+  }
 }
 
 /** Keys that the user wrote and may ask for, the oldest leaving first, and their versions. */
@@ -719,7 +733,37 @@ const ENCODERS = {
   base64: (text) => encoding.b64encode(text),
   sql: (text) => text.replace(/'/g, "''"),
   number: (text) => (/0*(\d+)$/.exec(text) || ["", "0"])[1],
+  xml: (text) => text.replace(/[&<>"']/g, (letter) => `&#${letter.charCodeAt(0)};`),
+  typed: (text) => (bodyOf({ body: text }).json() === undefined ? JSON.stringify(text) : text),
 };
+
+const ALPHANUMERIC = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+const UNIT_MS = { ms: 1, s: 1e3, m: 6e4, h: 3.6e6, d: 8.64e7 };
+const between = (min, max) => Number(min) + Math.floor(user.values() * (max - min + 1));
+const timeMs = (offset = "0s") => Date.now() + Math.trunc(parseFloat(offset) * UNIT_MS[/[a-z]+$/.exec(offset)[0]]);
+
+/** The placeholders other than key, value and version, by name. They take their arguments as text. */
+const GENERATORS = {
+  $: () => "$",
+  run: () => user.run,
+  uuid: () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, (c) => (c === "x" ? between(0, 15) : between(8, 11)).toString(16)),
+  int: between,
+  float: (min, max, decimals) => {
+    const value = Number(min) + user.values() * (max - min);
+    return decimals === undefined ? value : value.toFixed(Number(decimals));
+  },
+  choice: (...options) => options[between(0, options.length - 1)],
+  text: (min, max = min) => Array.from({ length: between(min, max) }, () => ALPHANUMERIC[between(0, 61)]).join(""),
+  now: (offset) => new Date(timeMs(offset)).toISOString(),
+  now_s: (offset) => Math.floor(timeMs(offset) / 1000),
+  now_ms: timeMs,
+};
+
+function generate(call) {
+  const [, name, list] = /^([^(]+)\(?(.*?)\)?$/.exec(call);
+  const values = list.trim() ? list.split(",").map((value) => value.trim()) : [];
+  return `${GENERATORS[name.trim()](...values)}`;
+}
 
 function percent(letter) {
   return `%${letter.charCodeAt(0).toString(16).toUpperCase()}`;
@@ -727,11 +771,12 @@ function percent(letter) {
 
 /** `/get?key=${key|url}` as a function of what fills it. */
 function template(text) {
-  const parts = text.split(/\$\{(\w+)\|(\w+)\}/);
+  const parts = text.split(/\$\{([^|}]+)\|(\w+)\}/);
   return (filling) => {
     let filled = parts[0];
     for (let i = 1; i < parts.length; i += 3) {
-      filled += ENCODERS[parts[i + 1]](filling[parts[i]]) + parts[i + 2];
+      const value = parts[i] in filling ? filling[parts[i]] : generate(parts[i]);
+      filled += (parts[i] === "$" ? value : ENCODERS[parts[i + 1]](value)) + parts[i + 2];
     }
     return filled;
   };

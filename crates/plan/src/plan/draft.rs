@@ -1,6 +1,7 @@
 //! The unparsed contents of the plan form. All fields are validated together, so that every invalid
 //! one can be marked at once.
 
+use super::DataFileEntry;
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, find_plan_field, scalar_fields};
 use super::serialization::{self, ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
 use super::{Plan, SimCluster, ValidationProblem, sim_node_index, stages, validate_plan};
@@ -33,6 +34,8 @@ pub struct PlanDraft {
     pub thresholds: String,
     /// One action per line.
     pub chaos: String,
+    /// The data files, by their names in the protocol.
+    pub data: BTreeMap<String, DataFileEntry>,
     /// The other fields, which have a single value, by their paths.
     texts: BTreeMap<String, String>,
 }
@@ -80,6 +83,7 @@ impl PlanDraft {
             mix: plan.mix.iter().map(|(op, weight)| (op.clone(), weight.to_string())).collect(),
             stages: stages::format_stages(&plan.load.stages),
             thresholds: file.thresholds.join("\n"),
+            data: file.data,
             chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
             texts: scalar_fields_except_name()
                 .map(|field| {
@@ -187,13 +191,35 @@ impl PlanDraft {
     }
 
     /// Like [`PlanDraft::sync_mix_with_protocol`], for when the user has chosen another protocol.
-    /// Also removes the subscribers if the protocol has no events.
+    /// Also turns off subscribers and preloading if the protocol lacks them.
     pub fn adapt_to_new_protocol(&mut self) {
         self.sync_mix_with_protocol();
         if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_event_subscriptions())
         {
             self.set_field_text("subscribers", "0");
         }
+        if self.resolve_protocol().is_some_and(|protocol| protocol.preload_operation().is_none()) {
+            self.set_field_text("keys.preload", "false");
+        }
+    }
+
+    /// Turns cleanup on for built-in protocols, whose deletes are known to be safe, and otherwise
+    /// off.
+    pub fn reset_cleanup_to_default(&mut self) {
+        let is_built_in = self.protocol != CUSTOM_PROTOCOL && !self.is_simulated();
+        self.set_field_text("cleanup", is_built_in.to_string());
+    }
+
+    /// The draft keeps the entries of other files, in case an edit makes the protocol use them
+    /// again.
+    fn used_data_entries(&self) -> BTreeMap<String, DataFileEntry> {
+        let mut data = self.data.clone();
+        if !data.is_empty() {
+            let protocol = self.resolve_protocol();
+            let used = protocol.as_deref().map(Protocol::data_file_names).unwrap_or_default();
+            data.retain(|name, _| used.contains(name.as_str()));
+        }
+        data
     }
 
     fn to_plan_file(&self, problems: &mut Vec<ValidationProblem>) -> PlanFile {
@@ -241,6 +267,7 @@ impl PlanDraft {
             chaos: (!self.chaos.trim().is_empty())
                 .then(|| self.chaos.lines().map(ToString::to_string).collect()),
             thresholds: self.thresholds.lines().map(ToString::to_string).collect(),
+            data: self.used_data_entries(),
             ..PlanFile::default()
         };
         let mut values = serde_json::to_value(&file).unwrap_or_default();
@@ -301,6 +328,7 @@ struct StoredDraft {
     stages: String,
     thresholds: String,
     chaos: String,
+    data: BTreeMap<String, DataFileEntry>,
     texts: BTreeMap<String, String>,
     /// Fields that earlier versions stored under individual names.
     #[serde(flatten)]
@@ -344,6 +372,7 @@ impl From<StoredDraft> for PlanDraft {
             stages: stored.stages,
             thresholds: stored.thresholds,
             chaos: stored.chaos,
+            data: stored.data,
         }
     }
 }

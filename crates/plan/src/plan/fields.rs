@@ -73,7 +73,7 @@ const fn define_field(
 }
 
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
-static FIELDS: [PlanField; 22] = [
+static FIELDS: [PlanField; 26] = [
     define_field(
         ("load.entities", SECTION_LOAD, ""),
         ("Clients", "", "Concurrent clients. Each picks a node at random."),
@@ -205,6 +205,27 @@ static FIELDS: [PlanField; 22] = [
         [1.0, 1_048_576.0],
     ),
     define_field(
+        ("keys.distribution", SECTION_KEYS, ""),
+        ("Key distribution", "", "How often each key is used. Zipfian makes the first keys hot."),
+        Choice(&[("uniform", "uniform"), ("zipfian", "Zipfian (hot keys)")]),
+        "uniform",
+        NO_RANGE,
+    ),
+    define_field(
+        ("keys.exponent", SECTION_KEYS, ""),
+        ("Zipfian exponent", "", "Higher values concentrate the load on fewer keys."),
+        Number,
+        "0.99",
+        [0.01, 10.0],
+    ),
+    define_field(
+        ("keys.preload", SECTION_KEYS, ""),
+        ("Preload keys", "", "Every key is written before the load, and reads use all keys."),
+        Switch,
+        "false",
+        NO_RANGE,
+    ),
+    define_field(
         ("keys.first", "", ""),
         (
             "First key",
@@ -239,6 +260,13 @@ static FIELDS: [PlanField; 22] = [
              counter is read back after the load. Finds lost writes, stale reads and wrong \
              counters.",
         ),
+        Switch,
+        "false",
+        NO_RANGE,
+    ),
+    define_field(
+        ("cleanup", SECTION_LOAD, ""),
+        ("Clean up", "", "Afterwards, fwit deletes the keys and items that this run created."),
         Switch,
         "false",
         NO_RANGE,

@@ -1,5 +1,6 @@
 //! The plan file format: JSON, with units in the names of durations.
 
+use crate::protocol::LEADERLESS_PROTOCOLS;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,7 @@ use super::threshold;
 use crate::protocol::file::ProtocolFile;
 
 /// The newest version of the plan file format.
-pub const PLAN_FORMAT_VERSION: u32 = 2;
+pub const PLAN_FORMAT_VERSION: u32 = 3;
 
 /// A plan as stored in a file, not yet validated. See docs/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -42,6 +43,11 @@ pub struct PlanFile {
     pub subscribers: u32,
     #[serde(default)]
     pub verify: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cleanup: bool,
+    /// The data files, by their names in the protocol.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub data: BTreeMap<String, DataFileEntry>,
     /// Null for none.
     #[serde(default)]
     pub chaos: Option<Vec<String>>,
@@ -51,12 +57,28 @@ pub struct PlanFile {
 
 impl PlanFile {
     /// The lowest version of the format that has everything in this plan. Version 2 adds the
-    /// threshold `events.lost`.
+    /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, and
+    /// protocols of version 2.
     pub fn min_format_version(&self) -> u32 {
+        let has_new_keys = self.keys.preload || self.keys.distribution != KeyDistribution::Uniform;
+        if self.cleanup
+            || has_new_keys
+            || self.cluster.custom.as_ref().is_some_and(|protocol| protocol.version > 1)
+        {
+            return 3;
+        }
         let is_about_events = |text: &String| {
             threshold::parse_threshold(text, &[]).is_ok_and(|t| t.metric.is_event_metric())
         };
         if self.thresholds.iter().any(is_about_events) { 2 } else { 1 }
+    }
+
+    /// Whether the nodes of its protocol report a leader.
+    pub fn has_leader(&self) -> bool {
+        match &self.cluster.custom {
+            Some(custom) => custom.has_leader(),
+            None => !LEADERLESS_PROTOCOLS.contains(&self.cluster.protocol.as_str()),
+        }
     }
 }
 
@@ -76,6 +98,8 @@ impl Default for PlanFile {
             send_to_leader: false,
             subscribers: 0,
             verify: false,
+            cleanup: false,
+            data: BTreeMap::new(),
             chaos: None,
             thresholds: Vec::new(),
         }
@@ -188,7 +212,7 @@ impl Default for LoadSection {
 }
 
 /// Keys and values.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[serde(expecting = "struct Keys")]
 pub struct KeyValueConfig {
@@ -202,6 +226,64 @@ pub struct KeyValueConfig {
     pub known: u32,
     /// Size of a value, bytes.
     pub value_bytes: u32,
+    #[serde(skip_serializing_if = "KeyDistribution::is_uniform")]
+    pub distribution: KeyDistribution,
+    /// The exponent of the Zipfian distribution.
+    #[serde(skip_serializing_if = "is_default_exponent")]
+    pub exponent: f64,
+    /// Every key is written before the load, and reads use all of them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub preload: bool,
+}
+
+/// How often each key of the key space is used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum KeyDistribution {
+    Uniform,
+    /// The key with the number `n` is used in proportion to `1 / (n + 1)^exponent`.
+    Zipfian,
+}
+
+impl KeyDistribution {
+    pub fn is_uniform(&self) -> bool {
+        *self == KeyDistribution::Uniform
+    }
+}
+
+/// YCSB's exponent.
+const DEFAULT_ZIPF_EXPONENT: f64 = 0.99;
+
+fn is_default_exponent(exponent: &f64) -> bool {
+    *exponent == DEFAULT_ZIPF_EXPONENT
+}
+
+/// An entry of `data`. All fields but `order` describe the file that a run used. They are never
+/// used to find a file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct DataFileEntry {
+    pub order: RowOrder,
+    /// The file's name, without a folder.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub file: String,
+    pub bytes: u64,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub sha256: String,
+    /// 0 if only the whole file is sent.
+    pub rows: u64,
+}
+
+/// Which row of a data file the next request gets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RowOrder {
+    /// All clients share one position, which returns to the first row after the last.
+    #[default]
+    Sequential,
+    Random,
+    /// At random, with the first rows most often, as `keys.exponent` says.
+    Zipfian,
 }
 
 impl Default for KeyValueConfig {
@@ -212,6 +294,9 @@ impl Default for KeyValueConfig {
             first: 0,
             known: whole("keys.known"),
             value_bytes: whole("keys.value_bytes"),
+            distribution: KeyDistribution::Uniform,
+            exponent: DEFAULT_ZIPF_EXPONENT,
+            preload: false,
         }
     }
 }

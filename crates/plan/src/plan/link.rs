@@ -5,7 +5,7 @@ use crate::link_compression::{compress_for_url, decompress_from_url};
 use crate::secret::redact_headers_in_json_text;
 
 /// Largest size of a link's plan after decompression, bytes.
-const MAX_DECOMPRESSED_BYTES: usize = 256 * 1024;
+const MAX_DECOMPRESSED_BYTES: usize = 4 * 1024 * 1024;
 
 /// The value of a `plan=` parameter. Secrets in the headers of a plan's own protocol are removed.
 pub fn encode_plan_link(plan: &Plan) -> String {

@@ -33,10 +33,10 @@ pub use fields::{
     CLOSED_MODEL, NODES_FIELD, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
     SECTION_LOAD_MODEL, comparable_plan_fields, fields_in_section, find_plan_field,
 };
-pub use file::KeyValueConfig;
+pub use file::{DataFileEntry, KeyDistribution, KeyValueConfig, RowOrder};
 pub use link::{decode_plan_link, encode_plan_link};
 pub use nodes::MAX_NODES;
-pub use presets::{PLAN_PRESETS, PlanPreset, default_nodes, preset_plan};
+pub use presets::{PLAN_PRESETS, PlanPreset, default_nodes, preset_mix_for_protocol, preset_plan};
 pub use problem::ValidationProblem;
 pub use sim::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, SIM_PRESETS, ServiceTime,
@@ -47,6 +47,8 @@ pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
 pub use validate::validate_plan;
 
+use crate::protocol::{KeyPool, OperationKind};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::protocol::{Operation, Protocol};
@@ -80,6 +82,10 @@ pub struct Plan {
     pub subscribers: u32,
     /// After the load, read back every key whose write was acknowledged.
     pub verify: bool,
+    /// After the load and its verification, delete what the run created.
+    pub cleanup: bool,
+    /// The data files, by their names in the protocol.
+    pub data: BTreeMap<String, DataFileEntry>,
     /// Conditions that the run must meet: `get.service.p95 < 50ms`.
     pub thresholds: Vec<Threshold>,
     /// Actions during the load: `at 60s: pause leader for 5s`.
@@ -87,10 +93,60 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The operations with a weight above zero.
+    /// The operations that the load sends: those with a weight above zero, and those that provide
+    /// their keys.
     pub fn operations_in_mix(&self) -> impl Iterator<Item = &Operation> {
-        let weights = self.cluster.protocol.operations().iter().zip(&self.mix);
-        weights.filter(|(_, (_, weight))| *weight > 0).map(|(operation, _)| operation)
+        let operations = self.cluster.protocol.operations();
+        let pools = operations
+            .iter()
+            .enumerate()
+            .filter(|(op, _)| self.has_weight(*op))
+            .filter_map(|(_, operation)| operation.named_pool());
+        let providers: Vec<usize> = pools.filter_map(|pool| self.key_provider(pool)).collect();
+        let is_sent =
+            move |(op, _): &(usize, &Operation)| self.has_weight(*op) || providers.contains(op);
+        operations.iter().enumerate().filter(is_sent).map(|(_, operation)| operation)
+    }
+
+    fn has_weight(&self, op: usize) -> bool {
+        self.mix.get(op).is_some_and(|(_, weight)| *weight > 0)
+    }
+
+    /// The operation that a client sends when it needs a key of this named pool and has none. One
+    /// with a weight is preferred, and then a write.
+    pub fn key_provider(&self, pool: u8) -> Option<usize> {
+        let operations = self.cluster.protocol.operations().iter().enumerate();
+        let providers = operations
+            .filter(|(_, operation)| operation.fills_pool && operation.named_pool() == Some(pool));
+        providers
+            .min_by_key(|(op, operation)| {
+                (!self.has_weight(*op), operation.kind == OperationKind::Read)
+            })
+            .map(|(op, _)| op)
+    }
+
+    /// The pool whose keys are written before the load, if the plan preloads them.
+    pub fn preloaded_pool(&self) -> Option<KeyPool> {
+        self.keys
+            .preload
+            .then(|| self.cluster.protocol.preload_operation())
+            .flatten()
+            .map(|(_, pool)| pool)
+    }
+
+    /// Whether the load or the preloading stores values in this pool.
+    pub fn stores_in_pool(&self, pool: KeyPool) -> bool {
+        self.preloaded_pool() == Some(pool)
+            || self.operations_in_mix().any(|op| op.written_key_pool() == Some(pool))
+    }
+
+    /// Whether requests follow the load and its verification.
+    pub fn has_cleanup_or_teardown(&self) -> bool {
+        self.cleanup || !self.cluster.protocol.teardown_requests().is_empty()
+    }
+
+    pub fn row_order(&self, data_file: &str) -> RowOrder {
+        self.data.get(data_file).map(|entry| entry.order).unwrap_or_default()
     }
 }
 

@@ -13,8 +13,8 @@ pub struct GeneratedNameParts {
     pub scenario: Option<String>,
     /// Number of clients or rate: `50 clients`, `200/s`.
     pub load_label: String,
-    /// Whether leader stickiness is on.
-    pub sticky: bool,
+    /// Whether leader stickiness is on. `None` if the protocol has no leader.
+    pub sticky: Option<bool>,
     /// Number of nodes.
     pub nodes: usize,
 }
@@ -30,7 +30,11 @@ impl GeneratedNameParts {
         GeneratedNameParts {
             scenario: plan.cluster.sim.as_ref().map(sim_scenario_name),
             load_label: format_load_label(open, &level, &load.stages),
-            sticky: !plan.disable_leader_stickiness,
+            sticky: plan
+                .cluster
+                .protocol
+                .supports_leader_discovery()
+                .then_some(!plan.disable_leader_stickiness),
             nodes: plan.cluster.nodes.len(),
         }
     }
@@ -44,8 +48,8 @@ impl GeneratedNameParts {
     pub fn format_name(&self, with_sticky: bool) -> String {
         let mut parts = Vec::from_iter(self.scenario.clone());
         parts.push(self.load_label.clone());
-        if with_sticky {
-            parts.push(if self.sticky { "sticky" } else { "not sticky" }.into());
+        if let Some(sticky) = self.sticky.filter(|_| with_sticky) {
+            parts.push(if sticky { "sticky" } else { "not sticky" }.into());
         }
         if self.scenario.is_none() {
             parts.push(format!("{} node{}", self.nodes, if self.nodes == 1 { "" } else { "s" }));

@@ -1,12 +1,15 @@
 //! Plans to start from.
 
+use super::KeyDistribution;
 use super::sim::LOSES_VALUES_PRESET;
 use super::{
     BaseUrl, ClusterConfig, KeyValueConfig, LoadConfig, LoadModel, NodeConfig, Plan,
     preset_sim_cluster,
 };
+use crate::protocol::{KeyPool, KeySelection, Operation, OperationKind, Protocol};
 use crate::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_quantities::units::Micros;
+use std::collections::BTreeMap;
 
 /// The nine operations of fwit-t, in its order.
 const FWIT_T_OPERATIONS: [&str; 9] =
@@ -24,22 +27,66 @@ pub struct PlanPreset {
     pub description: &'static str,
     warmup_s: f64,
     duration_s: f64,
+    /// For a YCSB workload, the percentage of reads.
+    read_percent: Option<u32>,
 }
 
-pub const PLAN_PRESETS: [PlanPreset; 2] = [
+pub const PLAN_PRESETS: [PlanPreset; 5] = [
     PlanPreset {
         name: "quick",
         description: "50 clients, all operations, 20 seconds: a first look.",
         warmup_s: 2.0,
         duration_s: 20.0,
+        read_percent: None,
     },
     PlanPreset {
         name: "fwit-t",
         description: "50 clients, all operations, 10 minutes: the length of fwit-t's runs.",
         warmup_s: 10.0,
         duration_s: 600.0,
+        read_percent: None,
     },
+    ycsb_preset("ycsb-a", "YCSB workload A: 50 % reads and 50 % updates of hot keys.", 50),
+    ycsb_preset("ycsb-b", "YCSB workload B: 95 % reads and 5 % updates of hot keys.", 95),
+    ycsb_preset("ycsb-c", "YCSB workload C: only reads of hot keys.", 100),
 ];
+
+const fn ycsb_preset(
+    name: &'static str,
+    description: &'static str,
+    read_percent: u32,
+) -> PlanPreset {
+    PlanPreset {
+        name,
+        description,
+        warmup_s: 5.0,
+        duration_s: 60.0,
+        read_percent: Some(read_percent),
+    }
+}
+
+/// The weights of a preset for the operations of a protocol. `None` if the preset is a YCSB
+/// workload, and the protocol can't write and read by key.
+pub fn preset_mix_for_protocol(name: &str, protocol: &Protocol) -> Option<Vec<(String, u32)>> {
+    let operations = protocol.operations();
+    let mut mix: Vec<(String, u32)> = operations.iter().map(|op| (op.name.clone(), 1)).collect();
+    let Some(reads) = PLAN_PRESETS
+        .iter()
+        .find(|preset| preset.name == name)
+        .and_then(|preset| preset.read_percent)
+    else {
+        return Some(mix);
+    };
+    let (preload, pool) = protocol.preload_operation()?;
+    let updates_blob =
+        |op: &Operation| op.kind == OperationKind::Write && op.key == KeySelection::Known(pool);
+    let update =
+        if pool == KeyPool::Values { preload } else { operations.iter().position(updates_blob)? };
+    mix.iter_mut().for_each(|(_, weight)| *weight = 0);
+    mix[protocol.read_back_operation_index(pool)?].1 = reads;
+    mix[update].1 = 100 - reads;
+    Some(mix)
+}
 
 /// The nodes of the local cluster that `cargo xtask demo` starts.
 pub fn default_nodes() -> Vec<NodeConfig> {
@@ -83,7 +130,7 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
             sim: None,
         },
     };
-    Some(Plan {
+    let mut plan = Plan {
         name: PRESET_PLAN_NAME.into(),
         seed: 1,
         cluster,
@@ -98,14 +145,36 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
             stages: Vec::new(),
         },
         mix: FWIT_T_OPERATIONS.iter().map(|op| ((*op).to_string(), weight(op))).collect(),
-        keys: KeyValueConfig { space, first: 0, known: 100, value_bytes: 18 },
+        keys: KeyValueConfig {
+            space,
+            first: 0,
+            known: 100,
+            value_bytes: 18,
+            ..KeyValueConfig::default()
+        },
         disable_leader_stickiness: false,
         send_to_leader: false,
         subscribers: 2,
         verify: loses,
+        cleanup: false,
+        data: BTreeMap::new(),
         thresholds: Vec::new(),
         chaos: Vec::new(),
-    })
+    };
+    if preset.read_percent.is_some() {
+        // As in YCSB: 1,000 records of 1,000 bytes, and no think time.
+        plan.name = preset.name.to_uppercase();
+        plan.mix = preset_mix_for_protocol(name, &plan.cluster.protocol)?;
+        plan.keys = KeyValueConfig {
+            value_bytes: 1_000,
+            distribution: KeyDistribution::Zipfian,
+            preload: true,
+            ..plan.keys
+        };
+        plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
+        plan.subscribers = 0;
+    }
+    Some(plan)
 }
 
 #[cfg(test)]

@@ -117,6 +117,8 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
         send_to_leader: plan.send_to_leader,
         subscribers: plan.subscribers,
         verify: plan.verify,
+        cleanup: plan.cleanup,
+        data: plan.data.clone(),
         chaos: (!plan.chaos.is_empty())
             .then(|| plan.chaos.iter().map(|c| c.text.clone()).collect()),
         thresholds: plan.thresholds.iter().map(|t| t.text.clone()).collect(),

@@ -6,8 +6,10 @@
 //!
 //! More tests are in crates/runner/tests/merge/.
 
+use super::RowOrder;
 use super::problem::MAX_NAME_CHARS;
 use super::{ArrivalDistribution, LoadModel, LoadStage, Plan};
+use crate::protocol::{DataFileUse, ProtocolFeature};
 
 /// Seeds have at most this many bits, so that JavaScript represents them exactly.
 const SEED_BITS: u32 = 53;
@@ -42,6 +44,9 @@ pub enum PlanSplitError {
         /// How much of it the plan has.
         available: u32,
     },
+    /// The browsers would have to coordinate. Contains the feature and what to do.
+    #[error("Several browsers can't share a plan with {0}, or use one browser or --native.")]
+    NeedsCoordination(&'static str),
 }
 
 /// Splits a plan for this number of browsers. For one browser, returns the plan itself.
@@ -65,6 +70,9 @@ pub fn split_plan(plan: &Plan, browsers: u32) -> Result<PlanSplit, PlanSplitErro
         1 => return Ok(PlanSplit { parts: vec![plan.clone()], notes: Vec::new() }),
         _ => {}
     }
+    if let Some(feature) = feature_needing_coordination(plan) {
+        return Err(PlanSplitError::NeedsCoordination(feature));
+    }
     require_enough("clients", plan.load.clients)?;
     if let LoadModel::Open { rate_per_s, .. } = plan.load.model {
         require_enough("requests per second", rate_per_s as u32)?;
@@ -74,6 +82,22 @@ pub fn split_plan(plan: &Plan, browsers: u32) -> Result<PlanSplit, PlanSplitErro
     }
     let parts = (0..browsers).map(|part_index| plan_for_part(plan, part_index, browsers)).collect();
     Ok(PlanSplit { parts, notes: describe_split_caveats(plan) })
+}
+
+fn feature_needing_coordination(plan: &Plan) -> Option<&'static str> {
+    let protocol = &plan.cluster.protocol;
+    let is_read_in_order = |found: &DataFileUse| {
+        found.column.is_some() && plan.row_order(found.file) == RowOrder::Sequential
+    };
+    if protocol.features().contains(&ProtocolFeature::SetupOrTeardown) {
+        Some("setup or teardown requests, which must be sent only once. Send them yourself")
+    } else if plan.keys.preload {
+        Some("preloaded keys, which must be written before any browser starts. Turn preloading off")
+    } else if protocol.data_file_uses().iter().any(is_read_in_order) {
+        Some("a data file whose rows are used in order. Set its order to “random”")
+    } else {
+        None
+    }
 }
 
 fn plan_for_part(plan: &Plan, part_index: u32, part_count: u32) -> Plan {
@@ -265,5 +289,17 @@ mod tests {
         let mut unchecked = plan_to_split(50, None, 0, 9);
         unchecked.verify = false;
         assert_eq!(split_plan(&unchecked, 10).unwrap().parts[9].keys, unchecked.keys);
+    }
+
+    #[test]
+    fn refuses_what_browsers_would_have_to_coordinate() {
+        let text = include_str!("../../../../tests/fixtures/formats/plan-3.json");
+        let needs = |text: &str| {
+            feature_needing_coordination(&crate::plan::serialization::parse_plan(text).unwrap())
+        };
+        assert_eq!(needs(text), None);
+        assert!(needs(&text.replace("random", "sequential")).unwrap().contains("in order"));
+        let preloaded = crate::plan::preset_plan("ycsb-a").unwrap();
+        assert!(split_plan(&preloaded, 2).unwrap_err().to_string().contains("preloaded keys"));
     }
 }

@@ -45,6 +45,10 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     problems.check_field_range("keys.first", f64::from(keys.first));
     problems.check_field_range("keys.known", f64::from(keys.known));
     problems.check_field_range("keys.value_bytes", f64::from(keys.value_bytes));
+    problems.check_field_range("keys.exponent", keys.exponent);
+    if let Some(protocol) = &protocol {
+        validate_workload(file, protocol, &mut problems);
+    }
     problems.check_field_range("subscribers", f64::from(file.subscribers));
     if file.subscribers > 0 && protocol.as_ref().is_some_and(|d| !d.supports_event_subscriptions())
     {
@@ -86,10 +90,33 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
             send_to_leader: file.send_to_leader,
             subscribers: file.subscribers,
             verify: file.verify,
+            cleanup: file.cleanup,
+            data: file.data.clone(),
             thresholds,
             chaos,
         }),
         _ => Err(problems.list),
+    }
+}
+
+/// Checks the login's origin, the preloading and the data files against the protocol.
+fn validate_workload(file: &PlanFile, protocol: &Protocol, problems: &mut ProblemCollector) {
+    if let Some(Err(message)) =
+        protocol.login().and_then(|login| login.origin()).map(BaseUrl::parse)
+    {
+        problems.add("cluster.custom.login.origin", message);
+    }
+    if file.keys.preload && protocol.preload_operation().is_none() {
+        problems.add("keys.preload", "needs a write that stores a value under ${key}, and this protocol has none. Use “setup” requests instead");
+    }
+    let used = protocol.data_file_names();
+    for name in file.data.keys().filter(|name| !used.contains(name.as_str())) {
+        problems.add(
+            &format!("data.{name}"),
+            format!(
+                "no request uses it: write ${{{name}.COLUMN}} in the protocol, or leave it out"
+            ),
+        );
     }
 }
 
@@ -353,7 +380,7 @@ mod tests {
     #[test]
     fn distinguishes_newer_versions_from_other_formats() {
         let field = |json: &str| serialization::parse_plan(json).unwrap_err()[0].field.clone();
-        assert_eq!(field(r#"{"format":"fwit-plan","version":3}"#), "version");
+        assert_eq!(field(r#"{"format":"fwit-plan","version":4}"#), "version");
         assert_eq!(field(r#"{"format":"fwit-run","version":1}"#), "format");
         assert!(serialization::parse_plan("{").unwrap_err()[0].message.contains("not JSON"));
         assert!(
@@ -494,7 +521,7 @@ mod tests {
             };
             plan.mix.iter_mut().zip(&weights).for_each(|(m, w)| m.1 = *w);
             plan.mix[0].1 += 1;
-            plan.keys = KeyValueConfig { space, first: known, known, value_bytes };
+            plan.keys = KeyValueConfig { space, first: known, known, value_bytes, ..plan.keys };
             (plan.disable_leader_stickiness, plan.verify, plan.subscribers) = (!sticky, verify, subscribers);
             prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));
             prop_assert_eq!(super::super::decode_plan_link(&super::super::encode_plan_link(&plan)), Ok(plan.clone()));

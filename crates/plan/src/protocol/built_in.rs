@@ -33,6 +33,11 @@ embed_protocol_files!(
     "hazelcast"
 );
 
+/// The built-in protocols whose nodes report no leader. With this list, showing a result compiles
+/// no protocol.
+pub const LEADERLESS_PROTOCOLS: [&str; 7] =
+    ["nacos", "nacos-3", "couchdb", "elasticsearch", "opensearch", "seaweedfs", "hazelcast"];
+
 /// The built-in protocol with this name, or that of the simulated cluster. It is compiled on first
 /// use.
 pub fn built_in_protocol(name: &str) -> Option<Arc<Protocol>> {

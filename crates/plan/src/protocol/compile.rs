@@ -2,29 +2,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
-
+use super::compile_workflow::NamedPool;
+use super::features::needs_version_2;
 use super::file::{
-    BodyConditionSpec, KeySelectionSpec, LeaderDiscoverySpec, OperationSpec,
-    PROTOCOL_FORMAT_VERSION, ProtocolFile, RequestSpec, ResponseRuleSpec, ValueExtractorSpec,
-    protocol_format_name,
+    BLOBS_POOL, BodyConditionSpec, CaptureSpec, KeySelectionSpec, LeaderDiscoverySpec, NO_POOL,
+    OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile, RequestSpec, ResponseRuleSpec,
+    ValueExtractorSpec, protocol_format_name,
 };
-use super::headers::header_problems;
+use super::operation::{CleanupRule, Operation};
+use super::placeholder::{PlaceholderScope, TemplateVariable, is_identifier};
 use super::response_rules::{BodyCondition, ResponseRule, ValueExtractor};
-use super::template::{
-    PlaceholderEncoding, TemplateVariable, TextTemplate, encode_query_value, is_url_safe_char,
-};
+use super::template::TextTemplate;
 use super::types::{
     HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders,
 };
-use super::{LeaderDiscovery, Operation, Protocol, RequestTemplate};
+use super::{LeaderDiscovery, Protocol};
 
-/// An operation's index must fit into a byte, and tables must stay readable.
-const MAX_OPERATIONS: usize = 64;
+/// An operation's index must fit into a byte.
+pub const MAX_OPERATIONS: usize = 255;
 /// Maximum number of rules in one list.
 const MAX_RULES: usize = 64;
-/// Maximum length of a path or body.
-const MAX_TEMPLATE_BYTES: usize = 65_536;
 
 /// Maximum length of a title or name.
 const MAX_NAME_CHARS: usize = 60;
@@ -56,9 +53,17 @@ pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<
 pub(super) struct ProtocolCompiler {
     problems: Vec<(String, String)>,
     /// Distinct sets of headers.
-    headers: Vec<RequestHeaders>,
+    pub(super) headers: Vec<RequestHeaders>,
     /// Headers that every request has.
-    common: BTreeMap<String, String>,
+    pub(super) common: BTreeMap<String, String>,
+    pub(super) is_version_2: bool,
+    pub(super) named_pools: Vec<NamedPool>,
+    /// The names of the values that the setup captures.
+    pub(super) setup_names: Vec<String>,
+    /// The placeholders that the current request may have.
+    pub(super) scope: PlaceholderScope,
+    /// Whether the current request's text body is escaped according to its content type.
+    pub(super) escapes_text_bodies: bool,
 }
 
 impl ProtocolCompiler {
@@ -71,7 +76,7 @@ impl ProtocolCompiler {
         result.map_err(|message| self.add_problem(field, message)).ok()
     }
 
-    fn compile_protocol_file(&mut self, name: &str, file: ProtocolFile) -> Option<Protocol> {
+    fn compile_protocol_file(&mut self, name: &str, mut file: ProtocolFile) -> Option<Protocol> {
         if file.format != protocol_format_name() {
             self.add_problem(
                 "format",
@@ -88,7 +93,11 @@ impl ProtocolCompiler {
         if file.title.trim().is_empty() || file.title.chars().count() > MAX_NAME_CHARS {
             self.add_problem("title", format!("needs 1 to {MAX_NAME_CHARS} characters"));
         }
-        self.headers.push(RequestHeaders::new(0, Vec::new()));
+        if needs_version_2(&file) {
+            file.version = file.version.max(2);
+        }
+        self.is_version_2 = file.version >= 2;
+        self.intern_header_set(Vec::new(), Vec::new());
         self.check_headers("headers", &file.headers);
         self.common.clone_from(&file.headers);
         if let Some(auth) = &file.auth {
@@ -104,6 +113,9 @@ impl ProtocolCompiler {
         if file.operations.is_empty() || file.operations.len() > MAX_OPERATIONS {
             self.add_problem("operations", format!("needs 1 to {MAX_OPERATIONS} operations"));
         }
+        let login = file.login.as_ref().and_then(|login| self.compile_login(login, &file));
+        let setup = self.compile_steps("setup", &file.setup, &shared);
+        self.collect_named_pools(file.operations.get(..MAX_OPERATIONS).unwrap_or(&file.operations));
         let mut names = BTreeSet::new();
         let mut operations = Vec::new();
         for (i, operation) in file.operations.iter().enumerate().take(MAX_OPERATIONS) {
@@ -116,6 +128,8 @@ impl ProtocolCompiler {
             }
             operations.extend(self.compile_operation(&field_path, operation, &shared));
         }
+        self.assign_cleanup_rules(&file.operations, &mut operations);
+        let teardown = self.compile_steps("teardown", &file.teardown, &shared);
         let hint = file.hint.as_ref().and_then(|hint| {
             match (&hint.pointer, &hint.header) {
                 (Some(pointer), None) => {
@@ -148,7 +162,12 @@ impl ProtocolCompiler {
         Some(Protocol {
             name,
             file,
+            is_dynamic: operations.iter().any(Operation::is_dynamic),
             operations,
+            login,
+            setup,
+            teardown,
+            named_pools: std::mem::take(&mut self.named_pools),
             leader_hint: hint,
             leader,
             events,
@@ -163,12 +182,7 @@ impl ProtocolCompiler {
         spec: &OperationSpec,
         shared_rules: &[ResponseRule],
     ) -> Option<Operation> {
-        let is_name_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
-        let length = spec.name.chars().count();
-        if !(1..=MAX_NAME_CHARS).contains(&length)
-            || !spec.name.chars().all(is_name_char)
-            || !spec.name.starts_with(|c: char| c.is_ascii_lowercase())
-        {
+        if !is_identifier(&spec.name) {
             let text = format!(
                 "“{}” is not a valid name: up to {MAX_NAME_CHARS} of a-z, 0-9 and _, a letter \
                  first",
@@ -176,11 +190,18 @@ impl ProtocolCompiler {
             );
             self.add_problem(&format!("{field_path}.name"), text);
         }
+        let pool = match self.named_pools.iter().position(|pool| pool.name == spec.pool) {
+            Some(index) => KeyPool::Named(index as u8),
+            None if spec.pool == BLOBS_POOL => KeyPool::Blobs,
+            None if spec.pool == NO_POOL => KeyPool::None,
+            None => KeyPool::Values,
+        };
+        self.check_operation_captures(field_path, spec);
         let key = match spec.key {
-            KeySelectionSpec::Any => KeySelection::Any(spec.pool),
-            KeySelectionSpec::Known => KeySelection::Known(spec.pool),
-            KeySelectionSpec::Forget => KeySelection::Forget(spec.pool),
-            KeySelectionSpec::Fresh => KeySelection::Fresh(spec.pool),
+            KeySelectionSpec::Any => KeySelection::Any(pool),
+            KeySelectionSpec::Known => KeySelection::Known(pool),
+            KeySelectionSpec::Forget => KeySelection::Forget(pool),
+            KeySelectionSpec::Fresh => KeySelection::Fresh(pool),
             KeySelectionSpec::Counter => KeySelection::Counter,
             KeySelectionSpec::Topic => KeySelection::Topic,
         };
@@ -188,8 +209,8 @@ impl ProtocolCompiler {
             let text = "publish operations, and no others, must have the key “topic”";
             self.add_problem(&format!("{field_path}.key"), text);
         }
-        match (spec.key, spec.pool) {
-            (KeySelectionSpec::Fresh, KeyPool::Values) => self.add_problem(
+        match (spec.key, pool) {
+            (KeySelectionSpec::Fresh, KeyPool::Values) if spec.key_from.is_none() => self.add_problem(
                 &format!("{field_path}.pool"),
                 "fresh keys have names of their own: write “blobs”, or “none” where nothing reads \
                  them",
@@ -200,10 +221,28 @@ impl ProtocolCompiler {
             ),
             _ => {}
         }
+        self.compile_request_and_rules(field_path, spec, key, shared_rules)
+    }
+
+    pub(super) fn compile_request_and_rules(
+        &mut self,
+        field_path: &str,
+        spec: &OperationSpec,
+        key: KeySelection,
+        shared_rules: &[ResponseRule],
+    ) -> Option<Operation> {
         let rules_at = format!("{field_path}.answers");
         let mut rules = self.compile_response_rules(&rules_at, &spec.response_rules);
         rules.extend_from_slice(shared_rules);
-        let request = self.compile_request(&format!("{field_path}.request"), &spec.request);
+        let captures: Vec<&CaptureSpec> =
+            spec.key_from.iter().chain(spec.capture.values()).collect();
+        self.enter_operation_scope(spec);
+        let request = self.compile_capturing_request(
+            &format!("{field_path}.request"),
+            &spec.request,
+            &captures,
+        );
+        self.leave_scope();
         let value = spec
             .value
             .as_ref()
@@ -212,12 +251,12 @@ impl ProtocolCompiler {
             self.ok_or_report(&format!("{field_path}.version_at"), ValueExtractor::from_pointer(v))
         });
         let request = request?;
-        let uses =
-            |variable| request.path.uses_variable(variable) || request.body.uses_variable(variable);
+        let uses = |variable| request.uses_variable(variable);
         // A value that is the whole body can't be missing, so its text is only needed for
         // comparison.
-        let may_lack_value =
-            version.is_some() || value.as_ref().is_some_and(|v| !v.is_whole_body());
+        let may_lack_value = version.is_some()
+            || !captures.is_empty()
+            || value.as_ref().is_some_and(|v| !v.is_whole_body());
         let mut texts = HttpStatusSet::default();
         for status in 100..600 {
             let successful = (200..300).contains(&status);
@@ -233,6 +272,10 @@ impl ProtocolCompiler {
             has_version: version.is_some() || uses(TemplateVariable::Version),
             sends_version: uses(TemplateVariable::Version),
             linearizable: spec.linearizable,
+            fills_pool: spec.fills_named_pool(),
+            cleanup: CleanupRule::CreatesNothing,
+            key_from: spec.key_from.clone(),
+            captures: spec.capture.clone(),
             request,
             rules,
             statuses_needing_body: texts,
@@ -314,13 +357,7 @@ impl ProtocolCompiler {
 
     /// For a protocol without a leader, a request for `/` shows whether a node responds.
     fn default_root_path_probe(&mut self) -> Option<LeaderDiscovery> {
-        let root = RequestSpec {
-            method: HttpMethod::Get,
-            path: "/".into(),
-            body: None,
-            content_type: None,
-            headers: BTreeMap::new(),
-        };
+        let root = RequestSpec::new(HttpMethod::Get, "/");
         Some(LeaderDiscovery {
             request: self.compile_request("leader.request", &root)?,
             recognized: None,
@@ -333,136 +370,12 @@ impl ProtocolCompiler {
             redirect_probe: None,
         })
     }
-
-    /// The headers that all requests share.
-    pub(super) fn common_headers(&mut self) -> RequestHeaders {
-        self.intern_header_set(self.common.clone().into_iter().collect())
-    }
-
-    pub(super) fn compile_path(&mut self, field_path: &str, text: &str) -> Option<TextTemplate> {
-        if !text.starts_with('/') {
-            self.add_problem(
-                field_path,
-                format!("“{text}” does not begin with /: write the path on the node"),
-            );
-        }
-        if text.len() > MAX_TEMPLATE_BYTES {
-            self.add_problem(field_path, format!("is longer than {MAX_TEMPLATE_BYTES} bytes"));
-        }
-        let template =
-            self.ok_or_report(field_path, TextTemplate::parse(text, PlaceholderEncoding::Url))?;
-        // A browser encodes these characters, so the request's timings would have another URL.
-        if let Some(c) =
-            template.literal_segments().flat_map(str::chars).find(|c| !is_url_safe_char(*c))
-        {
-            let encoded = encode_query_value(c.encode_utf8(&mut [0; 4]));
-            self.add_problem(
-                field_path,
-                format!("contains “{}”: write {encoded}", c.escape_default()),
-            );
-        }
-        if text.split(['/', '?']).any(|part| part == "." || part == "..") {
-            self.add_problem(
-                field_path,
-                "contains a . or .. segment, which browsers remove: leave it out",
-            );
-        }
-        if template.uses_variable(TemplateVariable::ApiKey) {
-            self.add_problem(
-                field_path,
-                "the API key is not allowed in a URL: name its header in “auth”",
-            );
-        }
-        self.reject_misplaced_target_placeholder(field_path, &template);
-        self.reject_misplaced_position_placeholder(field_path, &template);
-        Some(template)
-    }
-
-    /// Compiles a body, and returns whether it is JSON.
-    pub(super) fn compile_body(
-        &mut self,
-        field_path: &str,
-        body: Option<&Value>,
-    ) -> (Option<TextTemplate>, bool) {
-        let (text, encoder) = match body {
-            None => return (Some(TextTemplate::default()), false),
-            Some(Value::String(text)) => (text.clone(), PlaceholderEncoding::Raw),
-            Some(json) => (crate::json::to_compact_string(json), PlaceholderEncoding::Json),
-        };
-        if text.len() > MAX_TEMPLATE_BYTES {
-            self.add_problem(field_path, format!("is longer than {MAX_TEMPLATE_BYTES} bytes"));
-        }
-        let template = self.ok_or_report(field_path, TextTemplate::parse(&text, encoder));
-        if template.as_ref().is_some_and(|t| t.uses_variable(TemplateVariable::ApiKey)) {
-            self.add_problem(
-                field_path,
-                "the API key is not allowed in a body: name its header in “auth”",
-            );
-        }
-        if let Some(template) = &template {
-            self.reject_misplaced_target_placeholder(field_path, template);
-            self.reject_misplaced_position_placeholder(field_path, template);
-        }
-        (template, encoder == PlaceholderEncoding::Json)
-    }
-
-    pub(super) fn compile_request(
-        &mut self,
-        field_path: &str,
-        spec: &RequestSpec,
-    ) -> Option<RequestTemplate> {
-        let path = self.compile_path(&format!("{field_path}.path"), &spec.path);
-        let form = spec.content_type.as_deref() == Some("application/x-www-form-urlencoded");
-        let body = if let (true, Some(Value::String(text))) = (form, &spec.body) {
-            let template = TextTemplate::parse(text, PlaceholderEncoding::Form);
-            self.ok_or_report(&format!("{field_path}.body"), template)
-        } else {
-            self.compile_body(&format!("{field_path}.body"), spec.body.as_ref()).0
-        };
-        if spec.body.is_some() && !spec.method.has_body() {
-            let text = format!("a browser sends no body with {}", spec.method.name());
-            self.add_problem(&format!("{field_path}.body"), text);
-        }
-        self.check_headers(&format!("{field_path}.headers"), &spec.headers);
-        let mut headers = self.common.clone();
-        headers.extend(spec.headers.clone());
-        if let Some(content_type) = &spec.content_type {
-            self.check_header(&format!("{field_path}.type"), "Content-Type", content_type);
-            if spec.body.is_none() {
-                self.add_problem(&format!("{field_path}.type"), "there is no body: leave it out");
-            }
-            headers.insert("Content-Type".into(), content_type.clone());
-        }
-        let headers = self.intern_header_set(headers.into_iter().collect());
-        Some(RequestTemplate { method: spec.method, path: path?, body: body?, headers })
-    }
-
-    fn intern_header_set(&mut self, list: Vec<(String, String)>) -> RequestHeaders {
-        if let Some(known) = self.headers.iter().find(|set| set.list == list) {
-            return known.clone();
-        }
-        let set = RequestHeaders::new(self.headers.len() as u16, list);
-        self.headers.push(set.clone());
-        set
-    }
-
-    fn check_headers(&mut self, field_path: &str, headers: &BTreeMap<String, String>) {
-        for (name, value) in headers {
-            self.check_header(&format!("{field_path}.{name}"), name, value);
-        }
-    }
-
-    /// Adds the problems of a header.
-    pub(super) fn check_header(&mut self, field_path: &str, name: &str, value: &str) {
-        for problem in header_problems(name, value) {
-            self.add_problem(field_path, problem);
-        }
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::Value;
     use serde_json::json;
 
     fn problems_after_change(change: impl FnOnce(&mut Value)) -> Vec<String> {
@@ -490,8 +403,8 @@ mod tests {
         type ProtocolJsonMutation = fn(&mut Value);
         let cases: [(ProtocolJsonMutation, &str); 14] = [
             (|f| f["title"] = json!(""), "title: needs 1 to 60"),
-            (|f| f["version"] = json!(2), "version: 2 is not known"),
-            (|f| f["operations"] = json!([]), "operations: needs 1 to 64"),
+            (|f| f["version"] = json!(3), "version: 3 is not known"),
+            (|f| f["operations"] = json!([]), "operations: needs 1 to 255"),
             (|f| f["oprations"] = json!([]), ": The protocol is invalid"),
             (
                 |f| f["operations"][0]["request"]["path"] = json!("x ${kee}"),

@@ -1,10 +1,12 @@
 //! Compiles the event stream section of a protocol file.
 
 use super::compile::ProtocolCompiler;
+use super::encoding::PlaceholderEncoding;
 use super::events::{EventStreamConfig, StreamResumeConfig};
 use super::file::{EventStreamSpec, StreamResumeSpec, ValueEncoding, ValueExtractorSpec};
+use super::placeholder::TemplateVariable;
 use super::response_rules::{JsonPointer, ValueExtractor};
-use super::template::{PlaceholderEncoding, TemplateVariable, TextTemplate};
+use super::template::TextTemplate;
 use super::types::EventStreamKind;
 
 impl ProtocolCompiler {
@@ -15,7 +17,7 @@ impl ProtocolCompiler {
         let path = self.compile_path("events.path", &spec.path);
         let with_key = TextTemplate::parse(&spec.path_with_key, PlaceholderEncoding::Url);
         let path_with_key = self.ok_or_report("events.path_with_key", with_key);
-        let (send, _) = self.compile_body("events.send", spec.send.as_ref());
+        let send = self.compile_body("events.send", spec.send.as_ref(), PlaceholderEncoding::Raw);
         if spec.stream == EventStreamKind::Sse && spec.send.is_some() {
             self.add_problem(
                 "events.send",
@@ -82,7 +84,9 @@ impl ProtocolCompiler {
         let begins =
             self.compile_pointer_extractor("events.resume.begins_at", resume.begins_at.as_ref());
         let send = resume.send.as_ref();
-        let send = send.and_then(|send| self.compile_body("events.resume.send", Some(send)).0);
+        let send = send.and_then(|send| {
+            self.compile_body("events.resume.send", Some(send), PlaceholderEncoding::Raw)
+        });
         let path = resume.path.as_ref();
         let path = path.and_then(|path| self.compile_path("events.resume.path", path));
         StreamResumeConfig { position, header, initial_position: begins, send, path }

@@ -3,7 +3,8 @@
 use super::RequestTemplate;
 use super::compile::ProtocolCompiler;
 use super::file::FaultSpec;
-use super::template::{TemplateVariable, TextTemplate};
+use super::placeholder::TemplateVariable;
+use super::template::TextTemplate;
 
 const MAX_FAULTS: usize = 16;
 const MAX_NAME_CHARS: usize = 30;

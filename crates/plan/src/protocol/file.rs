@@ -1,14 +1,18 @@
-//! The protocol file format, version 1: JSON, described in docs/dialects.md.
+//! The protocol file format: JSON, described in docs/dialects.md.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::types::{EventStreamKind, HttpMethod, KeyPool, OperationKind};
+use super::types::{EventStreamKind, HttpMethod, OperationKind};
 
 /// The newest version of the format.
-pub const PROTOCOL_FORMAT_VERSION: u32 = 1;
+pub const PROTOCOL_FORMAT_VERSION: u32 = 2;
+/// The names of the pools that every protocol has.
+pub const VALUES_POOL: &str = "values";
+pub(super) const BLOBS_POOL: &str = "blobs";
+pub const NO_POOL: &str = "none";
 
 /// A protocol as stored in a file, not yet compiled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,7 +21,7 @@ pub struct ProtocolFile {
     /// Always `fwit-dialect`.
     #[serde(default = "protocol_format_name")]
     pub format: String,
-    /// Version of the format.
+    /// Version of the format. Compiling raises it to 2 if the protocol needs that.
     #[serde(default = "default_version")]
     pub version: u32,
     /// Its name, as shown to users.
@@ -33,6 +37,15 @@ pub struct ProtocolFile {
     pub headers: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auth: Option<AuthSpec>,
+    /// The request that obtains the token, which is then sent as `auth` describes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginSpec>,
+    /// Requests that are sent once before the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub setup: Vec<StepSpec>,
+    /// Requests that are sent once after the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub teardown: Vec<StepSpec>,
     /// A query parameter that the nodes ignore.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spare_parameter: Option<String>,
@@ -126,7 +139,7 @@ pub struct OperationSpec {
     pub key: KeySelectionSpec,
     /// The pool of keys that it uses.
     #[serde(default = "default_pool", skip_serializing_if = "is_default_pool")]
-    pub pool: KeyPool,
+    pub pool: String,
     pub request: RequestSpec,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(rename = "answers")]
@@ -140,6 +153,109 @@ pub struct OperationSpec {
     /// Where a successful response has the key's version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version_at: Option<String>,
+    /// Where a successful response has the key, such as the ID of a new item.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_from: Option<CaptureSpec>,
+    /// Other values of the response that stay with the key, by the names of their placeholders.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub capture: BTreeMap<String, CaptureSpec>,
+    /// The operation with which cleanup deletes this one's keys, if they are in no pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deleted_by: Option<String>,
+}
+
+impl OperationSpec {
+    /// An operation without rules and captures.
+    pub fn new(
+        name: String,
+        kind: OperationKind,
+        key: KeySelectionSpec,
+        pool: &str,
+        request: RequestSpec,
+    ) -> OperationSpec {
+        OperationSpec {
+            name,
+            kind,
+            key,
+            pool: pool.into(),
+            request,
+            response_rules: Vec::new(),
+            value: None,
+            linearizable: false,
+            version_at: None,
+            key_from: None,
+            capture: BTreeMap::new(),
+            deleted_by: None,
+        }
+    }
+
+    /// Whether its pool has a name that the protocol chose.
+    pub fn has_named_pool(&self) -> bool {
+        ![VALUES_POOL, BLOBS_POOL, NO_POOL].contains(&self.pool.as_str())
+    }
+
+    /// Whether it adds keys to a named pool.
+    pub fn fills_named_pool(&self) -> bool {
+        self.has_named_pool() && (self.key_from.is_some() || self.key == KeySelectionSpec::Fresh)
+    }
+}
+
+/// Where a response has a value to capture.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CaptureSpec {
+    /// A JSON pointer; empty for the body's whole text.
+    Pointer(String),
+    Header(String),
+}
+
+impl std::fmt::Display for CaptureSpec {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            CaptureSpec::Pointer(pointer) if pointer.is_empty() => f.write_str("the whole body"),
+            CaptureSpec::Pointer(pointer) => f.write_str(pointer),
+            CaptureSpec::Header(name) => write!(f, "the header {name}"),
+        }
+    }
+}
+
+/// How to obtain a token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LoginSpec {
+    /// The origin of the login server, if that is not a node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<String>,
+    pub request: RequestSpec,
+    pub token: CaptureSpec,
+    /// How long a token is valid, if neither the response nor the token says so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lifetime_s: Option<u32>,
+}
+
+/// A request of the setup or the teardown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StepSpec {
+    pub request: RequestSpec,
+    #[serde(default, rename = "answers", skip_serializing_if = "Vec::is_empty")]
+    pub response_rules: Vec<ResponseRuleSpec>,
+    /// Values of the response that all later requests may use.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub capture: BTreeMap<String, CaptureSpec>,
+}
+
+/// A part of a `multipart/form-data` body.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MultipartSpec {
+    pub name: String,
+    /// A template, such as `${file(photo)}`.
+    pub value: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub filename: Option<String>,
+    #[serde(default, rename = "type", skip_serializing_if = "Option::is_none")]
+    pub content_type: Option<String>,
 }
 
 /// The key that an operation uses.
@@ -169,6 +285,43 @@ pub struct RequestSpec {
     pub content_type: Option<String>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
+    /// The parts of a multipart body, instead of `body`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub multipart: Vec<MultipartSpec>,
+}
+
+impl RequestSpec {
+    /// A request without a body or headers.
+    pub fn new(method: HttpMethod, path: impl Into<String>) -> RequestSpec {
+        RequestSpec {
+            method,
+            path: path.into(),
+            body: None,
+            content_type: None,
+            headers: BTreeMap::new(),
+            multipart: Vec::new(),
+        }
+    }
+
+    /// Method and path: `GET /items/${key}`.
+    pub fn label(&self) -> String {
+        format!("{} {}", self.method.name(), self.path)
+    }
+
+    /// Whether its path, headers or body contain this text.
+    pub fn contains(&self, text: &str) -> bool {
+        crate::json::to_compact_string(self).contains(text)
+    }
+}
+
+impl ProtocolFile {
+    /// Whether nodes report the leader.
+    pub fn has_leader(&self) -> bool {
+        let names_leader = |spec: &LeaderDiscoverySpec| {
+            spec.leads.is_some() || spec.url_at.is_some() || spec.host_at.is_some()
+        };
+        self.leader.as_ref().is_some_and(names_leader)
+    }
 }
 
 /// Assigns its class to the responses that match it. The first matching rule is used.
@@ -328,14 +481,13 @@ pub(super) fn protocol_format_name() -> String {
     "fwit-dialect".into()
 }
 fn default_version() -> u32 {
-    PROTOCOL_FORMAT_VERSION
+    1
 }
-fn default_pool() -> KeyPool {
-    KeyPool::Values
+fn default_pool() -> String {
+    VALUES_POOL.into()
 }
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
-fn is_default_pool(pool: &KeyPool) -> bool {
-    *pool == KeyPool::Values
+fn is_default_pool(pool: &str) -> bool {
+    pool == VALUES_POOL
 }
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
 fn is_plain_encoding(decode: &ValueEncoding) -> bool {

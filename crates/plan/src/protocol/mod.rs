@@ -7,13 +7,24 @@
 //! tests/e2e runs each built-in protocol against its real system.
 
 mod built_in;
+mod capture;
 mod compile;
 mod compile_events;
+mod compile_request;
+mod compile_workflow;
+pub mod edit;
+mod encoding;
 mod events;
 mod faults;
+mod features;
 pub mod file;
+mod generated;
 mod headers;
 pub mod import;
+mod login;
+mod operation;
+mod placeholder;
+mod request;
 mod response_rules;
 mod server_metrics;
 pub mod stream_splitter;
@@ -24,16 +35,27 @@ use std::fmt;
 
 use fwit_quantities::sample::RequestOutcome;
 
-pub use built_in::{BUILT_IN_PROTOCOLS, built_in_protocol};
-pub use compile::{compile_protocol, parse_protocol};
+pub use built_in::{BUILT_IN_PROTOCOLS, LEADERLESS_PROTOCOLS, built_in_protocol};
+pub use capture::CapturedValues;
+pub use compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
+pub use compile_request::MULTIPART_BOUNDARY;
+use compile_workflow::NamedPool;
+pub use encoding::{encode_query_value, is_unsafe_path_segment};
 use events::EventStreamConfig;
 pub use events::StreamPosition;
 pub use faults::{ProtocolFault, validate_fault_name};
+pub use features::{DataFileUse, ProtocolFeature};
 use file::{AuthSpec, ProtocolFile};
+pub use login::{Login, LoginCredentials};
+pub use operation::{CleanupRule, Operation};
+pub use placeholder::{
+    DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
+};
+use request::RequestTemplate;
 pub use response_rules::ValueExtractor;
-use response_rules::{BodyCondition, ResponseBody, ResponseRule};
+use response_rules::{BodyCondition, ResponseBody};
 pub use server_metrics::DEFAULT_SERVER_METRIC_NAMES;
-pub use template::encode_query_value;
+
 use template::{TemplateValues, TextTemplate};
 pub use types::{
     EventStreamKind, EventSubscription, HttpMethod, HttpStatusSet, KeyPool, KeySelection,
@@ -51,45 +73,16 @@ pub struct Protocol {
     name: String,
     file: ProtocolFile,
     operations: Vec<Operation>,
+    login: Option<Login>,
+    setup: Vec<Operation>,
+    teardown: Vec<Operation>,
+    named_pools: Vec<NamedPool>,
+    is_dynamic: bool,
     leader_hint: Option<ValueExtractor>,
     leader: LeaderDiscovery,
     events: Option<EventStreamConfig>,
     faults: Vec<ProtocolFault>,
     metrics_request: Option<RequestTemplate>,
-}
-
-/// One operation of a protocol.
-#[derive(Clone, Debug)]
-pub struct Operation {
-    /// Name in plans, files and tables.
-    pub name: String,
-    /// Read, write or publish.
-    pub kind: OperationKind,
-    /// Which key it uses.
-    pub key: KeySelection,
-    /// Whether its request contains a value.
-    pub takes_value: bool,
-    /// Whether its request or its response contains the key's version.
-    pub has_version: bool,
-    /// Whether its request contains the key's version.
-    pub sends_version: bool,
-    /// Whether it reads the newest value at every node. Other reads are only expected to do so at
-    /// the leader.
-    pub linearizable: bool,
-    request: RequestTemplate,
-    rules: Vec<ResponseRule>,
-    /// Statuses whose responses can only be classified with their body text.
-    statuses_needing_body: HttpStatusSet,
-    value: Option<ValueExtractor>,
-    version: Option<ValueExtractor>,
-}
-
-#[derive(Clone, Debug)]
-struct RequestTemplate {
-    method: HttpMethod,
-    path: TextTemplate,
-    body: TextTemplate,
-    headers: RequestHeaders,
 }
 
 #[derive(Clone, Debug)]
@@ -120,53 +113,6 @@ impl PartialEq for Protocol {
 
 impl Eq for Protocol {}
 
-impl Operation {
-    /// The pool of the keys in which it stores a value. `None` for reads, deletes and counters.
-    pub fn written_key_pool(&self) -> Option<KeyPool> {
-        match (self.kind, self.key) {
-            (
-                OperationKind::Write,
-                KeySelection::Any(pool) | KeySelection::Known(pool) | KeySelection::Fresh(pool),
-            ) => Some(pool),
-            _ => None,
-        }
-    }
-
-    /// The pool of the keys that it reads.
-    pub fn read_key_pool(&self) -> Option<KeyPool> {
-        match (self.kind, self.key) {
-            (OperationKind::Read, KeySelection::Any(pool) | KeySelection::Known(pool)) => {
-                Some(pool)
-            }
-            _ => None,
-        }
-    }
-
-    /// Whether it writes to a key that need not exist.
-    fn may_create_key(&self) -> bool {
-        self.kind != OperationKind::Read
-            && self.request.method != HttpMethod::Delete
-            && !matches!(self.key, KeySelection::Known(_) | KeySelection::Forget(_))
-    }
-}
-
-impl RequestTemplate {
-    fn render(&self, values: &TemplateValues) -> ProtocolRequest<'_> {
-        ProtocolRequest {
-            method: self.method,
-            path: self.path.render(values),
-            body: self.body.render(values),
-            headers: &self.headers,
-            safe: false,
-        }
-    }
-
-    /// Renders a read-only request that has no placeholders to fill.
-    fn render_read_only(&self) -> ProtocolRequest<'_> {
-        ProtocolRequest { safe: true, ..self.render(&TemplateValues::default()) }
-    }
-}
-
 impl Protocol {
     /// Its name in plans: its own if it is built in, otherwise [`CUSTOM_PROTOCOL`].
     pub fn name(&self) -> &str {
@@ -186,17 +132,60 @@ impl Protocol {
     /// The request of an operation. For an invalid index it is the status request, which changes
     /// nothing.
     pub fn build_request(&self, op: usize, args: &OperationArgs) -> ProtocolRequest<'_> {
-        let Some(operation) = self.operations.get(op) else { return self.status_request() };
-        let values = TemplateValues {
-            key: args.key,
-            value: args.value,
-            version: args.version,
-            ..TemplateValues::default()
-        };
-        ProtocolRequest {
-            safe: operation.kind == OperationKind::Read,
-            ..operation.request.render(&values)
+        self.operations
+            .get(op)
+            .map_or_else(|| self.status_request(), |operation| operation.build_request(args, None))
+    }
+
+    /// Whether its operations need [`DynamicValues`], or its responses may have values to capture.
+    pub fn is_dynamic(&self) -> bool {
+        self.is_dynamic
+    }
+
+    pub fn login(&self) -> Option<&Login> {
+        self.login.as_ref()
+    }
+
+    /// The requests that are sent once before the load.
+    pub fn setup_requests(&self) -> &[Operation] {
+        &self.setup
+    }
+
+    /// The requests that are sent once after the load.
+    pub fn teardown_requests(&self) -> &[Operation] {
+        &self.teardown
+    }
+
+    /// All pools in which keys are remembered.
+    pub fn key_pools(&self) -> impl Iterator<Item = KeyPool> + use<> {
+        let named = (0..self.named_pools.len()).map(|index| KeyPool::Named(index as u8));
+        [KeyPool::Values, KeyPool::Blobs].into_iter().chain(named)
+    }
+
+    /// Whether a read of this pool can be expected to return the `${value}` of the last write.
+    pub fn has_comparable_values(&self, pool: KeyPool) -> bool {
+        match pool {
+            KeyPool::Named(index) => self
+                .named_pools
+                .get(usize::from(index))
+                .is_some_and(|pool| pool.has_comparable_values),
+            _ => true,
         }
+    }
+
+    /// The index of the operation that preloads the key space, and the pool of these keys. Without
+    /// a write to any key, as in CouchDB, it is one that creates blobs.
+    pub fn preload_operation(&self) -> Option<(usize, KeyPool)> {
+        let find = |key: KeySelection| {
+            let stores = |op: &Operation| {
+                op.kind == OperationKind::Write
+                    && op.key == key
+                    && op.request.uses_variable(placeholder::TemplateVariable::Key)
+            };
+            self.operations.iter().position(stores).zip(key.pool())
+        };
+        find(KeySelection::Any(KeyPool::Values))
+            .or_else(|| find(KeySelection::Fresh(KeyPool::Blobs)))
     }
 
     /// Whether the body text is needed to classify a response with this status.
@@ -210,8 +199,16 @@ impl Protocol {
     /// Classifies a response: by the operation's rules, then by the protocol's, then by the
     /// standard meaning of the HTTP status.
     pub fn classify_response(&self, op: usize, response: &ProtocolResponse) -> RequestOutcome {
+        self.classify_response_to(self.operations.get(op), response)
+    }
+
+    /// Like [`Protocol::classify_response`], also for the requests of setup and teardown.
+    pub fn classify_response_to(
+        &self,
+        operation: Option<&Operation>,
+        response: &ProtocolResponse,
+    ) -> RequestOutcome {
         let mut body = ResponseBody::new(response.bytes, response.text);
-        let operation = self.operations.get(op);
         let rules = operation.map(|o| o.rules.as_slice()).unwrap_or_default();
         let plain = || match outcome_for_http_status(response.status) {
             // The operation needs no existing key, so it is the path that does not exist.
@@ -285,8 +282,7 @@ impl Protocol {
 
     /// Whether nodes report the leader. If not, fwit does not search for it.
     pub fn supports_leader_discovery(&self) -> bool {
-        let leader = &self.leader;
-        leader.is_leader.is_some() || leader.url.is_some() || leader.host.is_some()
+        self.file.has_leader()
     }
 
     /// A request that changes nothing and that followers redirect to the leader, so the response
@@ -361,12 +357,18 @@ impl Protocol {
         self.file.spare_parameter.as_deref()
     }
 
-    /// Name and value of the header with the API key. `None` if the protocol has none.
+    /// Name and value of the header with the API key. `None` if the protocol has none, or
+    /// if the key is only for its login.
     pub fn auth_header(&self, api_key: &str) -> Option<(&str, String)> {
+        self.token_header(api_key).filter(|_| self.login.is_none())
+    }
+
+    /// Name and value of the header with a login's token, or with an API key.
+    pub fn token_header(&self, api_key: &str) -> Option<(&str, String)> {
         let AuthSpec { header, prefix, basic } = self.file.auth.as_ref()?;
         let value = if *basic {
             let credentials =
-                TextTemplate::parse("Basic ${api_key|base64}", template::PlaceholderEncoding::Raw);
+                TextTemplate::parse("Basic ${api_key|base64}", encoding::PlaceholderEncoding::Raw);
             credentials
                 .ok()?
                 .render(&TemplateValues { api_key, ..TemplateValues::default() })

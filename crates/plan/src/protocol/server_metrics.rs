@@ -20,13 +20,7 @@ impl ProtocolCompiler {
         &mut self,
         spec: &ServerMetricsSpec,
     ) -> Option<RequestTemplate> {
-        let request = RequestSpec {
-            method: HttpMethod::Get,
-            path: spec.path.clone(),
-            body: None,
-            content_type: None,
-            headers: std::collections::BTreeMap::new(),
-        };
+        let request = RequestSpec::new(HttpMethod::Get, &spec.path);
         let compiled = self.compile_request("vitals", &request)?;
         if compiled.path.has_placeholders() {
             self.add_problem("vitals.path", "has no key and no value: write it out");

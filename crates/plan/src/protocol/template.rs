@@ -1,50 +1,22 @@
-//! Text templates with placeholders for a key, a value and a version: `/get?key=${key}`. `${$}` is
-//! a literal `$`.
+//! Text templates with placeholders: `/get?key=${key}`. `${$}` is a literal `$`.
 //!
-//! A template is parsed once, when its protocol is compiled. Rendering only copies its segments.
+//! A template is parsed once, when its protocol is compiled. Rendering parses nothing.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use serde_json::Value;
 
-/// What a placeholder stands for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TemplateVariable {
-    /// The key; for events, the topic.
-    Key,
-    /// The value; for events, their JSON text.
-    Value,
-    /// The key's version, as the client last saw it.
-    Version,
-    /// The last position seen in an event stream; only for resuming.
-    Position,
-    /// The ID of another node; only in requests of faults.
-    Target,
-    /// The API key; only in the text added to the path of an event stream.
-    ApiKey,
-}
+use super::encoding::{PlaceholderEncoding, append_encoded, parse_encoding};
+use super::placeholder::{DynamicValues, Placeholder, PlaceholderScope, TemplateVariable};
 
-/// How an inserted value is encoded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PlaceholderEncoding {
-    /// Not encoded.
-    Raw,
-    /// Percent-encoded: all but RFC 3986's unreserved characters.
-    Url,
-    /// Percent-encoded: all but letters, digits, `-` and `_`. For servers that read `.` in a path.
-    UrlStrict,
-    /// As in a form (`application/x-www-form-urlencoded`): a space is `+`.
-    Form,
-    /// Within a JSON string.
-    Json,
-    /// Base64 (RFC 4648, with padding).
-    Base64,
-    /// Within an SQL string: quotes are doubled.
-    Sql,
-    /// The digits at the end of the text, for APIs whose keys are numbers; `0` if there are none.
-    Number,
-}
+/// The member that turns a JSON object into an array: `{"$repeat": 3, "item": …}`.
+pub(super) const REPEAT_MEMBER: &str = "$repeat";
+const MAX_REPETITIONS: u64 = 1_000_000;
+/// The length that is assumed for values from data files and responses, bytes.
+const ASSUMED_VALUE_BYTES: u64 = 32;
 
 /// The values to insert.
 #[derive(Clone, Copy, Debug, Default)]
@@ -55,6 +27,8 @@ pub struct TemplateValues<'a> {
     pub position: &'a str,
     pub api_key: &'a str,
     pub target: &'a str,
+    /// Without it, generated values, cells and captured values are empty.
+    pub dynamic: Option<&'a dyn DynamicValues>,
 }
 
 impl TemplateValues<'_> {
@@ -70,14 +44,21 @@ impl TemplateValues<'_> {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 enum TemplateSegment {
     Text(String),
-    Placeholder(TemplateVariable, PlaceholderEncoding),
+    Placeholder(Placeholder, PlaceholderEncoding),
+    /// A placeholder within a JSON string that has another encoder, such as `sql`. It is escaped
+    /// for JSON afterwards.
+    InJsonString(Placeholder, PlaceholderEncoding),
+    /// A cell that is a whole JSON value, with the type that it has in its file.
+    JsonCell(Placeholder),
+    /// The items of a JSON array, separated by commas.
+    Repeat(u64, TextTemplate),
 }
 
 /// A text with placeholders.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct TextTemplate {
     segments: Vec<TemplateSegment>,
     /// Total length of its literal segments, bytes.
@@ -85,11 +66,20 @@ pub struct TextTemplate {
 }
 
 impl TextTemplate {
-    /// Parses a template. `default` is the encoder for places that have none (`${key}`).
+    /// Parses a template that has only [`TemplateVariable`]s.
+    pub fn parse(text: &str, default: PlaceholderEncoding) -> Result<TextTemplate, String> {
+        TextTemplate::parse_in_scope(text, default, &PlaceholderScope::default())
+    }
+
+    /// Parses a template. `default` is the encoder for placeholders that have none (`${key}`).
     ///
     /// # Errors
     /// A placeholder is not closed, or has an unknown name. The error is a full sentence.
-    pub fn parse(text: &str, default: PlaceholderEncoding) -> Result<TextTemplate, String> {
+    pub fn parse_in_scope(
+        text: &str,
+        default: PlaceholderEncoding,
+        scope: &PlaceholderScope,
+    ) -> Result<TextTemplate, String> {
         let mut template = TextTemplate::default();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once("${") {
@@ -107,10 +97,119 @@ impl TextTemplate {
                 template.push_text("$");
                 continue;
             }
-            template.segments.push(TemplateSegment::Placeholder(parse_variable(name)?, encoder));
+            template
+                .segments
+                .push(TemplateSegment::Placeholder(Placeholder::parse(name, scope)?, encoder));
         }
         template.push_text(rest);
         Ok(template)
+    }
+
+    /// The template that renders this JSON, without white space. Its strings may have placeholders.
+    pub fn from_json(json: &Value, scope: &PlaceholderScope) -> Result<TextTemplate, String> {
+        let mut template = TextTemplate::default();
+        template.push_json(json, scope)?;
+        Ok(template)
+    }
+
+    fn push_json(&mut self, json: &Value, scope: &PlaceholderScope) -> Result<(), String> {
+        match json {
+            Value::String(text) => self.push_json_string(text, scope, true)?,
+            Value::Array(items) => {
+                self.push_text("[");
+                for (i, item) in items.iter().enumerate() {
+                    self.push_text(if i > 0 { "," } else { "" });
+                    self.push_json(item, scope)?;
+                }
+                self.push_text("]");
+            }
+            Value::Object(members) if scope.is_dynamic && members.contains_key(REPEAT_MEMBER) => {
+                let count =
+                    members[REPEAT_MEMBER].as_u64().filter(|count| *count <= MAX_REPETITIONS);
+                let (Some(count), Some(item), 2) = (count, members.get("item"), members.len())
+                else {
+                    return Err(format!(
+                        "“{REPEAT_MEMBER}” needs a count of up to {MAX_REPETITIONS} and an item: write \
+                         {{\"{REPEAT_MEMBER}\": 3, \"item\": \"${{uuid}}\"}}"
+                    ));
+                };
+                let item = TextTemplate::from_json(item, scope)?;
+                if item
+                    .placeholders()
+                    .iter()
+                    .any(|(found, _)| matches!(found, Placeholder::File(_)))
+                {
+                    return Err("a whole file can't be repeated: use its columns".into());
+                }
+                self.push_text("[");
+                self.segments.push(TemplateSegment::Repeat(count, item));
+                self.push_text("]");
+            }
+            Value::Object(members) => {
+                self.push_text("{");
+                for (i, (name, value)) in members.iter().enumerate() {
+                    self.push_text(if i > 0 { "," } else { "" });
+                    self.push_json_string(name, scope, false)?;
+                    self.push_text(":");
+                    self.push_json(value, scope)?;
+                }
+                self.push_text("}");
+            }
+            scalar => self.push_text(&crate::json::to_compact_string(scalar)),
+        }
+        Ok(())
+    }
+
+    /// If the string `is_value` and consists of one placeholder, it may become another JSON type.
+    fn push_json_string(
+        &mut self,
+        text: &str,
+        scope: &PlaceholderScope,
+        is_value: bool,
+    ) -> Result<(), String> {
+        use PlaceholderEncoding::{Json, Raw, Typed};
+        let parsed = TextTemplate::parse_in_scope(text, Json, scope)?.segments;
+        if let (true, [TemplateSegment::Placeholder(only, encoder)]) = (is_value, parsed.as_slice())
+        {
+            let has_encoder = text.contains('|');
+            let unquoted = match only {
+                _ if *encoder == Typed => Some(TemplateSegment::Placeholder(only.clone(), Typed)),
+                Placeholder::Generated(value) if value.is_number() && !has_encoder => {
+                    Some(TemplateSegment::Placeholder(only.clone(), Raw))
+                }
+                Placeholder::Column { .. } if !has_encoder => {
+                    Some(TemplateSegment::JsonCell(only.clone()))
+                }
+                _ => None,
+            };
+            if let Some(segment) = unquoted {
+                self.segments.push(segment);
+                return Ok(());
+            }
+        }
+        self.push_text("\"");
+        for segment in parsed {
+            match segment {
+                TemplateSegment::Text(text) => {
+                    let mut escaped = String::new();
+                    append_encoded(&text, Json, &mut escaped);
+                    self.push_text(&escaped);
+                }
+                TemplateSegment::Placeholder(_, Typed) => {
+                    return Err(format!(
+                        "“{text}”: a placeholder with “typed” must be the whole value"
+                    ));
+                }
+                TemplateSegment::Placeholder(placeholder, encoder)
+                    if encoder != Json && !matches!(placeholder, Placeholder::Variable(_)) =>
+                {
+                    self.segments.push(TemplateSegment::InJsonString(placeholder, encoder));
+                }
+                segment => self.segments.push(segment),
+            }
+        }
+        self.push_text("\"");
+        Ok(())
     }
 
     fn push_text(&mut self, text: &str) {
@@ -126,7 +225,7 @@ impl TextTemplate {
     pub fn literal_segments(&self) -> impl Iterator<Item = &str> {
         self.segments.iter().filter_map(|segment| match segment {
             TemplateSegment::Text(text) => Some(text.as_str()),
-            TemplateSegment::Placeholder(..) => None,
+            _ => None,
         })
     }
 
@@ -139,14 +238,51 @@ impl TextTemplate {
         }
     }
 
+    /// All its placeholders, with their encoders.
+    pub fn placeholders(&self) -> Vec<(&Placeholder, PlaceholderEncoding)> {
+        let each = self.segments.iter().flat_map(|segment| match segment {
+            TemplateSegment::Text(_) => Vec::new(),
+            TemplateSegment::Placeholder(found, encoder)
+            | TemplateSegment::InJsonString(found, encoder) => vec![(found, *encoder)],
+            TemplateSegment::JsonCell(found) => vec![(found, PlaceholderEncoding::Json)],
+            TemplateSegment::Repeat(_, item) => item.placeholders(),
+        });
+        each.collect()
+    }
+
+    /// The placeholders of a path that are not in its query.
+    pub fn placeholders_before_query(&self) -> impl Iterator<Item = &Placeholder> {
+        let is_in_path = |segment: &&TemplateSegment| !matches!(segment, TemplateSegment::Text(text) if text.contains('?'));
+        self.segments.iter().take_while(is_in_path).filter_map(|segment| match segment {
+            TemplateSegment::Placeholder(found, _) => Some(found),
+            _ => None,
+        })
+    }
+
     pub fn uses_variable(&self, variable: TemplateVariable) -> bool {
-        self.segments
-            .iter()
-            .any(|segment| matches!(segment, TemplateSegment::Placeholder(v, _) if *v == variable))
+        self.placeholders().iter().any(|(found, _)| **found == Placeholder::Variable(variable))
     }
 
     pub fn has_placeholders(&self) -> bool {
-        self.segments.iter().any(|segment| matches!(segment, TemplateSegment::Placeholder(..)))
+        self.as_literal().is_none()
+    }
+
+    pub fn has_repetition(&self) -> bool {
+        self.segments.iter().any(|segment| matches!(segment, TemplateSegment::Repeat(..)))
+    }
+
+    /// The approximate length of the rendered text, without whole files, bytes.
+    pub fn estimated_length(&self) -> u64 {
+        let lengths = self.segments.iter().map(|segment| match segment {
+            TemplateSegment::Text(text) => text.len() as u64,
+            TemplateSegment::Placeholder(Placeholder::Generated(value), _)
+            | TemplateSegment::InJsonString(Placeholder::Generated(value), _) => value.max_length(),
+            TemplateSegment::Repeat(count, item) => {
+                count.saturating_mul(item.estimated_length().saturating_add(1))
+            }
+            _ => ASSUMED_VALUE_BYTES,
+        });
+        lengths.fold(0, u64::saturating_add)
     }
 
     /// Substitutes the placeholders. Without any, nothing is copied.
@@ -155,137 +291,134 @@ impl TextTemplate {
             return Cow::Borrowed(text);
         }
         let placeholder_lengths = self.segments.iter().map(|segment| match segment {
-            TemplateSegment::Text(_) => 0,
-            TemplateSegment::Placeholder(variable, PlaceholderEncoding::Base64) => {
-                values.value_of(*variable).len() * 4 / 3 + 4
+            TemplateSegment::Placeholder(
+                Placeholder::Variable(variable),
+                PlaceholderEncoding::Base64,
+            ) => values.value_of(*variable).len() * 4 / 3 + 4,
+            TemplateSegment::Placeholder(Placeholder::Variable(variable), _) => {
+                values.value_of(*variable).len()
             }
-            TemplateSegment::Placeholder(variable, _) => values.value_of(*variable).len(),
+            _ => 0,
         });
         let mut out =
             String::with_capacity(self.literal_length + placeholder_lengths.sum::<usize>());
         for segment in &self.segments {
             match segment {
                 TemplateSegment::Text(text) => out.push_str(text),
-                TemplateSegment::Placeholder(variable, encoder) => {
+                TemplateSegment::Placeholder(Placeholder::Variable(variable), encoder) => {
                     append_encoded(values.value_of(*variable), *encoder, &mut out);
                 }
+                segment => segment.append_to(values, &mut out),
             }
         }
         Cow::Owned(out)
     }
-}
 
-fn parse_variable(name: &str) -> Result<TemplateVariable, String> {
-    Ok(match name {
-        "key" => TemplateVariable::Key,
-        "value" => TemplateVariable::Value,
-        "version" => TemplateVariable::Version,
-        "position" => TemplateVariable::Position,
-        "api_key" => TemplateVariable::ApiKey,
-        "target" => TemplateVariable::Target,
-        _ => {
-            return Err(format!(
-                "“{name}” is not known: a placeholder is key, value, version, (in an event \
-                 stream's path) api_key, (where a subscriber resumes) position or (in a fault) \
-                 target"
-            ));
+    /// Whether it has a file that is inserted unchanged, so the result may not be text.
+    pub fn is_binary(&self) -> bool {
+        self.segments.iter().any(|segment| segment.raw_file_name().is_some())
+    }
+
+    /// Like [`TextTemplate::render`], for a template that [is binary](TextTemplate::is_binary).
+    pub fn render_bytes(&self, values: &TemplateValues) -> Arc<[u8]> {
+        let content =
+            |segment: &TemplateSegment| values.dynamic?.file_content(segment.raw_file_name()?);
+        if let [only] = self.segments.as_slice()
+            && let Some(content) = content(only)
+        {
+            return content.clone();
         }
-    })
-}
-
-fn parse_encoding(name: &str) -> Result<PlaceholderEncoding, String> {
-    Ok(match name {
-        "raw" => PlaceholderEncoding::Raw,
-        "url" => PlaceholderEncoding::Url,
-        "url_strict" => PlaceholderEncoding::UrlStrict,
-        "form" => PlaceholderEncoding::Form,
-        "json" => PlaceholderEncoding::Json,
-        "base64" => PlaceholderEncoding::Base64,
-        "sql" => PlaceholderEncoding::Sql,
-        "number" => PlaceholderEncoding::Number,
-        _ => {
-            return Err(format!(
-                "“{name}” is not an encoder: choose raw, url, url_strict, form, json, base64, sql \
-                 or number"
-            ));
-        }
-    })
-}
-
-fn append_encoded(text: &str, encoding: PlaceholderEncoding, out: &mut String) {
-    match encoding {
-        PlaceholderEncoding::Raw => out.push_str(text),
-        PlaceholderEncoding::Url => append_percent_encoded(text, b"-._~", out),
-        PlaceholderEncoding::UrlStrict => append_percent_encoded(text, b"-_", out),
-        PlaceholderEncoding::Form => {
-            for (i, word) in text.split(' ').enumerate() {
-                if i > 0 {
-                    out.push('+');
-                }
-                append_percent_encoded(word, b"-._*", out);
+        let mut bytes = Vec::new();
+        for segment in &self.segments {
+            let mut text = String::new();
+            match content(segment) {
+                Some(content) => bytes.extend_from_slice(content),
+                None => segment.append_to(values, &mut text),
             }
+            bytes.extend_from_slice(text.as_bytes());
         }
-        PlaceholderEncoding::Json => {
-            // Keys and values are letters and digits, so nearly all texts need no escapes.
-            if text.bytes().all(|b| b >= b' ' && b != b'"' && b != b'\\') {
-                out.push_str(text);
-            } else {
-                let json = crate::json::to_compact_string(text);
-                out.push_str(json.get(1..json.len() - 1).unwrap_or_default());
+        bytes.into()
+    }
+}
+
+impl TemplateSegment {
+    fn raw_file_name(&self) -> Option<&str> {
+        match self {
+            TemplateSegment::Placeholder(Placeholder::File(name), PlaceholderEncoding::Raw) => {
+                Some(name)
             }
+            _ => None,
         }
-        PlaceholderEncoding::Base64 => STANDARD.encode_string(text, out),
-        PlaceholderEncoding::Number => {
-            let digits = text.trim_end_matches(|c: char| c.is_ascii_digit()).len();
-            let digits = text.get(digits..).unwrap_or_default().trim_start_matches('0');
-            out.push_str(if digits.is_empty() { "0" } else { digits });
-        }
-        PlaceholderEncoding::Sql => {
-            for (i, part) in text.split('\'').enumerate() {
-                if i > 0 {
-                    out.push_str("''");
+    }
+
+    fn append_to(&self, values: &TemplateValues, out: &mut String) {
+        match self {
+            TemplateSegment::Text(text) => out.push_str(text),
+            TemplateSegment::Placeholder(placeholder, encoder) => {
+                append_placeholder(placeholder, *encoder, values, out);
+            }
+            TemplateSegment::InJsonString(placeholder, encoder) => {
+                let mut text = String::new();
+                append_placeholder(placeholder, *encoder, values, &mut text);
+                append_encoded(&text, PlaceholderEncoding::Json, out);
+            }
+            TemplateSegment::JsonCell(placeholder) => {
+                let cell = match (placeholder, values.dynamic) {
+                    (Placeholder::Column { file, column }, Some(dynamic)) => {
+                        dynamic.cell(file, column)
+                    }
+                    _ => None,
+                };
+                match cell {
+                    Some(cell) if cell.is_json => out.push_str(cell.text),
+                    cell => out.push_str(&crate::json::to_compact_string(
+                        cell.map_or("", |cell| cell.text),
+                    )),
                 }
-                out.push_str(part);
+            }
+            TemplateSegment::Repeat(count, item) => {
+                let Some(dynamic) = values.dynamic else { return };
+                for i in 0..*count {
+                    out.push_str(if i > 0 { "," } else { "" });
+                    dynamic.with_new_rows(&mut || {
+                        item.segments.iter().for_each(|segment| segment.append_to(values, out));
+                    });
+                }
             }
         }
     }
 }
 
-/// Percent-encodes all bytes except letters, digits and those in `unescaped_bytes`.
-fn append_percent_encoded(text: &str, unescaped_bytes: &[u8], out: &mut String) {
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || unescaped_bytes.contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            out.push('%');
-            out.push(char::from(b"0123456789ABCDEF"[usize::from(byte >> 4)]));
-            out.push(char::from(b"0123456789ABCDEF"[usize::from(byte & 15)]));
+fn append_placeholder(
+    placeholder: &Placeholder,
+    encoder: PlaceholderEncoding,
+    values: &TemplateValues,
+    out: &mut String,
+) {
+    let text: Option<Cow<str>> = match (placeholder, values.dynamic) {
+        (Placeholder::Variable(variable), _) => Some(values.value_of(*variable).into()),
+        (_, None) => None,
+        (Placeholder::Generated(value), Some(dynamic)) => {
+            Some(value.generate(&|| dynamic.random_bits(), dynamic.unix_time_ms()).into())
         }
-    }
-}
-
-/// Whether a URL parser leaves this character unchanged in a path or a query (WHATWG URL).
-pub fn is_url_safe_char(c: char) -> bool {
-    c.is_ascii_graphic() && !"\"#<>\\^`{|}".contains(c)
-}
-
-/// Percent-encodes a query value (RFC 3986: all but the unreserved characters).
-pub fn encode_query_value(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    append_percent_encoded(text, b"-._~", &mut out);
-    out
-}
-
-/// Encodes a field of a form: a space is `+`.
-pub(super) fn encode_form_value(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    append_encoded(text, PlaceholderEncoding::Form, &mut out);
-    out
+        (Placeholder::Column { file, column }, Some(dynamic)) => {
+            dynamic.cell(file, column).map(|cell| cell.text.into())
+        }
+        (Placeholder::Named(name), Some(dynamic)) => dynamic.named_value(name).map(Cow::Owned),
+        (Placeholder::File(name), Some(dynamic)) => match dynamic.file_content(name) {
+            Some(bytes) if encoder == PlaceholderEncoding::Base64 => {
+                return STANDARD.encode_string(bytes, out);
+            }
+            bytes => bytes.map(|bytes| String::from_utf8_lossy(bytes)),
+        },
+    };
+    append_encoded(&text.unwrap_or_default(), encoder, out);
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::protocol::encode_query_value;
 
     fn render_with_key(template: &str, key: &str) -> String {
         let values = TemplateValues { key, ..TemplateValues::default() };
@@ -307,6 +440,8 @@ mod tests {
             ("base64", "YSBiLmMnZCLDqS8="),
             ("sql", "a b.c''d\"é/"),
             ("number", "0"),
+            ("xml", "a b.c&#39;d&#34;é/"),
+            ("typed", "\"a b.c'd\\\"é/\""),
         ] {
             assert_eq!(render_with_key(&format!("<${{key|{encoder}}}>"), key), format!("<{text}>"));
         }

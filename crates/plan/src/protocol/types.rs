@@ -1,6 +1,7 @@
 //! Types shared by protocols and their users: kinds of operations, keys, requests, responses.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 use std::sync::LazyLock;
 
 use serde::{Deserialize, Serialize};
@@ -34,9 +35,21 @@ pub enum KeySelection {
     Topic,
 }
 
+impl KeySelection {
+    /// The pool in which such keys are remembered. `None` for counters and topics.
+    pub fn pool(self) -> Option<KeyPool> {
+        match self {
+            KeySelection::Any(pool)
+            | KeySelection::Known(pool)
+            | KeySelection::Forget(pool)
+            | KeySelection::Fresh(pool) => Some(pool),
+            KeySelection::Counter | KeySelection::Topic => None,
+        }
+    }
+}
+
 /// The pool in which a client remembers the keys that it wrote.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum KeyPool {
     /// Keys are not remembered.
     None,
@@ -44,6 +57,9 @@ pub enum KeyPool {
     Values,
     /// Keys of blobs.
     Blobs,
+    /// A pool that the protocol names, by its index. Its keys may come from responses, and have
+    /// captured values.
+    Named(u8),
 }
 
 /// An HTTP method. The worker's `fetch.js` lists them in this order.
@@ -56,17 +72,19 @@ pub enum HttpMethod {
     Delete,
     Patch,
     Head,
+    Options,
 }
 
 impl HttpMethod {
     /// All methods.
-    pub const ALL: [HttpMethod; 6] = [
+    pub const ALL: [HttpMethod; 7] = [
         HttpMethod::Get,
         HttpMethod::Post,
         HttpMethod::Put,
         HttpMethod::Delete,
         HttpMethod::Patch,
         HttpMethod::Head,
+        HttpMethod::Options,
     ];
 
     /// As HTTP writes it.
@@ -78,12 +96,13 @@ impl HttpMethod {
             HttpMethod::Delete => "DELETE",
             HttpMethod::Patch => "PATCH",
             HttpMethod::Head => "HEAD",
+            HttpMethod::Options => "OPTIONS",
         }
     }
 
     /// Whether its requests have a body.
     pub fn has_body(self) -> bool {
-        !matches!(self, HttpMethod::Get | HttpMethod::Head)
+        !matches!(self, HttpMethod::Get | HttpMethod::Head | HttpMethod::Options)
     }
 }
 
@@ -91,21 +110,24 @@ impl HttpMethod {
 /// `text/plain;charset=UTF-8` is sent, as by a browser.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RequestHeaders {
-    /// Identifies the set among those of its protocol. The empty set is 0.
-    pub index: u16,
+    /// Identifies the set among those of its protocol. The empty set is 0. `None` if its
+    /// values differ between requests, so that transports must not cache it.
+    pub index: Option<u16>,
     /// Names and values.
     pub list: Vec<(String, String)>,
     /// Whether a browser sends these headers to another origin without a preflight (Fetch standard:
     /// CORS-safelisted request headers).
     pub simple: bool,
+    /// The response headers that are captured, which the transport must return.
+    pub captured: Vec<String>,
 }
 
 static NO_HEADERS: LazyLock<RequestHeaders> =
-    LazyLock::new(|| RequestHeaders { index: 0, list: Vec::new(), simple: true });
+    LazyLock::new(|| RequestHeaders::new(Some(0), Vec::new()));
 
 impl RequestHeaders {
     /// `index`: the set's number among those of its protocol.
-    pub fn new(index: u16, list: Vec<(String, String)>) -> RequestHeaders {
+    pub fn new(index: Option<u16>, list: Vec<(String, String)>) -> RequestHeaders {
         let safe = |(name, value): &(String, String)| match name.to_ascii_lowercase().as_str() {
             "accept" | "accept-language" | "content-language" => true,
             "content-type" => {
@@ -117,7 +139,15 @@ impl RequestHeaders {
             _ => false,
         };
         let simple = list.iter().all(safe);
-        RequestHeaders { index, list, simple }
+        RequestHeaders { index, list, simple, captured: Vec::new() }
+    }
+
+    /// The set with one more header, which replaces one of the same name.
+    pub fn with_header(&self, name: &str, value: String) -> RequestHeaders {
+        let mut list = self.list.clone();
+        list.retain(|(other, _)| !other.eq_ignore_ascii_case(name));
+        list.push((name.into(), value));
+        RequestHeaders { captured: self.captured.clone(), ..RequestHeaders::new(None, list) }
     }
 }
 
@@ -129,7 +159,9 @@ pub struct ProtocolRequest<'a> {
     pub path: Cow<'a, str>,
     /// Body text, empty for none.
     pub body: Cow<'a, str>,
-    pub headers: &'a RequestHeaders,
+    /// The body instead of `body`, if it contains a file.
+    pub binary_body: Option<Arc<[u8]>>,
+    pub headers: Cow<'a, RequestHeaders>,
     /// It changes nothing, so it may be sent again if its connection breaks off.
     pub safe: bool,
 }
@@ -142,9 +174,14 @@ impl<'a> ProtocolRequest<'a> {
             method: HttpMethod::Get,
             path: path.into(),
             body,
-            headers: &NO_HEADERS,
+            binary_body: None,
+            headers: Cow::Borrowed(&NO_HEADERS),
             safe: true,
         }
+    }
+
+    pub fn body_bytes(&self) -> &[u8] {
+        self.binary_body.as_deref().unwrap_or(self.body.as_bytes())
     }
 
     /// Whether a browser sends this request to another origin without a CORS preflight, if no other
@@ -266,9 +303,10 @@ mod tests {
     #[test]
     fn detects_requests_that_need_no_preflight() {
         let with =
-            |name: &str, value: &str| RequestHeaders::new(1, vec![(name.into(), value.into())]);
+            |name: &str, value: &str| RequestHeaders::new(None, vec![(name.into(), value.into())]);
         let simple = |method, headers: &RequestHeaders| {
-            ProtocolRequest { method, headers, ..ProtocolRequest::get("/") }.is_cors_simple()
+            ProtocolRequest { method, headers: Cow::Borrowed(headers), ..ProtocolRequest::get("/") }
+                .is_cors_simple()
         };
         assert!(ProtocolRequest::get("/").is_cors_simple());
         assert!(simple(HttpMethod::Post, &with("Content-Type", "text/plain; charset=UTF-8")));
@@ -277,7 +315,7 @@ mod tests {
             assert!(!simple(HttpMethod::Post, &headers), "{headers:?}");
         }
         for method in [HttpMethod::Put, HttpMethod::Delete, HttpMethod::Patch] {
-            assert!(!simple(method, &RequestHeaders::new(0, Vec::new())));
+            assert!(!simple(method, &RequestHeaders::new(None, Vec::new())));
         }
     }
 

@@ -173,7 +173,11 @@ pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdict
                 let environment = PeriodEnvironment {
                     transport: transport_of(variant),
                     clock: &clock,
-                    api_key: None,
+                    session: fwit_engine::workload::session::WorkloadSession::new(
+                        "s",
+                        None,
+                        Default::default(),
+                    ),
                     stop: &stop,
                     id: "s",
                     since_start: clock.now().since(Micros::ZERO),
@@ -188,6 +192,7 @@ pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdict
             }
         } else {
             let env = ExperimentEnvironment {
+                inputs: Default::default(),
                 transport: &transport_of,
                 clock: clock.clone(),
                 api_key: None,

@@ -129,6 +129,7 @@ fn included_periods_with_api_key(
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (6, 5.0, 1.0);
     let experiment = Experiment::from_file(&file).unwrap();
     let env = ExperimentEnvironment {
+        inputs: Default::default(),
         transport: &|_| cluster.clone(),
         clock: cluster.clock.clone(),
         api_key: Some("secret".into()),

@@ -73,6 +73,7 @@ fn experiment_is_deterministic_and_file_stays_small() {
             experiment.variants.iter().filter_map(|a| a.plan.cluster.sim.as_ref()).collect();
         let sim_transports = transports_for_variants(&sims, 1, &clock);
         let env = ExperimentEnvironment {
+            inputs: Default::default(),
             transport: &|variant| sim_transports[variant].clone(),
             clock: clock.clone(),
             api_key: None,

@@ -57,6 +57,7 @@ fn run_with_tick_hook(
     let experiment = Experiment::from_file(file).unwrap();
     let stop = StopHandle::default();
     let env = ExperimentEnvironment {
+        inputs: Default::default(),
         transport: &|_| cluster.clone(),
         clock: cluster.clock.clone(),
         api_key: None,
@@ -304,6 +305,7 @@ fn unreachable_cluster_fails_immediately() {
     let single_node = Experiment::from_file(&single_node).unwrap();
     assert_eq!(experiment.pair_count(), single_node.pair_count());
     let env = ExperimentEnvironment {
+        inputs: Default::default(),
         transport: &|_| dead.clone(),
         clock: dead.clock.clone(),
         api_key: None,

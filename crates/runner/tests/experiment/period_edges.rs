@@ -26,6 +26,7 @@ fn run_variants_with_latencies(
         cluster
     });
     let env = ExperimentEnvironment {
+        inputs: Default::default(),
         transport: &|variant: usize| clusters[variant].clone(),
         clock: clock.clone(),
         api_key: None,

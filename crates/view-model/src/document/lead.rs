@@ -42,7 +42,19 @@ pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
     let mut blocks: Vec<Block> =
         headlines.map(|line| note_block(ColorTone::Bad, line, Vec::new())).collect();
     let has_headline = !blocks.is_empty();
-    blocks.extend(checks_summary_note(&run.file.checks));
+    // A cleanup that passed is no reason to list all checks.
+    let is_passed_cleanup =
+        |check: &Check| check.kind == CheckKind::Cleanup && check.status == CheckStatus::Passed;
+    let (cleanup, others): (Vec<Check>, Vec<Check>) =
+        run.file.checks.iter().cloned().partition(is_passed_cleanup);
+    match (checks_summary_note(&others), cleanup.first()) {
+        (None, Some(cleanup)) => blocks.push(note_block(
+            ColorTone::Plain,
+            format!("Cleanup: {}.", cleanup.detail),
+            Vec::new(),
+        )),
+        _ => blocks.extend(checks_summary_note(&run.file.checks)),
+    }
     let skipped = run.file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
     let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
     if !skipped.is_empty() {

@@ -109,7 +109,7 @@ pub fn live_document(
         new_section(
             ResultTab::Events,
             "events",
-            "Leader and events",
+            if live.view.file.plan.has_leader() { "Leader and events" } else { "Events" },
             timeline_and_subscriber_blocks(live),
         ),
         new_section(ResultTab::Charts, "time", "By second", charts),

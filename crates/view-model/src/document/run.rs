@@ -118,7 +118,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         new_section(
             ResultTab::Events,
             "events",
-            "Leader and events",
+            if run.file.plan.has_leader() { "Leader and events" } else { "Events" },
             events::cluster_event_blocks(run),
         )
         .with_shown_in_text_reports(!run.event_impacts.is_empty()),

@@ -19,9 +19,13 @@ pub fn card_plan_summary(card: &LibraryCard) -> String {
         (false, 0) => span,
         (false, n) => format!("{n} clients, {span}"),
         (true, n) => {
-            let sticky = if card.sticky { "sticky" } else { "not sticky" };
+            let sticky = match card.sticky {
+                _ if card.is_leaderless => "",
+                true => ", sticky",
+                false => ", not sticky",
+            };
             let nodes = if card.nodes == 1 { "node" } else { "nodes" };
-            format!("{n} clients, {} {nodes}, {span}, {sticky}", card.nodes)
+            format!("{n} clients, {} {nodes}, {span}{sticky}", card.nodes)
         }
     }
 }

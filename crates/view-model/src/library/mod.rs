@@ -62,6 +62,9 @@ pub struct LibraryCard {
     pub nodes: u32,
     /// Whether leader stickiness was on.
     pub sticky: bool,
+    /// Whether the protocol has no leader, so stickiness has no meaning.
+    #[serde(default)]
+    pub is_leaderless: bool,
     /// Whether the run was simulated: no requests were sent.
     pub simulated: bool,
     /// Successful requests per second.
@@ -128,6 +131,7 @@ impl LibraryCard {
             clients: view.file.concurrency.clients,
             nodes: u32::try_from(view.file.nodes.len()).unwrap_or(u32::MAX),
             sticky: view.is_sticky(),
+            is_leaderless: !view.file.plan.has_leader(),
             simulated: view.is_simulated(),
             rate_per_s: view.total.rate_per_s,
             p50_us: cluster.percentile_us_if_enough_samples(Percentile::P50),
@@ -195,6 +199,7 @@ impl LibraryCard {
             clients: 0,
             nodes: 0,
             sticky: false,
+            is_leaderless: false,
             simulated: view.is_simulated(),
             rate_per_s: 0.0,
             p50_us: None,
@@ -218,6 +223,7 @@ impl LibraryCard {
                 clients: first.clients,
                 nodes: first.nodes,
                 sticky: first.sticky,
+                is_leaderless: first.is_leaderless,
                 rate_per_s: first.rate_per_s,
                 p50_us: first.p50_us,
                 p95_us: first.p95_us,

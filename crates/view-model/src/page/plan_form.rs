@@ -2,12 +2,14 @@
 //! and automatic names.
 
 use fwit_plan::plan::name::{self, GeneratedNameParts};
+use fwit_plan::plan::preset_mix_for_protocol;
 use fwit_plan::plan::{
     BaseUrl, NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem,
     default_nodes, find_plan_field, preset_sim_cluster, sim_cluster_to_json, sim_node_index,
     stages,
 };
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS, file::ProtocolFile};
 
 pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
 
@@ -142,6 +144,32 @@ pub fn problem_messages_for_field(problems: &[ValidationProblem], field: &str) -
 /// Messages are written to follow a field's label. On their own, they begin with a capital.
 pub use fwit_quantities::units::capitalize;
 
+/// Whether the nodes of a draft's protocol report a leader. It also works for invalid drafts.
+pub fn has_leader(draft: &PlanDraft) -> bool {
+    match draft.protocol.as_str() {
+        CUSTOM_PROTOCOL => fwit_plan::json::parse_object::<ProtocolFile>(draft.custom.as_bytes())
+            .is_ok_and(|file| file.has_leader()),
+        name => !LEADERLESS_PROTOCOLS.contains(&name),
+    }
+}
+
+/// Chooses another protocol. A YCSB workload keeps its shares of reads and updates.
+pub fn select_protocol(draft: &mut PlanDraft, protocol: &str) {
+    draft.protocol = protocol.into();
+    draft.adapt_to_new_protocol();
+    draft.reset_cleanup_to_default();
+    if draft.is_switch_on("keys.preload") && draft.name.starts_with("YCSB") {
+        apply_preset_mix(draft, &draft.name.to_lowercase());
+    }
+}
+
+/// `None` if the draft's protocol can't run the preset.
+fn apply_preset_mix(draft: &mut PlanDraft, preset_name: &str) -> Option<()> {
+    let mix = preset_mix_for_protocol(preset_name, &*draft.resolve_protocol()?)?;
+    draft.mix = mix.into_iter().map(|(op, weight)| (op, weight.to_string())).collect();
+    Some(())
+}
+
 /// The automatic name of a draft, which is the name that its plan would get. It also works for
 /// drafts that are not valid plans yet.
 pub fn automatic_plan_name(draft: &PlanDraft) -> String {
@@ -153,7 +181,7 @@ pub fn automatic_plan_name(draft: &PlanDraft) -> String {
     let parts = GeneratedNameParts {
         scenario: draft.is_simulated().then(scenario),
         load_label: name::format_load_label(draft.is_open_model(), level.trim(), &stages),
-        sticky: !draft.is_switch_on(DISABLE_STICKINESS_FIELD),
+        sticky: has_leader(draft).then(|| !draft.is_switch_on(DISABLE_STICKINESS_FIELD)),
         nodes: draft.nodes.iter().filter(|n| !n.url.trim().is_empty()).count(),
     };
     parts.name_with_stickiness()
@@ -169,14 +197,17 @@ pub fn edit_draft_updating_name(draft: &mut PlanDraft, change: impl FnOnce(&mut 
 }
 
 fn current_name_if_automatic(draft: &PlanDraft) -> Option<String> {
+    let name = name::upgrade_legacy_name(&draft.name);
     let automatic = name::is_default_name(&draft.name)
-        || name::upgrade_legacy_name(&draft.name) == automatic_plan_name(draft);
+        // Earlier releases named the stickiness even without a leader.
+|| [name.replace(", sticky", ""), name].contains(&automatic_plan_name(draft));
     automatic.then(|| draft.name.clone())
 }
 
 /// The draft of a preset. It keeps the nodes of `draft`, if there are any.
 pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
-    let mut new = PlanDraft::from_plan(&fwit_plan::plan::preset_plan(preset_name)?);
+    let preset = fwit_plan::plan::preset_plan(preset_name)?;
+    let mut new = PlanDraft::from_plan(&preset);
     if draft.nodes.iter().any(|n| !n.url.trim().is_empty()) {
         new.nodes.clone_from(&draft.nodes);
     }
@@ -186,12 +217,19 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
         (new.protocol, new.sim) = (draft.protocol.clone(), draft.sim.clone());
         new.custom.clone_from(&draft.custom);
         new.adapt_to_new_protocol();
+        new.data.clone_from(&draft.data);
+        new.set_field_text("cleanup", draft.is_switch_on("cleanup").to_string());
+        if preset.keys.preload {
+            apply_preset_mix(&mut new, preset_name)?;
+        }
     }
     new.set_field_text(
         DISABLE_STICKINESS_FIELD,
         draft.field_text(DISABLE_STICKINESS_FIELD).unwrap_or_default(),
     );
-    new.name = automatic_plan_name(&new);
+    if name::is_default_name(&new.name) {
+        new.name = automatic_plan_name(&new);
+    }
     Some(new)
 }
 
@@ -200,8 +238,7 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
 pub fn use_simulated_cluster(draft: &mut PlanDraft, preset_name: &str) {
     if let Some(sim) = preset_sim_cluster(preset_name) {
         edit_draft_updating_name(draft, |draft| {
-            draft.protocol = SIMULATED_PROTOCOL.into();
-            draft.adapt_to_new_protocol();
+            select_protocol(draft, SIMULATED_PROTOCOL);
             draft.sim = sim_cluster_to_json(&sim);
             draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
         });
@@ -212,8 +249,7 @@ pub fn use_simulated_cluster(draft: &mut PlanDraft, preset_name: &str) {
 /// cluster.
 pub fn use_own_cluster(draft: &mut PlanDraft) {
     edit_draft_updating_name(draft, |draft| {
-        draft.protocol = "insi".into();
-        draft.adapt_to_new_protocol();
+        select_protocol(draft, "insi");
         draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
         if draft.nodes.is_empty() {
             let node = |n: NodeConfig| NodeDraft {
@@ -288,7 +324,7 @@ mod tests {
     #[test]
     fn switching_to_simulation_and_back_preserves_draft() {
         let mut original = quick_preset_draft();
-        edit_draft_updating_name(&mut original, |_| {});
+        edit_draft_updating_name(&mut original, PlanDraft::reset_cleanup_to_default);
         let mut changed = original.clone();
         use_simulated_cluster(&mut changed, "busy leader");
         assert_eq!(

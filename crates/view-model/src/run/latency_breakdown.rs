@@ -25,7 +25,7 @@ pub struct LatencySegment {
 /// time, "node" (server) and "way" (network) replace the service time.
 pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
-    ("redirect", "following redirects and finding the leader"),
+    ("redirect", "following redirects and finding the right node"),
     ("browser", "in the browser before it was sent: its queue, a connection, a preflight"),
     ("service", "request start to last byte"),
     ("network", "service time minus the time that the node reports: network and sockets"),
@@ -36,7 +36,7 @@ pub const BROWSER_SEGMENTS: [(&str, &str); 7] = [
 /// Like [`BROWSER_SEGMENTS`], for native and simulated runs.
 const NON_BROWSER_SEGMENTS: [(&str, &str); 7] = [
     ("wait", "waiting for a connection"),
-    ("redirect", "following redirects and finding the leader"),
+    ("redirect", "following redirects and finding the right node"),
     ("connection", "setting up a connection"),
     ("service", "request start to last byte"),
     ("network", "round trip between client and node"),

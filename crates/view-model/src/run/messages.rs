@@ -16,7 +16,14 @@ use fwit_run_file::warning::WarningKind;
 
 /// Asks whether to send the API key to these origins, where the nodes report a leader. Returns the
 /// question, and the label of the button that allows it.
-pub fn trust_origins_prompt(origins: &[String]) -> [String; 2] {
+pub fn trust_origins_prompt(origins: &[String], is_login: bool) -> [String; 2] {
+    if is_login {
+        let text = format!(
+            "The login is at {}, which is not one of the plan's nodes. Send your credentials there?",
+            origins.join(" ")
+        );
+        return [text, "Trust it and start".into()];
+    }
     let them = if origins.len() == 1 { "it" } else { "them" };
     let text = format!(
         "The nodes report a leader at {}. The plan does not name {them}, so nothing was sent \
@@ -24,6 +31,31 @@ pub fn trust_origins_prompt(origins: &[String]) -> [String; 2] {
         origins.join(" and at ")
     );
     [text, format!("Trust {them} and start")]
+}
+
+/// The requests that are sent before and after the load, one line for each of the two. Users see
+/// them before the start.
+pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
+    let protocol = &plan.cluster.protocol;
+    let login = protocol.login().map(|login| match login.origin() {
+        Some(origin) => format!("log in with {} at {origin}", login.label()),
+        None => format!("log in with {}", login.label()),
+    });
+    let preload = plan
+        .keys
+        .preload
+        .then(|| format!("preload {}", format_count_and_noun(plan.keys.space, "key", "keys")));
+    let setup = protocol.setup_requests().iter().map(|step| step.name.clone());
+    let teardown = protocol.teardown_requests().iter().map(|step| step.name.clone());
+    let lists: [(&str, Vec<String>); 2] = [
+        ("Before", login.into_iter().chain(setup).chain(preload).collect()),
+        ("After", teardown.collect()),
+    ];
+    lists
+        .into_iter()
+        .filter(|(_, list)| !list.is_empty())
+        .map(|(when, list)| format!("{when} the load: {}.", list.join("; ")))
+        .collect()
 }
 
 /// A plan in one sentence.
@@ -94,8 +126,9 @@ pub fn describe_plan(plan: &Plan) -> String {
         format!("Simulated cluster ({scenario}), nothing is really sent: ")
     });
     let verify = if plan.verify { "; checks correctness" } else { "" };
+    let cleanup = if plan.cleanup { "; cleans up" } else { "" };
     format!(
-        "{simulated}{load_text} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}{verify}.",
+        "{simulated}{load_text} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}{verify}{cleanup}.",
         format_count_and_noun(nodes as u32, "node", "nodes"),
         format_planned_duration(load.duration),
         describe_operation_mix(&plan.mix)
@@ -263,7 +296,9 @@ pub fn run_setup_facts(run: &RunView) -> Vec<String> {
     }
     facts.push(format_count_and_noun(run.file.nodes.len() as u32, "node", "nodes"));
     facts.push(format_planned_duration(Micros::from_secs(run.file.window.measured_s)));
-    facts.push(if run.is_sticky() { "leader-sticky" } else { "not sticky" }.to_string());
+    if run.file.plan.has_leader() {
+        facts.push(if run.is_sticky() { "leader-sticky" } else { "not sticky" }.to_string());
+    }
     if run.is_simulated() {
         facts.push("simulated".to_string());
     }

@@ -1,6 +1,6 @@
 // Sends a request in one call from wasm, and returns its response in one callback. For the reasons,
 // see "gloo-net and the load" in docs/dev/architecture.md.
-const METHODS = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD"];
+const METHODS = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"];
 
 // Reading stops at a body longer than this. The engine has the same limit.
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
@@ -61,7 +61,8 @@ export class JsFetchClient {
     this.controllers = [];
   }
 
-  async send(slot, generation, url, method, headers, body, textFrom, follow, usesCache) {
+  // Few requests have `extras`: a binary body or undefined, then the names of headers to return.
+  async send(slot, generation, url, method, headers, body, extras, textFrom, follow, usesCache) {
     const { signal } = (this.controllers[slot] ??= new AbortController());
     let status = 0;
     let bytes = 0;
@@ -77,7 +78,7 @@ export class JsFetchClient {
       const response = await fetch(url, {
         method: METHODS[method],
         headers,
-        body,
+        body: extras?.[0] ?? body,
         signal,
         // Identical GETs wait for each other in the default mode (the cache's lock); in all other
         // modes the browser sends a CORS preflight each time.
@@ -113,6 +114,9 @@ export class JsFetchClient {
       if (leader !== null) extra = { ...extra, leader };
       if (this.hintHeader) {
         extra = { ...extra, hint: response.headers.get(this.hintHeader) ?? undefined };
+      }
+      if (extras?.length > 1) {
+        extra = { ...extra, captured: extras.slice(1).map((name) => response.headers.get(name) ?? "") };
       }
       const id = trace ?? response.headers.get(this.idHeader);
       if (id !== null) extra = { ...extra, id };

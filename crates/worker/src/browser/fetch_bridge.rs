@@ -29,7 +29,7 @@ extern "C" {
         id_header: &str,
         traces: bool,
     ) -> JsFetchClient;
-    #[allow(clippy::too_many_arguments, reason = "one call to JavaScript instead of nine")]
+    #[allow(clippy::too_many_arguments, reason = "one call to JavaScript instead of ten")]
     #[wasm_bindgen(method)]
     fn send(
         this: &JsFetchClient,
@@ -39,6 +39,7 @@ extern "C" {
         method: u8,
         headers: Option<&Headers>,
         body: Option<&str>,
+        extras: Option<js_sys::Array>,
         min_status_needing_text: u16,
         follow_redirects: bool,
         allows_caching: bool,
@@ -69,6 +70,8 @@ extern "C" {
     fn hint(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
     fn id(this: &ResponseDetails) -> Option<String>;
+    #[wasm_bindgen(method, getter)]
+    fn captured(this: &ResponseDetails) -> Option<Vec<String>>;
     #[wasm_bindgen(method, getter, js_name = maxAge)]
     fn max_age(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter, js_name = retryAfter)]
@@ -100,6 +103,8 @@ pub(super) struct FetchResponse {
     /// The header that names the leader in the plan's protocol.
     pub(super) leader_hint: Option<String>,
     pub(super) id: Option<String>,
+    /// The values of the request's captured headers, in their order; empty where one is missing.
+    pub(super) captured_headers: Vec<String>,
     /// The header `Retry-After`, for statuses that may have it.
     pub(super) retry_after: Option<String>,
 }
@@ -112,6 +117,9 @@ pub(super) struct FetchRequest<'a> {
     pub(super) headers: Option<&'a Headers>,
     /// Empty for none.
     pub(super) body: &'a str,
+    /// Sent instead of `body`.
+    pub(super) binary_body: Option<&'a [u8]>,
+    pub(super) captured_headers: &'a [String],
     /// The lowest status whose body is read as text.
     pub(super) min_status_needing_text: u16,
     /// Whether redirects are followed.
@@ -164,6 +172,7 @@ impl FetchBridge {
                     response.too_long = extra.too_long().unwrap_or_default();
                     (response.max_age, response.leader) = (extra.max_age(), extra.leader());
                     (response.leader_hint, response.id) = (extra.hint(), extra.id());
+                    response.captured_headers = extra.captured().unwrap_or_default();
                     (response.text, response.final_url) = (extra.text(), extra.url());
                     (response.served_by, response.retry_after) =
                         (extra.served_by(), extra.retry_after());
@@ -197,6 +206,15 @@ impl FetchBridge {
         let (slot, generation) = self.slots.borrow_mut().allocate_slot();
         let body = Some(request.body).filter(|body| !body.is_empty());
         let url = self.cached_js_url(request.url);
+        let extras =
+            (request.binary_body.is_some() || !request.captured_headers.is_empty()).then(|| {
+                let bytes = request
+                    .binary_body
+                    .map_or(JsValue::UNDEFINED, |bytes| js_sys::Uint8Array::from(bytes).into());
+                std::iter::once(bytes)
+                    .chain(request.captured_headers.iter().map(JsValue::from))
+                    .collect()
+            });
         self.sender.send(
             slot,
             generation,
@@ -204,6 +222,7 @@ impl FetchBridge {
             request.method,
             request.headers,
             body,
+            extras,
             request.min_status_needing_text,
             request.follow,
             request.allows_caching,

@@ -142,7 +142,8 @@ impl FetchTransportState {
             return Ok(None);
         }
         let mut cache = self.headers.borrow_mut();
-        if let Some(headers) = cache.get(&(set.index, with_key)) {
+        let cache_key = set.index.map(|index| (index, with_key));
+        if let Some(headers) = cache_key.and_then(|key| cache.get(&key)) {
             return Ok(Some(headers.clone()));
         }
         let headers = Headers::new().map_err(|e| transport_error_from_js(&e))?;
@@ -160,7 +161,7 @@ impl FetchTransportState {
             };
             headers.set(name, value).map_err(invalid_key)?;
         }
-        cache.insert((set.index, with_key), headers.clone());
+        cache.extend(cache_key.map(|key| (key, headers.clone())));
         Ok(Some(headers))
     }
 }
@@ -170,7 +171,7 @@ impl Transport for FetchTransport {
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let inner = &*self.inner;
-        let headers = inner.cached_js_headers(call.request.headers, !call.follow_redirects)?;
+        let headers = inner.cached_js_headers(&call.request.headers, !call.follow_redirects)?;
         let url = inner.build_url(call.base, &call.request.path);
         // The browser caches a preflight only in the default cache mode. In that mode, a GET needs
         // a unique URL, or it would wait for the responses to others.
@@ -187,6 +188,8 @@ impl Transport for FetchTransport {
             method: call.request.method as u8,
             headers: headers.as_ref(),
             body: &call.request.body,
+            binary_body: call.request.binary_body.as_deref(),
+            captured_headers: &call.request.headers.captured,
             min_status_needing_text: call.min_status_needing_text(),
             follow: call.follow_redirects,
             allows_caching,
@@ -226,6 +229,15 @@ impl Transport for FetchTransport {
             leader: response.leader.map(clean),
             leader_hint: response.leader_hint.map(clean),
             id: response.id.map(clean),
+            headers: call
+                .request
+                .headers
+                .captured
+                .iter()
+                .cloned()
+                .zip(response.captured_headers.into_iter().map(clean))
+                .filter(|(_, value)| !value.is_empty())
+                .collect(),
             retry_after: seconds.map(Micros::from_secs),
             final_url: response.final_url.map(clean),
             served_by: response.served_by.map(clean),

@@ -128,6 +128,7 @@ async fn probe_address(
         url: url.to_string(),
         path: protocol.status_request().path.into_owned(),
         traceparent: plan.cluster.traceparent,
+        has_login: protocol.login().is_some(),
         page_is_secure: page.starts_with("https:"),
         page_is_loopback: BaseUrl::parse(&page).is_ok_and(|p| p.is_loopback()),
         ..AddressProbeResult::default()

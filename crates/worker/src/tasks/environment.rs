@@ -36,6 +36,10 @@ impl Clock for WorkerClock {
         }
     }
 
+    fn unix_time_ms(&self) -> i64 {
+        js_sys::Date::now() as i64
+    }
+
     async fn sleep_until(&self, at: Micros) {
         match self {
             WorkerClock::Real(clock) => clock.sleep_until(at).await,

@@ -1,6 +1,7 @@
 //! Runs an experiment in the worker, on the browser's network or on simulated clusters, and
 //! analyses it.
 
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 use std::cell::Cell;
 
 use super::calibrate::calibrate_browser;
@@ -37,8 +38,9 @@ async fn execute_experiment(
     start: StartRequest,
     running: &RunHandle,
 ) -> Result<(), RunFailure> {
-    let (saved_file, experiment) =
+    let (saved_file, mut experiment) =
         experiment::read_experiment(start.plan_json.as_bytes()).map_err(|e| e.to_string())?;
+    let inputs = std::sync::Arc::new(experiment.load_inputs(start.inputs)?);
     let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
     let clock = BrowserClock::new(performance.clone());
     port.send_message(&FromWorker::Started { run_id: start.run_id.clone() });
@@ -82,6 +84,7 @@ async fn execute_experiment(
             transport: &|_| transport.clone(),
             clock: WorkerClock::Real(clock),
             api_key: start.api_key,
+            inputs,
             stop: running.stop.clone(),
             id: start.run_id,
             calibration: calibration.ok(),
@@ -103,6 +106,7 @@ async fn execute_experiment(
             },
             clock: WorkerClock::Virtual(virtual_clock.clone()),
             api_key: None,
+            inputs,
             stop: running.stop.clone(),
             id: start.run_id,
             calibration: None,
@@ -143,6 +147,11 @@ fn send_experiment_checkpoint(
     let outcome = ExperimentOutcome {
         periods: periods.to_vec(),
         ended: RunEndReason::Stopped,
+        cleanup: experiment
+            .variants
+            .iter()
+            .any(|variant| variant.plan.has_cleanup_or_teardown())
+            .then(|| CleanupResult::skipped(CleanupSkipReason::Interrupted)),
         error: Some("the page was closed or reloaded before its end".into()),
     };
     let mut metadata = metadata.clone();

@@ -1,6 +1,8 @@
 //! Imports a file that the user picked. It is read in chunks, because the worker has the blob, not
 //! its content.
 
+use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
 use web_sys::Blob;
 
 use super::PagePort;
@@ -61,9 +63,26 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
 pub(super) fn import_protocol_into_draft_json(
     draft_json: &str,
     text: &str,
-) -> Result<(String, String), String> {
+    only: &[String],
+) -> Result<(String, Vec<String>), String> {
     let mut draft =
         fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
-    let message = fwit_page_forms::protocol::import_protocol_into_draft(&mut draft, text)?;
+    let imported = fwit_plan::protocol::import::import_selected_operations(text, only)?;
+    let message = fwit_page_forms::protocol::apply_import_to_draft(&mut draft, &imported);
     Ok((fwit_plan::json::to_compact_string(&draft), message))
+}
+
+/// Returns the file's entry in a plan, as JSON.
+pub(super) fn describe_data_file(
+    protocol_json: &str,
+    file: SuppliedFile,
+) -> Result<String, String> {
+    let protocol = parse_protocol(CUSTOM_PROTOCOL, protocol_json)
+        .map_err(|_| "Correct the requests first.")?;
+    let name = file.name.clone();
+    let inputs = RunInputs::load(
+        &[&protocol],
+        SuppliedInputs { files: vec![file], ..SuppliedInputs::default() },
+    )?;
+    Ok(fwit_plan::json::to_compact_string(&inputs.file(&name).map(|file| &file.entry)))
 }

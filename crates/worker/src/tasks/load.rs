@@ -1,5 +1,7 @@
 //! Runs a load in the worker, on the browser's network or on the simulated cluster.
 
+use fwit_engine::workload::session::WorkloadSession;
+use fwit_plan::data::RunInputs;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
@@ -47,8 +49,10 @@ async fn execute_plan(
     running: &RunHandle,
     controls: Receiver<RunControl>,
 ) -> Result<(), RunFailure> {
-    let plan = plan::serialization::parse_plan(&start.plan_json)
+    let mut plan = plan::serialization::parse_plan(&start.plan_json)
         .map_err(|problems| problems.iter().map(ToString::to_string).collect::<Vec<_>>())?;
+    let inputs = RunInputs::load(&[&plan.cluster.protocol], start.inputs)?;
+    inputs.describe_files(&plan.cluster.protocol, &mut plan.data);
     let (plan, search) = match &start.capacity {
         Some(options) => options.prepare_search(plan).map(|(plan, search)| (plan, Some(search)))?,
         None => (plan, None),
@@ -100,12 +104,13 @@ async fn execute_plan(
         environment.push(("clock step".into(), clock.measure_resolution().to_string()));
         let fetch = FetchTransport::new(performance, &plan.cluster, start.api_key.as_deref());
         let (transport, run_clock) = (WorkerTransport::Fetch(fetch), WorkerClock::Real(clock));
-        let run = LiveRun::new(
+        let session = WorkloadSession::new(&start.run_id, start.api_key, inputs.into());
+        let run = LiveRun::in_session(
+            session,
             plan,
             transport,
             run_clock,
             start.run_id.clone(),
-            start.api_key,
             running.stop.clone(),
         );
         run.capacity.replace(search.map(Rc::new));

@@ -17,6 +17,7 @@ mod load;
 mod run_comparisons;
 mod trial;
 
+use fwit_worker_protocol::{DescribeDataFile, ListOperations};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
@@ -254,16 +255,28 @@ fn handle_query(
                 check::probe_node_status(port.clone(), plan_json, api_key),
             );
         }
-        QueryRequest::TryProtocol(TryProtocol { plan_json, api_key }) => {
+        QueryRequest::TryProtocol(TryProtocol { plan_json, api_key, inputs }) => {
             port.spawn_and_reply::<TryProtocol>(
                 query_id,
-                trial::run_protocol_trial(port.clone(), plan_json, api_key),
+                trial::run_protocol_trial(port.clone(), plan_json, api_key, inputs),
             );
         }
-        QueryRequest::ImportProtocol(ImportProtocol { draft_json, text }) => {
+        QueryRequest::DescribeDataFile(DescribeDataFile { protocol_json, file }) => {
+            port.send_reply::<DescribeDataFile>(
+                query_id,
+                import::describe_data_file(&protocol_json, file),
+            );
+        }
+        QueryRequest::ListOperations(ListOperations { text }) => {
+            port.send_reply::<ListOperations>(
+                query_id,
+                fwit_plan::protocol::import::list_openapi_operations(&text),
+            );
+        }
+        QueryRequest::ImportProtocol(ImportProtocol { draft_json, text, only }) => {
             port.send_reply::<ImportProtocol>(
                 query_id,
-                import::import_protocol_into_draft_json(&draft_json, &text),
+                import::import_protocol_into_draft_json(&draft_json, &text, &only),
             );
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {

@@ -89,7 +89,11 @@ impl EngineClient {
         }
         self.trial.set(TrialState::Running);
         self.send_request(
-            TryProtocol { plan_json: serialization::plan_to_json(plan), api_key },
+            TryProtocol {
+                plan_json: serialization::plan_to_json(plan),
+                api_key,
+                inputs: self.take_inputs_for(plan),
+            },
             move |result| {
                 self.trial.set(result.map_or_else(TrialState::Failed, TrialState::Done));
             },

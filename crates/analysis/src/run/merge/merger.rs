@@ -1,5 +1,6 @@
 //! Adds up the parts of a run, one after the other.
 
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, LoginResult};
 use std::collections::BTreeMap;
 
 use hdrhistogram::Histogram;
@@ -52,6 +53,8 @@ pub struct RunMerger {
     subscribers: Vec<(u32, Vec<SubscriberStats>)>,
     published: u64,
     faults: Vec<FaultResult>,
+    login: Option<LoginResult>,
+    cleanup: Option<CleanupResult>,
     deliveries: Histogram<u64>,
     /// Sums for the concurrency: requests in flight and waiting, each multiplied by the time, and
     /// arrivals that were due and dropped.
@@ -79,6 +82,8 @@ impl RunMerger {
             subscribers: Vec::new(),
             published: 0,
             faults: Vec::new(),
+            login: None,
+            cleanup: None,
             deliveries: new_latency_histogram(),
             concurrency: ConcurrencySums::default(),
             parts,
@@ -113,6 +118,9 @@ impl RunMerger {
     ) -> Result<(), MergeError> {
         let index = self.pending_part_index(part_number)?;
         let clients = self.parts[index].load.clients;
+        if self.plan.cleanup {
+            self.cleanup.get_or_insert_default().skipped = Some(CleanupSkipReason::Interrupted);
+        }
         self.browsers[index] = Some(BrowserResult {
             name: browser_name.into(),
             problem: Some(reason.into()),
@@ -187,6 +195,12 @@ impl RunMerger {
         self.events.add_part(number, (start_us, end_us), &mut run);
         self.clients.add_part(number, std::mem::take(&mut run.clients));
         merge_fault_results(&mut self.faults, &run.faults);
+        if let Some(login) = run.login.take() {
+            self.login.get_or_insert_default().merge(login);
+        }
+        if let Some(cleanup) = run.cleanup.take() {
+            self.cleanup.get_or_insert_default().merge(cleanup);
+        }
         self.concurrency.add_part(&run.concurrency, measured_s);
         self.published = self.published.saturating_add(run.subscribers.published);
         self.subscribers.push((number, run.subscribers.list));
@@ -276,6 +290,8 @@ impl RunMerger {
             health,
             verification,
             faults: self.faults,
+            login: self.login,
+            cleanup: self.cleanup,
             leadership: self.events.take_leadership((run_start_us, self.ended_us)),
             timeline: self.events.take_timeline(run_start_us),
             vitals: self.events.take_server_metrics(run_start_us),

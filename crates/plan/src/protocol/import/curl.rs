@@ -1,5 +1,7 @@
 //! Imports curl commands: parses curl's options and applies them to a request.
 
+use super::login;
+use super::response_variables::ResponseVariables;
 use std::collections::BTreeMap;
 
 use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
@@ -11,7 +13,7 @@ use super::urls::{
 };
 use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS,
-    escape_unintended_placeholders, service_filter,
+    escape_unknown_placeholders, service_filter,
 };
 use crate::protocol::types::HttpMethod;
 use crate::secret::is_secret_name;
@@ -48,9 +50,16 @@ fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String>
     let (mut requests, mut notes) = (Vec::new(), Vec::new());
     let mut variables = ShellVariables::new();
     let mut has_command = false;
-    for ShellCommand { args: words, stdin, .. } in shell::parse_shell_commands(text)? {
+    let mut outputs = ResponseVariables::default();
+    for ShellCommand { args: words, stdin, assignment, .. } in shell::parse_shell_commands(text)? {
+        let words: Vec<String> = words.iter().map(|word| outputs.mark_uses(word)).collect();
+        let stdin = stdin.map(|text| outputs.mark_uses(&text));
         record_variable_assignments(&words, &mut variables);
-        let Some(options) = extract_curl_args(&words) else { continue };
+        let Some(options) = extract_curl_args(&words) else {
+            outputs.record(assignment, &mut requests);
+            continue;
+        };
+        let (request_count, note_count) = (requests.len(), notes.len());
         has_command = true;
         for request_args in options.split(|word| word == "--next" || word == "-:") {
             match parse_curl_args(request_args, stdin.as_deref(), &variables, &mut notes) {
@@ -58,9 +67,16 @@ fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String>
                 Err(note) => notes.push(note),
             }
         }
+        if let Some(request) = requests.get_mut(request_count..).and_then(<[_]>::last_mut) {
+            request.notes = note_count..notes.len();
+            outputs.record(assignment, &mut requests);
+        }
     }
-    Ok(has_command
-        .then(|| (service_filter::keep_main_service_requests(requests, &mut notes), notes)))
+    // The login may be at another service.
+    let login = login::take_login_request(&mut requests, &mut notes);
+    let requests =
+        login.into_iter().chain(service_filter::keep_main_service_requests(requests, &mut notes));
+    Ok(has_command.then(|| (requests.collect(), notes)))
 }
 
 /// The arguments of a curl command. A prompt, `sudo`, `time`, variables or `docker exec web` may
@@ -240,8 +256,8 @@ impl CurlOptions {
                     HttpMethod::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(&text));
                 self.raw.method = Some(method.ok_or_else(|| {
                     format!(
-                        "{} is a method that was left out: fwit sends GET, HEAD, POST, PUT, PATCH \
-                         and DELETE.",
+                        "{} is a method that was left out: fwit sends GET, HEAD, POST, PUT, PATCH, \
+                         DELETE and OPTIONS.",
                         restore_variable_syntax(&text)
                     )
                 })?);
@@ -377,7 +393,11 @@ impl CurlOptions {
         let body_placeholder = |name: &str| {
             let in_path =
                 paths.contains(&format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]));
-            if is_id_or_key_name(name) || in_path { "${key}" } else { VALUE_PLACEHOLDER }
+            match name {
+                "version" => "${version}",
+                _ if is_id_or_key_name(name) || in_path => "${key}",
+                _ => VALUE_PLACEHOLDER,
+            }
         };
         let body =
             self.raw.body.take().map(|text| {
@@ -526,7 +546,7 @@ fn resolve_url_path_variables(
     let mut out = String::new();
     for (i, part) in path.split(VARIABLE_MARKERS[0]).enumerate() {
         let Some((name, after)) = part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) else {
-            out.push_str(&escape_unintended_placeholders(part));
+            out.push_str(&escape_unknown_placeholders(part));
             continue;
         };
         let mark = format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]);
@@ -536,7 +556,7 @@ fn resolve_url_path_variables(
         let has_name = !name.is_empty() && name != shell::COMMAND_OUTPUT_NAME;
         match known {
             Some(value) if !is_key || after.contains('/') => {
-                out.push_str(&escape_unintended_placeholders(&value));
+                out.push_str(&escape_unknown_placeholders(&value));
             }
             _ if is_key || !has_name => {
                 out.push_str(&variables_to_placeholders(&mark, |_| "${key}", notes));
@@ -548,11 +568,11 @@ fn resolve_url_path_variables(
                 out.push_str(name);
             }
         }
-        out.push_str(&escape_unintended_placeholders(after));
+        out.push_str(&escape_unknown_placeholders(after));
     }
     out + &variables_to_placeholders(
         &substitute_non_secret_variables(query, variables),
-        |_| "${key}",
+        |name| if name == "version" { "${version}" } else { "${key}" },
         notes,
     )
 }
@@ -567,12 +587,15 @@ fn variables_to_placeholders(
     let mut out = String::new();
     for (i, part) in text.split(VARIABLE_MARKERS[0]).enumerate() {
         match part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) {
-            None => out.push_str(&escape_unintended_placeholders(part)),
+            None => out.push_str(&escape_unknown_placeholders(part)),
             Some((name, after)) => {
                 let placeholder = placeholder(name);
                 out.push_str(placeholder);
-                out.push_str(&escape_unintended_placeholders(after));
-                if !placeholder.is_empty() && !name.is_empty() {
+                out.push_str(&escape_unknown_placeholders(after));
+                if !placeholder.is_empty()
+                    && !name.is_empty()
+                    && placeholder != format!("${{{name}}}")
+                {
                     notes.push(match name {
                         shell::COMMAND_OUTPUT_NAME => {
                             format!("What a command writes became {placeholder}.")
@@ -598,7 +621,8 @@ fn unreadable_file_note(file: &str) -> String {
         );
     }
     format!(
-        "The file {} can't be read here: {VALUE_PLACEHOLDER} is in its place.",
+        "The file {} can't be read here: {VALUE_PLACEHOLDER} is in its place. To send it, write \
+         ${{file(NAME)}} there.",
         restore_variable_syntax(file)
     )
 }

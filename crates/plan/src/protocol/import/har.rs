@@ -10,7 +10,7 @@ use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, service_filter,
 };
-use crate::protocol::template::encode_query_value;
+use crate::protocol::encoding::encode_query_value;
 use crate::protocol::types::HttpMethod;
 
 /// Resource types that are not API calls, as browsers name them. Some of their responses never end.
@@ -65,6 +65,11 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
         pages.extend(page.and_then(split_origin_and_path).map(|(origin, _)| origin));
         // Only a GET can load a page asset. Only some browsers record the resource type.
         let skipped = match get_str("/_resourceType").unwrap_or_default() {
+            _ if method == "OPTIONS"
+                && request_header(entry, "access-control-request-method").is_some() =>
+            {
+                true
+            }
             "xhr" | "fetch" => false,
             kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
             "" | "other" => method == "GET" && is_page_asset(mime, url),
@@ -246,14 +251,21 @@ mod tests {
         .to_string();
         let imported = import_protocol(&text).unwrap();
         let json = serde_json::to_value(&imported.file.operations).unwrap();
-        assert_eq!(imported.file.operations.len(), 2, "{json:#}");
+        assert_eq!(imported.file.operations.len(), 3, "{json:#}");
         assert_eq!(json[0]["request"]["path"], "/api/items?x=1");
         assert_eq!(json[0]["request"]["headers"], json!({ "X-Own": "1" }));
         assert_eq!(json[0]["request"]["body"], json!({ "a": 1 }));
-        assert_eq!(json[1]["request"]["body"], json!(null), "a GET has none");
+        assert_eq!(json[1]["request"]["method"], "OPTIONS", "it is not a CORS preflight");
+        assert_eq!(
+            json[2]["request"],
+            json!({ "method": "GET", "path": "/api/items/${key}", "headers": { "X-Own": "1" } })
+        );
         assert_eq!(imported.nodes, ["https://a"]);
-        assert!(imported.notes[0].contains("such as “7”"), "{:?}", imported.notes);
-        assert_eq!(imported.notes.len(), 5, "{:?}", imported.notes);
+        assert!(
+            imported.notes.concat().contains("use the ID that POST /api/items"),
+            "{:?}",
+            imported.notes
+        );
     }
 
     /// Whether each request becomes an operation. Pages load their assets with GET only.

@@ -6,26 +6,36 @@
 mod auth;
 mod curl;
 mod har;
+mod login;
 mod multipart;
 mod openapi;
 mod request;
+mod response_variables;
 mod service_filter;
 mod shell;
 mod urls;
+#[cfg(test)]
+mod workflow_tests;
 mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::MAX_OPERATIONS;
+use super::edit::{is_literal_id, unique_operation_name};
+use super::encoding::PlaceholderEncoding;
+use super::features::needs_version_2;
 use super::file::{
-    AuthSpec, KeySelectionSpec, OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile,
+    AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, VALUES_POOL,
     protocol_format_name,
 };
-use super::types::{HttpMethod, KeyPool, OperationKind};
+use super::placeholder::{PlaceholderScope, RUN_PLACEHOLDER};
+use super::template::TextTemplate;
+use super::types::{HttpMethod, OperationKind};
+pub use openapi::OperationChoice;
+use response_variables::{RESPONSE_VARIABLE_PREFIX, ResponseVariable};
 
-/// A protocol can't have more operations, so no more are imported.
-const MAX_OPERATIONS: usize = 64;
 /// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
 const MAX_JSON_OBJECTS: usize = 1_000_000;
 const MAX_JSON_VALUES: usize = 4_000_000;
@@ -66,6 +76,12 @@ struct ImportedRequest {
     auth: Option<AuthSpec>,
     /// The operation's name in the source, if any.
     name: String,
+    /// The variables that get values of its response.
+    outputs: Vec<ResponseVariable>,
+    /// For a login, where its response has the token.
+    token: Option<CaptureSpec>,
+    /// The indices of the notes about it, while the commands are read.
+    notes: std::ops::Range<usize>,
 }
 
 /// Builds a protocol from curl commands, a HAR file's JSON, or an OpenAPI document (JSON or YAML).
@@ -74,6 +90,42 @@ struct ImportedRequest {
 /// # Errors
 /// The text has none of these formats, or no request. The error is a full sentence.
 pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
+    import_selected_operations(text, &[])
+}
+
+/// Like [`import_protocol`]. Of an OpenAPI document, `only` selects operations by their ID, their
+/// path, or method and path. `*` matches any text. If it is empty, all harmless ones are imported.
+pub fn import_selected_operations(text: &str, only: &[String]) -> Result<ImportedProtocol, String> {
+    match detect_input(text)? {
+        ImportInput::OpenApi(document) => {
+            let title = document.pointer("/info/title").and_then(Value::as_str).unwrap_or("My API");
+            build_protocol(title, openapi::collect_openapi_requests(&document, only)?)
+        }
+        _ if !only.is_empty() => {
+            Err("Operations can only be selected from an OpenAPI document.".into())
+        }
+        ImportInput::Har(archive) => build_protocol("From a HAR file", har::import_har(&archive)?),
+        ImportInput::Commands(text) => {
+            build_protocol("From curl", curl::import_curl_commands(text)?)
+        }
+    }
+}
+
+/// The operations of an OpenAPI document, to choose from. `None` for other formats.
+pub fn list_openapi_operations(text: &str) -> Result<Option<Vec<OperationChoice>>, String> {
+    match detect_input(text)? {
+        ImportInput::OpenApi(document) => openapi::list_operations(&document).map(Some),
+        _ => Ok(None),
+    }
+}
+
+enum ImportInput<'a> {
+    Commands(&'a str),
+    Har(Value),
+    OpenApi(Value),
+}
+
+fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
     let text = text.trim_start_matches('\u{feff}').trim();
     if text.is_empty() {
         return Err(
@@ -91,10 +143,10 @@ pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
                 .ok_or_else(|| format!("It looks like JSON, but is not: {error}."))?,
         };
         if json.pointer("/log/entries").is_some() {
-            return build_protocol("From a HAR file", har::import_har(&json)?);
+            return Ok(ImportInput::Har(json));
         }
         if is_openapi_document(&json) {
-            return import_openapi(&json);
+            return Ok(ImportInput::OpenApi(json));
         }
         return Err("The JSON is neither a HAR file (log.entries) nor an OpenAPI document \
                     (openapi, paths)."
@@ -103,16 +155,16 @@ pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
     if is_openapi_yaml(text) {
         let document = yaml::yaml_to_json(text)
             .map_err(|error| format!("This OpenAPI document is not valid YAML: {error}."))?;
-        return import_openapi(&document);
+        return Ok(ImportInput::OpenApi(document));
     }
     // An OpenAPI document may begin with other fields whose text mentions curl.
     let is_version_line = |line: &str| line.starts_with("openapi:") || line.starts_with("swagger:");
     if text.lines().any(is_version_line)
         && let Some(document) = yaml::yaml_to_json(text).ok().filter(is_openapi_document)
     {
-        return import_openapi(&document);
+        return Ok(ImportInput::OpenApi(document));
     }
-    build_protocol("From curl", curl::import_curl_commands(text)?)
+    Ok(ImportInput::Commands(text))
 }
 
 /// Rejects a document before parsing if its values would need more than about 1 GB.
@@ -153,18 +205,17 @@ fn is_openapi_yaml(text: &str) -> bool {
     first.is_some_and(|line| !line.split_whitespace().any(shell::is_curl_program))
 }
 
-fn import_openapi(document: &Value) -> Result<ImportedProtocol, String> {
-    let title = document.pointer("/info/title").and_then(Value::as_str).unwrap_or("My API");
-    build_protocol(title, openapi::collect_openapi_requests(document)?)
-}
-
 /// Requests, and notes on what was left out.
 type RequestsAndNotes = (Vec<ImportedRequest>, Vec<String>);
 
 fn build_protocol(
     title: &str,
-    (requests, mut notes): RequestsAndNotes,
+    (mut requests, mut notes): RequestsAndNotes,
 ) -> Result<ImportedProtocol, String> {
+    let variables: Vec<ResponseVariable> =
+        requests.iter().flat_map(|raw| raw.outputs.clone()).collect();
+    let login =
+        requests.iter().position(|raw| raw.token.is_some()).map(|index| requests.remove(index));
     if requests.is_empty() {
         let error = notes.first().cloned().unwrap_or_default();
         return Err(format!("It contains no request that a page can send. {error}").trim().into());
@@ -173,6 +224,7 @@ fn build_protocol(
     let mut keys = auth::AuthHeaderCounts::default();
     let (mut names, mut seen) = (BTreeSet::new(), BTreeSet::new());
     let mut operations: Vec<OperationSpec> = Vec::new();
+    let mut outputs = Vec::new();
     for raw in requests {
         if !raw.origin.is_empty() && !nodes.contains(&raw.origin) {
             nodes.push(raw.origin.clone());
@@ -193,7 +245,9 @@ fn build_protocol(
             None => HttpMethod::Get,
         };
         // Recordings often have the same request several times.
-        if !seen.insert((method.name(), raw.path.clone(), raw.body.clone())) {
+        if !seen.insert((method.name(), raw.path.clone(), raw.body.clone()))
+            && raw.outputs.is_empty()
+        {
             continue;
         }
         if operations.len() == MAX_OPERATIONS {
@@ -211,40 +265,29 @@ fn build_protocol(
         };
         let key = match method {
             HttpMethod::Delete if uses("${key") => KeySelectionSpec::Forget,
-            _ if reads && uses("${key") => KeySelectionSpec::Known,
+            _ if (reads || uses("${version")) && uses("${key") => KeySelectionSpec::Known,
             _ => KeySelectionSpec::Any,
         };
-        operations.push(OperationSpec {
-            name: unique_operation_name(&raw, method, &mut names),
-            kind: if reads { OperationKind::Read } else { OperationKind::Write },
-            key,
-            pool: if uses("${key") { KeyPool::Values } else { KeyPool::None },
-            request,
-            response_rules: Vec::new(),
-            value: None,
-            linearizable: false,
-            version_at: None,
-        });
-    }
-    if let Some(key) = find_hard_coded_item_key(&operations) {
-        let text = format!(
-            "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
-             that requests use different ones."
-        );
-        notes.insert(0, text);
+        let kind = if reads { OperationKind::Read } else { OperationKind::Write };
+        let pool = if uses("${key") { VALUES_POOL } else { NO_POOL };
+        let name = unique_operation_name(&raw.name, &request, &mut names);
+        operations.push(OperationSpec::new(name, kind, key, pool, request));
+        outputs.push(raw.outputs);
     }
     let auth = keys.into_most_common(&mut notes);
-    let mut seen = BTreeSet::new();
-    notes.retain(|note| seen.insert(note.clone()));
+
     let title: String = title.chars().take(60).collect();
-    let file = ProtocolFile {
+    let mut file = ProtocolFile {
         format: protocol_format_name(),
-        version: PROTOCOL_FORMAT_VERSION,
+        version: 1,
         title: if title.trim().is_empty() { "My API".into() } else { title },
         tested: String::new(),
         notes: String::new(),
         headers: BTreeMap::new(),
         auth,
+        login: None,
+        setup: Vec::new(),
+        teardown: Vec::new(),
         spare_parameter: None,
         operations,
         response_rules: Vec::new(),
@@ -255,13 +298,31 @@ fn build_protocol(
         vitals: None,
         faults: Vec::new(),
     };
+    response_variables::connect_operations(&mut file, outputs, &mut notes);
+    response_variables::connect_collections(&mut file, &mut notes);
+    if let Some(key) = find_hard_coded_item_key(&file.operations) {
+        let text = format!(
+            "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
+         that requests use different ones."
+        );
+        notes.insert(0, text);
+    }
+    if let Some(raw @ ImportedRequest { token: Some(token), .. }) = &login {
+        login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
+    }
+    response_variables::replace_unresolved_markers(&mut file, &variables, &mut notes);
+    if needs_version_2(&file) {
+        file.version = 2;
+    }
+    let mut seen = BTreeSet::new();
+    notes.retain(|note| seen.insert(note.clone()));
     Ok(ImportedProtocol { file, nodes, notes })
 }
 
 /// The apparent hard-coded key, if no operation has a key placeholder: the last segment of a path
 /// that ends in a number, or that several methods use.
 fn find_hard_coded_item_key(operations: &[OperationSpec]) -> Option<&str> {
-    if operations.iter().any(|operation| operation.pool != KeyPool::None) {
+    if operations.iter().any(|operation| operation.pool != NO_POOL) {
         return None;
     }
     // GET and POST share the URL of a collection.
@@ -270,7 +331,8 @@ fn find_hard_coded_item_key(operations: &[OperationSpec]) -> Option<&str> {
     let is_key = |path: &&&str| {
         let last = last_path_segment(path);
         let is_version = last.starts_with('v') && last.len() < 4;
-        let is_numbered = last.ends_with(|c: char| c.is_ascii_digit()) && !is_version;
+        let is_numbered =
+            is_literal_id(last) || last.ends_with(|c: char| c.is_ascii_digit()) && !is_version;
         let is_shared = paths.iter().filter(|other| *other == *path).count() > 1;
         let depth = path.matches('/').count();
         !last.is_empty() && depth > 1 && (is_numbered || is_shared)
@@ -284,44 +346,25 @@ fn last_path_segment(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or_default()
 }
 
-/// An unused name for an operation: that in the source, or one made from method and path.
-fn unique_operation_name(
-    raw: &ImportedRequest,
-    method: HttpMethod,
-    used_names: &mut BTreeSet<String>,
-) -> String {
-    let path = raw.path.split(['?', '#']).next().unwrap_or_default();
-    let last = path.rsplit('/').find(|part| !part.is_empty() && !part.contains("${"));
-    let base = if raw.name.trim().is_empty() {
-        format!("{}_{}", method.name(), last.unwrap_or("root"))
-    } else {
-        raw.name.clone()
+/// Like [`escape_unintended_placeholders`], for commands: users may write any placeholder in them.
+fn escape_unknown_placeholders(text: &str) -> String {
+    let scope = PlaceholderScope { is_dynamic: true, names: vec![RUN_PLACEHOLDER.into()] };
+    let is_known = |name: &str| {
+        let is_valid =
+            TextTemplate::parse_in_scope(&format!("${{{name}}}"), PlaceholderEncoding::Raw, &scope)
+                .is_ok();
+        // These are only valid in events, faults and logins.
+        let is_misplaced = ["position", "api_key", "target"]
+            .iter()
+            .any(|other| name.trim().split('|').next() == Some(other));
+        name.starts_with(RESPONSE_VARIABLE_PREFIX) || is_valid && !is_misplaced
     };
-    let (mut name, mut before) = (String::new(), ' ');
-    for c in base.chars() {
-        // `listPets` becomes `list_pets`.
-        if c.is_ascii_uppercase() && before.is_ascii_lowercase() {
-            name.push('_');
-        }
-        before = c;
-        match c.to_ascii_lowercase() {
-            c if c.is_ascii_alphanumeric() => name.push(c),
-            _ if !name.is_empty() && !name.ends_with('_') => name.push('_'),
-            _ => {}
-        }
-    }
-    let name = name.trim_matches('_');
-    let name: String = name.chars().take(50).collect();
-    let name = if name.starts_with(|c: char| c.is_ascii_lowercase()) {
-        name
-    } else {
-        format!("op_{name}")
-    };
-    let numbered = (2..).map(|i| format!("{name}_{i}"));
-    let free = std::iter::once(name.clone()).chain(numbered).find(|n| !used_names.contains(n));
-    let free = free.unwrap_or(name);
-    used_names.insert(free.clone());
-    free
+    let mut parts = text.split("${");
+    let start = parts.next().unwrap_or_default().to_string();
+    parts.fold(start, |out, part| match part.split_once('}') {
+        Some((name, _)) if is_known(name) => out + "${" + part,
+        _ => out + "${$}{" + part,
+    })
 }
 
 /// Escapes `${` so that it is not read as a placeholder. `${key}` and `${value}` are kept, because

@@ -1,6 +1,7 @@
 //! Converts an imported request to a protocol's request: decides which headers stay, and whether
 //! the body is JSON.
 
+use crate::protocol::edit::edit_body_fields;
 use std::collections::BTreeMap;
 
 use serde_json::Value;
@@ -72,28 +73,27 @@ pub(super) fn to_redacted_request_spec(
         ));
     }
     // JSON is easier to edit as a value. Plain text stays a string.
-    let mut body =
+    let body =
         body.map(|text| parse_lenient_json(text).unwrap_or_else(|| Value::String(text.clone())));
-    if let Some(body) = &mut body {
-        redact_body_secrets(body, notes);
-    }
+
     // Some servers refuse a POST without a type, even if it has no body.
     let without_body = content_type.take_if(|kind| {
         body.is_none() && method.has_body() && !kind.starts_with("application/x-www-form")
     });
     headers.extend(without_body.map(|kind| ("Content-Type".to_string(), kind)));
-    RequestSpec {
-        method,
-        path: raw.path.clone(),
+    let mut request = RequestSpec {
         content_type: content_type.filter(|_| body.is_some()),
         body,
         headers,
-    }
+        ..RequestSpec::new(method, &raw.path)
+    };
+    redact_body_secrets(&mut request, notes);
+    request
 }
 
 /// Removes the values of secrets from a body: from members of JSON, or fields of a form.
-fn redact_body_secrets(body: &mut Value, notes: &mut Vec<String>) {
-    let mut blank = |name: &str, value: &mut String| {
+fn redact_body_secrets(request: &mut RequestSpec, notes: &mut Vec<String>) {
+    edit_body_fields(request, &mut |name, value| {
         if is_secret_name(name) && !value.is_empty() && !value.contains("${") {
             value.clear();
             notes.push(format!(
@@ -101,41 +101,7 @@ fn redact_body_secrets(body: &mut Value, notes: &mut Vec<String>) {
                  it. Type it in if that is fine."
             ));
         }
-    };
-    let mut pending = vec![body];
-    while let Some(value) = pending.pop() {
-        match value {
-            Value::Array(list) => pending.extend(list),
-            Value::Object(fields) => {
-                for (name, value) in fields {
-                    match value {
-                        Value::String(text) => blank(name, text),
-                        value => pending.push(value),
-                    }
-                }
-            }
-            Value::String(text) if is_urlencoded_form(text) => {
-                let field = |field: &str| match field.split_once('=') {
-                    Some((name, value)) => {
-                        let mut value = value.to_string();
-                        blank(name, &mut value);
-                        format!("{name}={value}")
-                    }
-                    None => field.to_string(),
-                };
-                *text = text.split('&').map(field).collect::<Vec<_>>().join("&");
-            }
-            _ => {}
-        }
-    }
-}
-
-/// Whether a text has the fields of a form: `a=b&c=d`.
-fn is_urlencoded_form(text: &str) -> bool {
-    let is_name = |name: &str| {
-        !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.%[]+".contains(c))
-    };
-    text.split('&').all(|field| field.split_once('=').is_some_and(|(name, _)| is_name(name)))
+    });
 }
 
 /// Whether a browser sends this header itself, or does not let pages set it. `name` is in lower
@@ -197,8 +163,15 @@ fn quote_bare_placeholders(text: &str) -> String {
     let starts = chars_outside_strings(text).filter(|(at, _)| text[*at..].starts_with("${"));
     let (mut out, mut done) = (String::new(), 0);
     for (at, _) in starts {
+        if at < done {
+            continue;
+        }
         let Some(end) = text[at..].find('}').map(|end| at + end + 1) else { break };
-        out += &format!("{}\"{}\"", &text[done..at], &text[at..end]);
+        let name = &text[at + 2..end - 1];
+        // Keys and values are always strings. Others keep the type that the user intended.
+        let encoder =
+            if ["key", "value"].contains(&name) || name.contains('|') { "" } else { "|typed" };
+        out += &format!("{}\"${{{name}{encoder}}}\"", &text[done..at]);
         done = end;
     }
     out + &text[done..]

@@ -4,7 +4,8 @@
 use super::ImportedRequest;
 
 /// Final path segments of login endpoints, which usually belong to another service.
-const LOGIN_ENDPOINTS: [&str; 6] = ["login", "signin", "token", "oauth", "auth", "session"];
+pub(super) const LOGIN_ENDPOINTS: [&str; 6] =
+    ["login", "signin", "token", "oauth", "auth", "session"];
 
 const DOWNLOAD_EXTENSIONS: [&str; 7] = [".sh", ".gz", ".tgz", ".xz", ".zip", ".deb", ".rpm"];
 /// Ports that many unrelated services use.

@@ -1,7 +1,8 @@
 //! URLs in imported requests: splitting, encoding, glob expansion and placeholders.
 
 use super::VARIABLE_MARKERS;
-use crate::protocol::template::{encode_query_value, is_url_safe_char};
+use crate::protocol::encoding::encode_query_value;
+use crate::protocol::encoding::is_url_safe_char;
 use crate::secret::is_secret_name;
 
 /// Maximum number of requests generated from one URL with lists or ranges.

@@ -7,7 +7,7 @@ use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::parameter::{has_location, json_to_text, parameter_name};
 use super::refs::resolve_ref;
 use super::schema::{self, is_file_schema};
-use crate::protocol::template::encode_form_value;
+use crate::protocol::encoding::encode_form_value;
 
 const JSON_TYPE: &str = "application/json";
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";

@@ -7,6 +7,7 @@ mod parameter;
 mod refs;
 mod schema;
 mod security;
+mod selection;
 mod server;
 
 use serde_json::Value;
@@ -15,78 +16,66 @@ use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, service_filter,
 };
-use crate::protocol::types::HttpMethod;
 use parameter::{has_location, is_required, parameter_name};
-use refs::resolve_ref;
+pub use selection::OperationChoice;
+use selection::{DocumentedOperation, find_operations, select_operations};
 
-/// One more than a protocol can have, so that the caller notices the excess.
-const MAX_OPERATIONS_READ: usize = 65;
+/// The operations of a document, in its order.
+pub(super) fn list_operations(document: &Value) -> Result<Vec<OperationChoice>, String> {
+    Ok(find_operations(document, &mut Vec::new())?.into_iter().map(|found| found.choice).collect())
+}
 
-/// Reads all operations of a document.
-pub(super) fn collect_openapi_requests(document: &Value) -> Result<RequestsAndNotes, String> {
-    let paths = document.get("paths").and_then(Value::as_object);
-    let paths = paths.ok_or("The OpenAPI document has no paths.")?;
+/// Reads the selected operations of a document.
+pub(super) fn collect_openapi_requests(
+    document: &Value,
+    only: &[String],
+) -> Result<RequestsAndNotes, String> {
     let (mut requests, mut notes) = (Vec::new(), refs::external_ref_notes(document));
-    'all: for (path, item) in paths {
-        let Some(item) = resolve_ref(document, item).as_object() else { continue };
-        for (method_name, operation) in item {
-            let method =
-                HttpMethod::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(method_name));
-            let Some(method) = method else {
-                if ["options", "trace"].contains(&method_name.as_str()) {
-                    notes.push(format!("{method_name} {path} was left out."));
-                }
-                continue;
-            };
-            if requests.len() >= MAX_OPERATIONS_READ {
-                break 'all;
-            }
-            let parameters = parameter::merge_path_and_operation_parameters(
-                document,
-                item.get("parameters"),
-                operation,
+    let all = find_operations(document, &mut notes)?;
+    for DocumentedOperation { method, path, item, operation, .. } in
+        select_operations(all, only, &mut notes)?
+    {
+        let parameters = parameter::merge_path_and_operation_parameters(
+            document,
+            item.get("parameters"),
+            operation,
+        );
+        let servers = [operation.get("servers"), item.get("servers"), document.get("servers")];
+        let (origin, base) = server::origin_and_base_path(document, servers, &mut notes);
+        let mut headers = Vec::new();
+        let mut text = None;
+        if method.has_body()
+            && let Some((body, kind)) =
+                body::body_and_content_type(document, operation, &parameters, &mut notes)
+        {
+            headers.push(("Content-Type".to_string(), kind));
+            text = Some(
+                escape_unintended_placeholders(&body).replace(VALUE_MARKER, VALUE_PLACEHOLDER),
             );
-            let servers = [operation.get("servers"), item.get("servers"), document.get("servers")];
-            let (origin, base) = server::origin_and_base_path(document, servers, &mut notes);
-            let mut headers = Vec::new();
-            let mut text = None;
-            if method.has_body()
-                && let Some((body, kind)) =
-                    body::body_and_content_type(document, operation, &parameters, &mut notes)
-            {
-                headers.push(("Content-Type".to_string(), kind));
-                text = Some(
-                    escape_unintended_placeholders(&body).replace(VALUE_MARKER, VALUE_PLACEHOLDER),
-                );
-            }
-            // The specification says to ignore parameters with these names.
-            let ignored = |name: &str| {
-                ["accept", "content-type"].iter().any(|known| name.eq_ignore_ascii_case(known))
-            };
-            headers.extend(
-                parameters
-                    .iter()
-                    .filter(|p| has_location(p, "header") && is_required(p))
-                    .filter_map(|p| {
-                        Some((parameter_name(p)?, parameter::example_text(document, p)))
-                    })
-                    .filter(|(name, _)| !ignored(name))
-                    .map(|(name, text)| (name.to_string(), escape_unintended_placeholders(&text))),
-            );
-            let name = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
-            requests.push(ImportedRequest {
-                method: Some(method),
-                origin,
-                path: format!(
-                    "{base}{}",
-                    parameter::fill_path_and_query(document, path, &parameters)
-                ),
-                headers,
-                body: text,
-                auth: security::operation_auth(document, operation, &mut notes),
-                name: name.to_string(),
-            });
         }
+        // The specification says to ignore parameters with these names.
+        let ignored = |name: &str| {
+            ["accept", "content-type"].iter().any(|known| name.eq_ignore_ascii_case(known))
+        };
+        headers.extend(
+            parameters
+                .iter()
+                .filter(|p| has_location(p, "header") && is_required(p))
+                .filter_map(|p| Some((parameter_name(p)?, parameter::example_text(document, p))))
+                .filter(|(name, _)| !ignored(name))
+                .map(|(name, text)| (name.to_string(), escape_unintended_placeholders(&text))),
+        );
+        let name = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
+        requests.push(ImportedRequest {
+            method: Some(method),
+            origin,
+            path: format!("{base}{}", parameter::fill_path_and_query(document, path, &parameters)),
+            headers,
+            body: text,
+            auth: security::operation_auth(document, operation, &mut notes),
+            name: name.to_string(),
+            ..ImportedRequest::default()
+        });
     }
     Ok((service_filter::keep_main_service_requests(requests, &mut notes), notes))
 }

@@ -4,6 +4,7 @@
 //! No command is run. A variable, or a command in `$(…)`, is replaced by its name between two
 //! variable markers. The tests of `curl` also cover this module.
 
+mod assignment;
 mod posix;
 mod windows;
 
@@ -21,6 +22,18 @@ pub(super) struct ShellCommand {
     substitutions: Vec<ShellCommand>,
     /// Whether it reads the previous command's output.
     piped: bool,
+    /// The variable that gets its output.
+    pub assignment: Option<OutputAssignment>,
+}
+
+/// `TOKEN=$(curl … | jq -r .token)`, or `TOKEN=$(echo "$RESPONSE" | jq -r .token)`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct OutputAssignment {
+    pub variable: String,
+    /// The JSON pointer that equals the filter: empty without a filter, `None` if it is unknown.
+    pub pointer: Option<String>,
+    /// The variable that has the response, if the command is not curl.
+    pub source: Option<String>,
 }
 
 /// The variable name that stands for a command's unknown output.
@@ -75,13 +88,19 @@ fn flatten_nested_commands(found: Vec<ShellCommand>, depth: u32, all: &mut Vec<S
     }
 }
 
+fn is_backquoted_assignment(text: &str) -> bool {
+    text.matches('`').count() == 1 && text.contains("=`")
+}
+
 /// Detects the shell that a text was written for. Quoted text may contain any character, so only
 /// patterns that are unique to one shell count.
 fn detect_shell(text: &str) -> ShellKind {
     let has = |parts: &[&str]| parts.iter().any(|part| text.contains(part));
     let ends = |sign: &str| {
         text.lines().any(|line| {
-            let before = line.trim_end().strip_suffix(sign);
+            // After ``NAME=`command``, a backquote ends a POSIX substitution.
+            let before =
+                line.trim_end().strip_suffix(sign).filter(|text| !is_backquoted_assignment(text));
             before.is_some_and(|before| before.is_empty() || before.ends_with([' ', '\t', '"']))
         })
     };

@@ -355,6 +355,11 @@ impl<'t> PosixParser<'t> {
                 // `${NAME:-default}`
                 let default = rest.strip_prefix(':').unwrap_or(rest).strip_prefix(['-', '=']);
                 match default.filter(|text| !text.is_empty() && !text.contains('$')) {
+                    // No shell accepts `${int(1,9)}` or `${users.name}`, so it is one of fwit's
+                    // placeholders.
+                    None if rest.starts_with(['(', '.', '|']) => {
+                        self.word.get_or_insert_default().push_str(&format!("${{{name}}}"));
+                    }
                     Some(text) => self.word.get_or_insert_default().push_str(text),
                     None => push_variable_marker(&mut self.word, variable),
                 }
@@ -417,8 +422,10 @@ impl<'t> PosixParser<'t> {
     fn record_substitution(&mut self, mut inner: Vec<ShellCommand>) -> Option<String> {
         inner.retain(|command| !command.args.is_empty());
         let text = inner.last().and_then(predict_command_output).filter(|_| inner.len() == 1);
+        super::assignment::mark_assignment(self.word.as_deref(), &mut inner);
         inner.retain(|command| {
-            !command.substitutions.is_empty()
+            command.assignment.is_some()
+                || !command.substitutions.is_empty()
                 || command.args.iter().any(|word| word.contains("curl"))
         });
         if let Some(command) = self.commands.last_mut() {

@@ -1,0 +1,47 @@
+//! Reads the data files that `--data` names. A plan never makes the CLI read a file.
+
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+use anyhow::{Context, Result, anyhow, ensure};
+use fwit_plan::data::{MAX_DATA_FILE_BYTES, RunInputs, SuppliedFile, SuppliedInputs};
+use fwit_plan::plan::Plan;
+use fwit_view_model::run::messages::describe_unmeasured_requests;
+
+use crate::flags::BrowserFlags;
+use crate::progress::ProgressReporter;
+
+/// The files of `--data`, and the origins of `--trust`.
+pub fn read_supplied_inputs(flags: &BrowserFlags) -> Result<SuppliedInputs> {
+    let mut files: Vec<SuppliedFile> = Vec::new();
+    for flag in &flags.data.data {
+        let (name, path) = flag
+            .split_once('=')
+            .with_context(|| format!("--data {flag}: write NAME=FILE, such as users=users.csv"))?;
+        ensure!(files.iter().all(|file| file.name != name), "--data: “{name}” is given twice");
+        let mut bytes = Vec::new();
+        // One more byte than the limit shows that the file is too large.
+        File::open(path)
+            .and_then(|file| file.take(MAX_DATA_FILE_BYTES + 1).read_to_end(&mut bytes))
+            .with_context(|| format!("--data: {path} can't be read"))?;
+        let file_name =
+            Path::new(path).file_name().unwrap_or_default().to_string_lossy().into_owned();
+        files.push(SuppliedFile { name: name.into(), file_name, bytes });
+    }
+    Ok(SuppliedInputs { files, confirmed_origins: flags.trust.clone() })
+}
+
+/// Checks the files against the plan, and records their names, sizes and hashes in it.
+pub fn load_plan_inputs(plan: &mut Plan, supplied: SuppliedInputs) -> Result<RunInputs> {
+    let protocol = &plan.cluster.protocol;
+    let inputs = RunInputs::load(&[protocol], supplied).map_err(|message| anyhow!(message))?;
+    inputs.missing_file_message(protocol).map_or(Ok(()), |message| Err(anyhow!(message)))?;
+    inputs.describe_files(protocol, &mut plan.data);
+    Ok(inputs)
+}
+
+/// Lists the login, the setup and the teardown before the start.
+pub fn announce_unmeasured_requests(plan: &Plan, progress: &ProgressReporter) {
+    describe_unmeasured_requests(plan).iter().for_each(|line| progress.line_printer()(line));
+}

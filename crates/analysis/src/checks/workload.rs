@@ -1,0 +1,89 @@
+//! The checks of logins and of the cleanup.
+
+use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use fwit_run_file::workload::{
+    CleanupResult, CleanupSkipReason, LoginResult, RemainingData, RemainingReason,
+};
+
+use super::StatusAndDetail;
+
+/// Maximum number of errors, and of kinds of remaining data, in a check's detail.
+const MAX_LISTED: usize = 5;
+
+pub(super) fn evaluate_login(login: &LoginResult) -> StatusAndDetail {
+    let logins = format_count_with_noun(login.succeeded.into(), "login");
+    match login {
+        LoginResult { error: Some(error), .. } => (Failed, format!("the run was stopped: {error}")),
+        LoginResult { succeeded: 0, .. } => {
+            (NotChecked, "the run ended before a login succeeded".into())
+        }
+        LoginResult { retried: 0, .. } => (Passed, logins),
+        LoginResult { retried, .. } => {
+            (Passed, format!("{logins}; {retried} more failed temporarily"))
+        }
+    }
+}
+
+/// Data that is left behind says nothing about the cluster, so this check never fails.
+pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
+    let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
+    let is_uncertain = has(RemainingReason::NoResponse)
+        || has(RemainingReason::KeyLimit)
+        || cleanup.deleted == 0 && cleanup.not_found > 0;
+    let mut parts = Vec::new();
+    let status = match cleanup.skipped {
+        Some(CleanupSkipReason::VerificationFailed) => {
+            parts.push("skipped to keep the evidence of the failed verification".into());
+            Inconclusive
+        }
+        Some(CleanupSkipReason::Interrupted) => {
+            parts.push("the run was interrupted, so the data that it created remains".into());
+            NotChecked
+        }
+        None if has(RemainingReason::NotDeleted) || !cleanup.errors.is_empty() => NotChecked,
+        None if is_uncertain => Inconclusive,
+        None => Passed,
+    };
+    parts.extend(
+        (cleanup.deleted > 0)
+            .then(|| format!("{} deleted", format_count_with_noun(cleanup.deleted, "key"))),
+    );
+    parts.extend(
+        (cleanup.not_found > 0)
+            .then(|| format!("{} not found", format_with_commas(cleanup.not_found))),
+    );
+    let teardown = format_count_with_noun(cleanup.teardown_requests.into(), "teardown request");
+    parts.extend((cleanup.teardown_requests > 0).then(|| format!("{teardown} succeeded")));
+    parts.extend(cleanup.remaining.iter().take(MAX_LISTED).map(describe_remaining));
+    let more = cleanup.remaining.len().saturating_sub(MAX_LISTED);
+    parts.extend((more > 0).then(|| format!("data of {more} more operations remains")));
+    parts.extend(cleanup.errors.iter().take(MAX_LISTED).cloned());
+    if parts.is_empty() {
+        parts.push("there was nothing to delete".into());
+    }
+    (status, parts.join("; "))
+}
+
+fn describe_remaining(remaining: &RemainingData) -> String {
+    let RemainingData { op, count, examples, .. } = remaining;
+    let writes = format!("the data of {} of “{op}”", format_count_with_noun(*count, "write"));
+    match remaining.reason {
+        RemainingReason::NotDeleted => format!(
+            "remaining: {} of “{op}”, such as {}",
+            format_count_with_noun(*count, "key"),
+            examples.join(", ")
+        ),
+        RemainingReason::NoResponse => format!("may remain: {writes}, for which no ID arrived"),
+        RemainingReason::KeyLimit => {
+            format!("remaining: {writes}, beyond the limit of a million keys")
+        }
+        RemainingReason::MayBeRealRecord => {
+            format!("remaining: {writes}, whose keys may be real records")
+        }
+        RemainingReason::UnknownKeys => format!("may remain: {writes}, which has no key"),
+        RemainingReason::NoDeleteOperation => {
+            format!("remaining: {writes}, for which the protocol has no delete")
+        }
+    }
+}

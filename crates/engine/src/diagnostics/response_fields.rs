@@ -1,0 +1,96 @@
+//! Lists the values of a trial's response, so that the user can pick an ID or a token. Secrets are
+//! masked.
+
+use fwit_plan::protocol::file::CaptureSpec;
+use fwit_plan::secret::is_secret_name;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+const MAX_FIELDS: usize = 60;
+const MAX_VALUE_CHARS: usize = 80;
+/// Shorter texts are not masked, except in a login's response, where any text may be the token.
+const MIN_TOKEN_CHARS: usize = 8;
+const MASK: &str = "••••••";
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResponseField {
+    pub place: CaptureSpec,
+    pub text: String,
+    /// Whether it looks like a token. Its text is masked then.
+    pub is_secret: bool,
+}
+
+/// The strings and numbers of a JSON body, or a short body as a whole, and the captured headers. Of
+/// a list, only the first item is shown, and its pointer matches all items.
+pub(super) fn list_response_fields(
+    text: &str,
+    headers: &[(String, String)],
+    is_login: bool,
+) -> Vec<ResponseField> {
+    let mut fields: Vec<_> = headers
+        .iter()
+        .map(|(name, value)| {
+            (CaptureSpec::Header(name.clone()), value.clone(), is_secret_name(name))
+        })
+        .collect();
+    let json = fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| match text.trim() {
+        word if word.is_empty() || word.contains(char::is_whitespace) => Value::Null,
+        word => word.into(),
+    });
+    let mut pending = vec![(String::new(), "", &json)];
+    while let Some((pointer, name, value)) = pending.pop().filter(|_| fields.len() < MAX_FIELDS) {
+        match value {
+            Value::Object(members) => pending.extend(members.iter().rev().map(|(name, value)| {
+                (
+                    format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1")),
+                    name.as_str(),
+                    value,
+                )
+            })),
+            Value::Array(items) => {
+                pending.extend(items.first().map(|item| (format!("{pointer}/*"), name, item)));
+            }
+            Value::String(text) => fields.push((
+                CaptureSpec::Pointer(pointer),
+                text.clone(),
+                looks_like_token(name, text) || is_login,
+            )),
+            Value::Number(number) => {
+                fields.push((CaptureSpec::Pointer(pointer), number.to_string(), false));
+            }
+            Value::Null | Value::Bool(_) => {}
+        }
+    }
+    let field = |(place, text, is_secret): (CaptureSpec, String, bool)| {
+        let text =
+            if is_secret { MASK.into() } else { text.chars().take(MAX_VALUE_CHARS).collect() };
+        ResponseField { place, text, is_secret }
+    };
+    fields.into_iter().map(field).collect()
+}
+
+/// A JSON Web Token begins with `eyJ`.
+fn looks_like_token(name: &str, text: &str) -> bool {
+    text.len() >= MIN_TOKEN_CHARS
+        && (is_secret_name(name) || text.starts_with("eyJ") && text.contains('.'))
+}
+
+/// The text of a JSON body without the values that look like tokens.
+pub(super) fn mask_secret_fields(text: &str) -> String {
+    let json: Value =
+        fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.trim().into());
+    let (mut masked, mut pending) = (text.to_string(), vec![("", &json)]);
+    while let Some((name, value)) = pending.pop().filter(|_| masked.len() < 65_536) {
+        match value {
+            Value::Object(members) => {
+                pending.extend(members.iter().map(|(name, value)| (name.as_str(), value)));
+            }
+            Value::Array(items) => pending.extend(items.iter().map(|item| (name, item))),
+            Value::String(secret) if looks_like_token(name, secret) => {
+                masked = masked.replace(secret, MASK);
+            }
+            _ => {}
+        }
+    }
+    masked
+}

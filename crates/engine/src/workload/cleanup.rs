@@ -1,0 +1,168 @@
+//! Deletes what a run has created, and sends the protocol's teardown requests.
+//!
+//! Invariant: only the keys in [`CreatedKeys`](super::created_keys::CreatedKeys) are deleted. They
+//! have fwit's generated names, or were returned by a create request of this run.
+
+use std::pin::pin;
+
+use futures_util::{StreamExt, stream};
+use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_plan::protocol::OperationArgs;
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
+
+use super::created_keys::{CreatedKey, CreatedKeys};
+use super::unmeasured::{Repetition, UnmeasuredResult};
+use crate::environment::{Clock, Transport, with_timeout};
+use crate::run_state::SharedRunState;
+
+/// Keys that are not deleted within this time remain.
+const CLEANUP_TIMEOUT: Micros = Micros(600_000_000);
+
+/// A key, and the operation that deletes it.
+type KeyToDelete = (usize, String, CreatedKey);
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Prevents the cleanup if the verification has found a violation.
+    pub(crate) fn keep_evidence_of_violations(&self) {
+        let history = self.history.borrow();
+        let is_violated = history.findings.as_slice().iter().any(|finding| !finding.is_allowed)
+            || history.duplicate_keys > 0
+            || self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
+                && history.linearizability.violating_key_count() > 0
+            || self.plan.verify && self.ledger.borrow().has_unexcused_missing_events();
+        self.session.keeps_evidence.set(self.session.keeps_evidence.get() || is_violated);
+    }
+
+    /// Cleans up after the periods of an experiment. `None` if the plan has nothing to clean up.
+    pub async fn clean_up_session(&self) -> Option<CleanupResult> {
+        if !self.plan.has_cleanup_or_teardown() || !self.session.is_set_up.get() {
+            return None;
+        }
+        self.while_logged_in(self.clean_up(), || ()).await
+    }
+
+    /// The deletes and the teardown. `None` if the plan has neither.
+    pub(crate) async fn clean_up(&self) -> Option<CleanupResult> {
+        if !self.plan.has_cleanup_or_teardown() {
+            return None;
+        }
+        let mut result = self.delete_created_keys().await;
+        let steps = self.protocol.teardown_requests();
+        if steps.is_empty() || result.skipped.is_some() {
+            return Some(result);
+        }
+        if !self.session.is_set_up.get() {
+            result
+                .errors
+                .push("no teardown request was sent, because the setup did not finish".into());
+            return Some(result);
+        }
+        let node = self.find_node_for_writes().await;
+        for step in steps {
+            match self.send_step(step, node).await.error {
+                Some(error) => result
+                    .errors
+                    .push(format!("the teardown request {} failed: {error}", step.name)),
+                None => result.teardown_requests += 1,
+            }
+        }
+        Some(result)
+    }
+
+    pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
+        let CreatedKeys { keys, other_writes } = self.session.created.take();
+        let each = keys.into_iter().flat_map(|(delete, keys)| {
+            keys.into_iter().map(move |(key, created)| (delete, key, created))
+        });
+        let mut keys: Vec<KeyToDelete> = each.collect();
+        keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
+        let mut result = CleanupResult::default();
+        let mut is_deleted = vec![false; keys.len()];
+        if self.session.keeps_evidence.get() {
+            result.skipped = Some(CleanupSkipReason::VerificationFailed);
+        } else if !keys.is_empty()
+            && with_timeout(
+                &self.clock,
+                CLEANUP_TIMEOUT,
+                self.delete_keys(&keys, &mut is_deleted, &mut result),
+            )
+            .await
+            .is_none()
+        {
+            result.errors.push("the time limit of ten minutes was reached".into());
+        }
+        let name = |op: usize| self.protocol.operations()[op].name.clone();
+        for ((_, key, created), _) in
+            keys.into_iter().zip(is_deleted).filter(|(_, is_deleted)| !is_deleted)
+        {
+            result.add_remaining(RemainingData {
+                op: name(created.op),
+                reason: RemainingReason::NotDeleted,
+                count: 1,
+                examples: vec![key],
+            });
+        }
+        for ((op, reason), count) in other_writes {
+            result.add_remaining(RemainingData {
+                op: name(op),
+                reason,
+                count,
+                examples: Vec::new(),
+            });
+        }
+        result
+    }
+
+    /// Ends early if no delete has succeeded for the plan's timeout.
+    async fn delete_keys(
+        &self,
+        keys: &[KeyToDelete],
+        is_deleted: &mut [bool],
+        result: &mut CleanupResult,
+    ) {
+        if self.protocol.supports_leader_discovery() {
+            self.find_leader(self.clock.now()).await;
+        }
+        let deletes = stream::iter(keys.iter().enumerate())
+            .map(|(index, key)| async move { (index, self.delete_key(key).await) });
+        let mut deletes = pin!(deletes.buffer_unordered(self.unmeasured_concurrency()));
+        let mut last_success = self.clock.now();
+        while let Some((index, response)) = deletes.next().await {
+            match response.outcome {
+                RequestOutcome::Ok => result.deleted += 1,
+                RequestOutcome::NotFound => result.not_found += 1,
+                _ => {
+                    let name = &self.protocol.operations()[keys[index].0].name;
+                    result.errors = vec![format!("“{name}” failed: {}", response.error_message())];
+                    if self.clock.now().since(last_success) >= self.plan.load.timeout {
+                        return;
+                    }
+                    continue;
+                }
+            }
+            (is_deleted[index], last_success) = (true, self.clock.now());
+            self.session.progress.set(Some((
+                "cleaning up",
+                result.deleted + result.not_found,
+                keys.len() as u64,
+            )));
+        }
+    }
+
+    /// Without a leader, the delete goes to the node that created the key. Others may not have it
+    /// yet.
+    async fn delete_key(&self, (delete, key, created): &KeyToDelete) -> UnmeasuredResult {
+        let operation = &self.protocol.operations()[*delete];
+        let version = match &created.item {
+            Some(item) => Some(item.borrow().version.clone()),
+            None => self.session.blob_versions.borrow().get(key).cloned(),
+        };
+        let values = self.unmeasured_values(created.item.clone());
+        let args = OperationArgs { key, value: "", version: version.as_deref().unwrap_or("0") };
+        let request = operation.build_request(&args, Some(&values));
+        self.send_unmeasured(operation, (&request, &values), created.node, Repetition::Allowed)
+            .await
+    }
+}

@@ -1,0 +1,144 @@
+//! The keys that a run has created and not yet deleted, for its cleanup.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashMap};
+use std::rc::Rc;
+
+use fwit_plan::protocol::{CleanupRule, KeyPool, KeySelection, Operation};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::workload::RemainingReason;
+
+use crate::consistency::history::may_have_taken_effect;
+
+/// Maximum number of keys that are remembered: about 200 MB if all have captured values.
+const MAX_CREATED_KEYS: usize = 1_000_000;
+
+/// A key of a named pool, with everything that later requests for it need.
+#[derive(Debug, Default)]
+pub(crate) struct PoolItem {
+    pub key: String,
+    pub version: String,
+    /// Names and values.
+    pub captured: Vec<(String, String)>,
+    /// The data files and rows that were in the path or the headers when it was created.
+    pub rows: Vec<(String, usize)>,
+}
+
+pub(crate) type SharedPoolItem = Rc<RefCell<PoolItem>>;
+
+#[derive(Debug)]
+pub(crate) struct CreatedKey {
+    /// The operation that wrote it, and the node.
+    pub op: usize,
+    pub node: u16,
+    pub item: Option<SharedPoolItem>,
+    /// Writes that were not rejected.
+    writes: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct CreatedKeys {
+    /// By the operation that deletes them.
+    pub keys: BTreeMap<usize, HashMap<String, CreatedKey>>,
+    /// Writes whose data can't be deleted, by operation and reason.
+    pub other_writes: BTreeMap<(usize, RemainingReason), u64>,
+}
+
+impl CreatedKeys {
+    /// A key is recorded before its write is sent, because the response may never arrive.
+    pub fn record_write_start(&mut self, op: usize, operation: &Operation, key: &str, node: u16) {
+        match operation.cleanup {
+            CleanupRule::DeleteWith(_) if operation.fills_pool => {
+                self.count_write(op, RemainingReason::NoResponse);
+            }
+            CleanupRule::DeleteWith(delete) => {
+                self.insert(delete, key, CreatedKey { op, node, item: None, writes: 1 });
+            }
+            _ => {}
+        }
+    }
+
+    pub fn record_write_end(
+        &mut self,
+        op: usize,
+        operation: &Operation,
+        key: &str,
+        outcome: RequestOutcome,
+    ) {
+        let is_ok = outcome == RequestOutcome::Ok;
+        match operation.cleanup {
+            CleanupRule::DeleteWith(_) if may_have_taken_effect(outcome) => {}
+            CleanupRule::DeleteWith(_) if operation.fills_pool => {
+                self.other_writes
+                    .entry((op, RemainingReason::NoResponse))
+                    .and_modify(|count| *count = count.saturating_sub(1));
+            }
+            CleanupRule::DeleteWith(delete) if !is_ok => {
+                let keys = self.keys.entry(delete).or_default();
+                if let Some(created) = keys.get_mut(key) {
+                    created.writes -= 1;
+                    if created.writes == 0 {
+                        keys.remove(key);
+                    }
+                }
+            }
+            CleanupRule::NumberedKeys if is_ok => {
+                self.count_write(op, RemainingReason::MayBeRealRecord);
+            }
+            CleanupRule::UnknownKeys if is_ok => self.count_write(op, RemainingReason::UnknownKeys),
+            CleanupRule::NoDeleteOperation if is_ok => {
+                self.count_write(op, RemainingReason::NoDeleteOperation);
+            }
+            _ => {}
+        }
+    }
+
+    /// Forgets a key that the load has deleted. Clients share the keys of values, so another write
+    /// of such a key may be in flight.
+    pub fn record_deleted(&mut self, operations: &[Operation], op: usize, key: &str) {
+        let selection = operations[op].key;
+        if matches!(selection, KeySelection::Forget(KeyPool::Blobs | KeyPool::Named(_))) {
+            let same_pool =
+                self.keys.iter_mut().filter(|(delete, _)| operations[**delete].key == selection);
+            same_pool.for_each(|(_, keys)| drop(keys.remove(key)));
+        }
+    }
+
+    /// Records an item that a create request has returned.
+    pub fn record_item(
+        &mut self,
+        op: usize,
+        operation: &Operation,
+        item: &SharedPoolItem,
+        node: u16,
+        is_from_data: bool,
+    ) {
+        match operation.cleanup {
+            CleanupRule::DeleteWith(_) if is_from_data => {
+                self.count_write(op, RemainingReason::MayBeRealRecord);
+            }
+            CleanupRule::DeleteWith(delete) => {
+                self.insert(
+                    delete,
+                    &item.borrow().key,
+                    CreatedKey { op, node, item: Some(item.clone()), writes: 1 },
+                );
+            }
+            _ => {}
+        }
+    }
+
+    fn insert(&mut self, delete: usize, key: &str, created: CreatedKey) {
+        let count: usize = self.keys.values().map(HashMap::len).sum();
+        let keys = self.keys.entry(delete).or_default();
+        match keys.get_mut(key) {
+            Some(known) => known.writes += 1,
+            None if count < MAX_CREATED_KEYS => drop(keys.insert(key.into(), created)),
+            None => self.count_write(created.op, RemainingReason::KeyLimit),
+        }
+    }
+
+    fn count_write(&mut self, op: usize, reason: RemainingReason) {
+        *self.other_writes.entry((op, reason)).or_default() += 1;
+    }
+}

@@ -1,0 +1,300 @@
+//! Logs in before the load and whenever the token needs renewal, and adds the token to requests.
+//!
+//! Invariant: one task sends all logins, so at most one is in flight.
+
+use std::borrow::Cow;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
+
+use futures_util::future::{Either, select};
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{EventSubscription, Login, LoginCredentials, ProtocolRequest};
+use fwit_quantities::units::Micros;
+
+use super::token::MIN_LOGIN_INTERVAL;
+use crate::environment::{
+    Clock, Transport, TransportError, TransportRequest, TransportResponse, with_timeout,
+};
+use crate::load::error_message::failure_message;
+use crate::run_state::SharedRunState;
+use crate::start_error::RunStartError;
+
+/// How long the first login is retried after timeouts and server errors.
+const FIRST_LOGIN_TIMEOUT: Micros = Micros(30_000_000);
+/// It is given up sooner if no connection can be made.
+const MIN_CONNECTION_ATTEMPTS: u32 = 3;
+const TOKEN_POLL_INTERVAL: Micros = Micros(2_000);
+
+/// One login request and its result.
+#[derive(Debug)]
+pub(crate) struct LoginAttempt {
+    pub base_url: String,
+    /// The response, without the credentials. It may contain the token.
+    pub response: Result<Option<TransportResponse>, TransportError>,
+    pub error: Option<LoginError>,
+}
+
+#[derive(Debug)]
+pub(crate) struct LoginError {
+    pub message: String,
+    /// Whether another attempt would fail too.
+    pub is_permanent: bool,
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Sends a request, with the token if the protocol has a login.
+    pub(crate) fn send<'a>(
+        &'a self,
+        call: &'a TransportRequest<'a>,
+    ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
+        match self.protocol.login() {
+            // Redirects that the transport follows may lead anywhere.
+            Some(_) if !call.follow_redirects => Either::Left(Box::pin(self.send_with_token(call))),
+            _ => Either::Right(self.transport.send(call)),
+        }
+    }
+
+    async fn send_with_token(
+        &self,
+        call: &TransportRequest<'_>,
+    ) -> Result<TransportResponse, TransportError> {
+        let token = self.session.token.current();
+        let Some((token, (name, value))) = token
+            .as_ref()
+            .and_then(|token| Some((token, self.protocol.token_header(&token.value)?)))
+        else {
+            return self.transport.send(call).await;
+        };
+        let request = ProtocolRequest {
+            path: Cow::Borrowed(&call.request.path),
+            body: Cow::Borrowed(&call.request.body),
+            binary_body: call.request.binary_body.clone(),
+            headers: Cow::Owned(call.request.headers.with_header(name, value)),
+            ..*call.request
+        };
+        let mut response =
+            self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
+        for text in [&mut response.text, &mut response.id, &mut response.leader_hint] {
+            *text = text.take().map(|text| token.redactor.redact_owned(text));
+        }
+        if response.status >= 400 {
+            response.text = response.text.map(|text| self.session.redact_credentials(text));
+        }
+        Ok(response)
+    }
+
+    /// The secret for an event stream's URL: the token if there is a login, otherwise the API key.
+    pub(crate) fn subscription_key(&self) -> Option<String> {
+        match self.protocol.login() {
+            Some(_) => self.session.token.current().map(|token| token.value.clone()),
+            None => self.session.api_key.clone(),
+        }
+    }
+
+    /// Adds the login's token to the headers of a subscription.
+    pub(crate) fn authorize_subscription(
+        &self,
+        mut stream: EventSubscription,
+    ) -> EventSubscription {
+        if let Some((name, value)) =
+            self.session.token.current().and_then(|token| self.protocol.token_header(&token.value))
+        {
+            stream.headers = stream.headers.with_header(name, value);
+        }
+        stream
+    }
+
+    /// Waits briefly if the token was rejected and a new one is on its way.
+    pub(crate) async fn wait_for_token(&self) {
+        while self.session.token.holds_requests(self.clock.now()) {
+            self.clock.sleep_until(self.clock.now() + TOKEN_POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits until the first login has succeeded, if the protocol has one.
+    pub(crate) async fn wait_for_first_token(&self) {
+        while self.protocol.login().is_some() && self.session.token.current().is_none() {
+            self.clock.sleep_until(self.clock.now() + TOKEN_POLL_INTERVAL).await;
+        }
+    }
+
+    /// Checks that the user has supplied the data files, the credentials, and the consent to send
+    /// them to the login's origin.
+    pub(crate) fn check_inputs(&self) -> Result<(), RunStartError> {
+        if let Some(message) = self.session.inputs.missing_file_message(&self.protocol) {
+            return Err(RunStartError::Preparation(message));
+        }
+        let Some(login) = self.protocol.login() else { return Ok(()) };
+        let key = self.session.api_key.as_deref();
+        let needed = match login.credentials() {
+            LoginCredentials::Key if key.is_none() => Some("a secret"),
+            LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
+                Some("credentials in the form user:password")
+            }
+            _ => None,
+        };
+        if let Some(needed) = needed {
+            return Err(RunStartError::Preparation(format!(
+                "The login needs {needed}. Use the form's key field, or --key-env."
+            )));
+        }
+        let Some(origin) = login.origin().and_then(|origin| BaseUrl::parse(origin).ok()) else {
+            return Ok(());
+        };
+        let is_node = self
+            .plan
+            .cluster
+            .nodes
+            .iter()
+            .any(|node| node.url.without_path() == origin.without_path());
+        match is_node || self.session.inputs.is_confirmed(&origin) {
+            true => Ok(()),
+            false => Err(RunStartError::UntrustedLogin(origin.origin())),
+        }
+    }
+
+    /// Obtains a token, unless the session has one that needs no renewal yet.
+    pub(crate) async fn log_in(&self) -> Result<(), RunStartError> {
+        let Some(login) = self.protocol.login() else { return Ok(()) };
+        let deadline = self.clock.now() + FIRST_LOGIN_TIMEOUT;
+        let max_connection_attempts =
+            MIN_CONNECTION_ATTEMPTS.max(self.plan.cluster.nodes.len() as u32);
+        let mut failed_connections = 0;
+        while let Some(due) = self
+            .session
+            .token
+            .next_login_at()
+            .filter(|due| *due <= self.clock.now() + MIN_LOGIN_INTERVAL)
+        {
+            self.clock.sleep_until(due).await;
+            let LoginAttempt { error: Some(error), response, .. } = self.attempt_login(login).await
+            else {
+                break;
+            };
+            failed_connections = if response.is_err() { failed_connections + 1 } else { 0 };
+            if error.is_permanent
+                || failed_connections >= max_connection_attempts
+                || self.clock.now() >= deadline
+            {
+                return Err(RunStartError::Preparation(format!(
+                    "{}.",
+                    fwit_quantities::units::capitalize(&error.message)
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Renews the token whenever that is due. Returns only if the server rejects a login.
+    pub(crate) async fn keep_logged_in(&self) {
+        let Some(login) = self.protocol.login() else { return std::future::pending().await };
+        let state = &self.session.token;
+        loop {
+            let due = state.next_login_at();
+            if due.is_some_and(|due| due <= self.clock.now()) {
+                if let Some(LoginError { message, is_permanent: true }) =
+                    self.attempt_login(login).await.error
+                {
+                    state.result.borrow_mut().error = Some(message);
+                    return;
+                }
+                continue;
+            }
+            let has_changed = poll_fn(|context| {
+                state.waker.register(context.waker());
+                if state.next_login_at() == due { Poll::Pending } else { Poll::Ready(()) }
+            });
+            match due {
+                Some(due) => {
+                    select(pin!(self.clock.sleep_until(due)), pin!(has_changed)).await;
+                }
+                None => has_changed.await,
+            }
+        }
+    }
+
+    /// Runs `work` while the token is renewed. If a login is rejected, `work` continues without.
+    pub(crate) async fn while_logged_in<F: Future>(
+        &self,
+        work: F,
+        on_rejected: impl FnOnce(),
+    ) -> F::Output {
+        if self.session.login_result().error.is_some() {
+            return work.await;
+        }
+        // In a list of its own, so that the steps of the work don't poll it.
+        let mut renewal: futures_util::stream::FuturesUnordered<_> =
+            std::iter::once(self.keep_logged_in()).collect();
+        match select(pin!(work), futures_util::StreamExt::next(&mut renewal)).await {
+            Either::Left((output, _)) => output,
+            Either::Right((_, work)) => {
+                on_rejected();
+                work.await
+            }
+        }
+    }
+
+    /// Sends one login. After a failure, the next one goes to the next node.
+    pub(crate) async fn attempt_login(&self, login: &Login) -> LoginAttempt {
+        let (state, nodes) = (&self.session.token, &self.plan.cluster.nodes);
+        let node = nodes.get(state.result.borrow().retried as usize % nodes.len().max(1));
+        let origin = login.origin().and_then(|origin| BaseUrl::parse(origin).ok());
+        let base_url = origin
+            .as_ref()
+            .or(node.map(|node| &node.url))
+            .map(ToString::to_string)
+            .unwrap_or_default();
+        let values = self.unmeasured_values(None);
+        let request =
+            login.build_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
+        let call = TransportRequest {
+            address: 0,
+            base: &base_url,
+            request: &request,
+            wants_text: &|_| true,
+            follow_redirects: false,
+        };
+        let sent = self.clock.now();
+        state.record_attempt(sent);
+        let mut response =
+            with_timeout(&self.clock, self.plan.load.timeout, self.transport.send(&call))
+                .await
+                .transpose();
+        state.record_attempt(self.clock.now());
+        let (mut token, mut is_permanent) = (None, false);
+        if let Ok(Some(reply)) = &mut response {
+            let is_success = (200..300).contains(&reply.status);
+            token = is_success.then(|| {
+                login.read_token(reply.text.as_deref(), &reply.headers, self.clock.unix_time_ms())
+            });
+            is_permanent = is_success
+                || (400..500).contains(&reply.status)
+                    && ![408, 421, 425, 429].contains(&reply.status);
+            values.mask_response(reply, !is_success);
+            if !is_success {
+                reply.text = reply.text.take().map(|text| self.session.redact_credentials(text));
+            }
+        }
+        let label = login.label();
+        let message = match token {
+            Some(Ok((token, lifetime))) => {
+                state.record_login(token, lifetime, sent, self.clock.now());
+                return LoginAttempt { base_url, response, error: None };
+            }
+            Some(Err(missing)) => format!(
+                "the login ({label}) succeeded, but {missing}. Correct “token” in the protocol"
+            ),
+            None if is_permanent => format!(
+                "the login ({label}) was rejected with “{}”. Check the credentials",
+                failure_message(&response)
+            ),
+            None => {
+                format!("the login ({label}) at {base_url} failed: {}", failure_message(&response))
+            }
+        };
+        state.record_failed_login();
+        state.result.borrow_mut().retried += u32::from(!is_permanent);
+        LoginAttempt { base_url, response, error: Some(LoginError { message, is_permanent }) }
+    }
+}

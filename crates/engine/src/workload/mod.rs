@@ -1,0 +1,12 @@
+//! What surrounds the load of a real API: logins, keys from responses, data files, setup and
+//! cleanup. None of it is measured.
+
+pub(crate) mod cleanup;
+pub(crate) mod client_keys;
+mod created_keys;
+pub(crate) mod login;
+pub(crate) mod request_values;
+pub mod session;
+pub(crate) mod setup;
+mod token;
+pub(crate) mod unmeasured;

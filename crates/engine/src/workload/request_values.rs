@@ -1,0 +1,146 @@
+//! The generated values, rows and captured values of one request.
+
+use std::cell::RefCell;
+use std::fmt;
+use std::sync::Arc;
+
+use fwit_plan::plan::{Plan, RowOrder};
+use fwit_plan::protocol::{
+    DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
+};
+use fwit_plan::secret::ApiKeyRedactor;
+use fwit_stats::random::RandomStream;
+
+pub(crate) use super::created_keys::{PoolItem, SharedPoolItem};
+use super::session::WorkloadSession;
+use crate::environment::TransportResponse;
+use crate::load::error_message::replace_whole_word;
+
+/// Maximum number of a request's cells that are masked in its error. Those of its headers and its
+/// path come first.
+const MAX_MASKED_CELLS: usize = 256;
+/// Shorter values are masked only as whole words.
+const MIN_SUBSTRING_MASK_BYTES: usize = 6;
+
+pub(crate) struct RequestValues<'a> {
+    plan: &'a Plan,
+    session: &'a WorkloadSession,
+    rng: &'a RefCell<RandomStream>,
+    unix_time_ms: i64,
+    pub item: Option<SharedPoolItem>,
+    /// The data files that the request has used, and their rows.
+    pub rows: RefCell<Vec<(String, usize)>>,
+    cells: RefCell<Vec<&'a str>>,
+}
+
+impl fmt::Debug for RequestValues<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RequestValues").finish_non_exhaustive()
+    }
+}
+
+impl<'a> RequestValues<'a> {
+    pub fn new(
+        plan: &'a Plan,
+        session: &'a WorkloadSession,
+        rng: &'a RefCell<RandomStream>,
+        unix_time_ms: i64,
+        item: Option<SharedPoolItem>,
+    ) -> RequestValues<'a> {
+        let rows =
+            RefCell::new(item.as_ref().map(|item| item.borrow().rows.clone()).unwrap_or_default());
+        RequestValues { plan, session, rng, unix_time_ms, item, rows, cells: RefCell::default() }
+    }
+
+    /// Whether the request had this text from a data file.
+    pub fn has_cell(&self, text: &str) -> bool {
+        self.cells.borrow().contains(&text)
+    }
+
+    /// Removes the request's cells and captured values from the parts of its response that may be
+    /// saved: the request's ID, and the body of an error.
+    pub fn mask_response(&self, response: &mut TransportResponse, is_error: bool) {
+        let texts = [response.id.as_mut(), response.text.as_mut().filter(|_| is_error)];
+        for text in texts.into_iter().flatten() {
+            let (item, setup) =
+                (self.item.as_ref().map(|item| item.borrow()), self.session.setup_values.borrow());
+            let captured = item
+                .iter()
+                .flat_map(|item| &item.captured)
+                .chain(setup.iter())
+                .map(|(_, value)| value.as_str());
+            let cells = self.cells.borrow();
+            for value in cells.iter().copied().take(MAX_MASKED_CELLS).chain(captured) {
+                *text = match value.len() < MIN_SUBSTRING_MASK_BYTES {
+                    true => replace_whole_word(text, value, "…"),
+                    false => ApiKeyRedactor::new(Some(value)).redact_owned(std::mem::take(text)),
+                };
+            }
+        }
+    }
+
+    fn next_row(&self, file: &str, row_count: usize) -> usize {
+        match self.plan.row_order(file) {
+            RowOrder::Random => self.rng.borrow_mut().uniform_below(row_count as u32) as usize,
+            RowOrder::Zipfian => {
+                self.rng.borrow_mut().zipf_below(row_count as u32, self.plan.keys.exponent) as usize
+            }
+            RowOrder::Sequential => {
+                let mut next_rows = self.session.next_rows.borrow_mut();
+                let next = next_rows.entry(file.into()).or_default();
+                std::mem::replace(next, (*next + 1) % row_count)
+            }
+        }
+    }
+}
+
+impl DynamicValues for RequestValues<'_> {
+    fn random_bits(&self) -> u64 {
+        self.rng.borrow_mut().next_u64()
+    }
+
+    fn unix_time_ms(&self) -> i64 {
+        self.unix_time_ms
+    }
+
+    fn cell(&self, file: &str, column: &str) -> Option<DataCell<'_>> {
+        let table = self.session.inputs.file(file)?.table.as_ref()?;
+        let known = self.rows.borrow().iter().find(|(name, _)| name == file).map(|(_, row)| *row);
+        let row = known.unwrap_or_else(|| {
+            let row = self.next_row(file, table.row_count());
+            self.rows.borrow_mut().push((file.into(), row));
+            row
+        });
+        let cell = table.cell(row, column)?;
+        self.cells.borrow_mut().push(cell.text);
+        Some(cell)
+    }
+
+    fn file_content(&self, file: &str) -> Option<&Arc<[u8]>> {
+        self.session.inputs.file(file)?.content.as_ref()
+    }
+
+    fn named_value(&self, name: &str) -> Option<String> {
+        let credentials = || self.session.api_key.as_deref()?.split_once(':');
+        let find = |values: &[(String, String)]| {
+            values.iter().rev().find(|(other, _)| other == name).map(|(_, value)| value.clone())
+        };
+        match name {
+            RUN_PLACEHOLDER => Some(self.session.id.clone()),
+            // The protocol's compiler allows these two only in the login.
+            USER_PLACEHOLDER => credentials().map(|(user, _)| user.into()),
+            PASSWORD_PLACEHOLDER => credentials().map(|(_, password)| password.into()),
+            _ => self
+                .item
+                .as_ref()
+                .and_then(|item| find(&item.borrow().captured))
+                .or_else(|| find(&self.session.setup_values.borrow())),
+        }
+    }
+
+    fn with_new_rows(&self, render: &mut dyn FnMut()) {
+        let outer = self.rows.take();
+        render();
+        self.rows.replace(outer);
+    }
+}

@@ -1,0 +1,99 @@
+//! The state that lasts from the first login to the cleanup: that of one run, or of all periods of
+//! an experiment on one cluster.
+
+use fwit_plan::plan::KeyValueConfig;
+use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, HashMap};
+use std::fmt;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use fwit_plan::data::RunInputs;
+use fwit_plan::secret::ApiKeyRedactor;
+use fwit_run_file::workload::LoginResult;
+
+use super::created_keys::CreatedKeys;
+use super::token::TokenState;
+
+/// Shorter user names and passwords would match by chance, so they are not redacted.
+const MIN_REDACTED_CHARS: usize = 3;
+
+pub struct WorkloadSession {
+    /// The value of `${run}`.
+    pub(crate) id: String,
+    pub(crate) inputs: Arc<RunInputs>,
+    pub(crate) api_key: Option<String>,
+    /// For the password and the user name of a key `user:password`.
+    credential_redactors: Vec<ApiKeyRedactor>,
+    pub(crate) token: TokenState,
+    /// Names and values that the setup has captured.
+    pub(crate) setup_values: RefCell<Vec<(String, String)>>,
+    /// The next row of each data file that is used in order.
+    pub(crate) next_rows: RefCell<BTreeMap<String, usize>>,
+    pub(crate) is_set_up: Cell<bool>,
+    /// The key space and value size that were last preloaded. Variants may differ in them.
+    pub(crate) preloaded: Cell<Option<KeyValueConfig>>,
+    /// The last known versions of preloaded blobs, which all clients share.
+    pub(crate) blob_versions: RefCell<HashMap<String, String>>,
+    pub(crate) created: RefCell<CreatedKeys>,
+    /// Whether a verification has failed, so nothing may be deleted.
+    pub(crate) keeps_evidence: Cell<bool>,
+    /// The task before or after the load that is in progress, and how many of its keys are done.
+    pub(crate) progress: Cell<Option<(&'static str, u64, u64)>>,
+}
+
+impl fmt::Debug for WorkloadSession {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The credentials must not appear in any log.
+        f.debug_struct("WorkloadSession").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+impl WorkloadSession {
+    pub fn new(id: &str, api_key: Option<String>, inputs: Arc<RunInputs>) -> Rc<WorkloadSession> {
+        let parts = api_key
+            .as_deref()
+            .and_then(|key| key.split_once(':'))
+            .into_iter()
+            .flat_map(|(user, password)| [password, user]);
+        let credential_redactors = parts
+            .filter(|part| part.len() >= MIN_REDACTED_CHARS)
+            .map(|part| ApiKeyRedactor::new(Some(part)))
+            .collect();
+        Rc::new(WorkloadSession {
+            id: id.into(),
+            inputs,
+            api_key,
+            credential_redactors,
+            token: TokenState::default(),
+            setup_values: RefCell::default(),
+            next_rows: RefCell::default(),
+            is_set_up: Cell::default(),
+            preloaded: Cell::default(),
+            blob_versions: RefCell::default(),
+            created: RefCell::default(),
+            keeps_evidence: Cell::default(),
+            progress: Cell::default(),
+        })
+    }
+
+    /// The progress of the preloading or the cleanup: `cleaning up: 300 of 800 keys`.
+    pub fn describe_progress(&self) -> Option<String> {
+        let (task, done, total) = self.progress.get()?;
+        Some(format!(
+            "{task}: {} of {}",
+            format_with_commas(done),
+            format_count_with_noun(total, "key")
+        ))
+    }
+
+    pub fn login_result(&self) -> LoginResult {
+        self.token.result.borrow().clone()
+    }
+
+    /// Removes the user name and the password from a text. Transports remove the whole key.
+    pub(crate) fn redact_credentials(&self, text: String) -> String {
+        self.credential_redactors.iter().fold(text, |text, redactor| redactor.redact_owned(text))
+    }
+}

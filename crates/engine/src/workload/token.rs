@@ -1,0 +1,116 @@
+//! The current token of a login, and when the next login is due.
+
+use std::cell::{Cell, RefCell};
+use std::fmt;
+use std::rc::Rc;
+
+use futures_util::task::AtomicWaker;
+use fwit_plan::secret::ApiKeyRedactor;
+use fwit_quantities::units::Micros;
+use fwit_run_file::workload::LoginResult;
+
+/// The shortest time from the end of one login to the start of the next.
+pub(super) const MIN_LOGIN_INTERVAL: Micros = Micros(1_000_000);
+/// After a 401, new requests wait at most this long for the next token.
+const MAX_TOKEN_WAIT: Micros = Micros(1_000_000);
+/// A token is renewed after this share of its lifetime.
+const RENEWAL_SHARE: f64 = 0.8;
+/// A 401 for a younger token is not taken as a sign of the tokens' lifetime.
+const MIN_OBSERVED_LIFETIME: Micros = Micros(2_000_000);
+
+pub(crate) struct Token {
+    pub value: String,
+    pub redactor: ApiKeyRedactor,
+    requested_at: Micros,
+    received_at: Micros,
+    is_rejected: Cell<bool>,
+}
+
+#[derive(Default)]
+pub(crate) struct TokenState {
+    token: RefCell<Option<Rc<Token>>>,
+    /// When a token is needed; `None` until a 401 arrives.
+    renew_at: Cell<Option<Micros>>,
+    /// The earliest start of the next login.
+    not_before: Cell<Micros>,
+    hold_requests_until: Cell<Micros>,
+    /// The age at which the last token was rejected.
+    observed_lifetime: Cell<Option<Micros>>,
+    /// Wakes the task that logs in.
+    pub waker: AtomicWaker,
+    pub result: RefCell<LoginResult>,
+}
+
+impl fmt::Debug for TokenState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TokenState").field("result", &self.result).finish_non_exhaustive()
+    }
+}
+
+impl TokenState {
+    pub fn current(&self) -> Option<Rc<Token>> {
+        self.token.borrow().clone()
+    }
+
+    pub fn next_login_at(&self) -> Option<Micros> {
+        let needed_at =
+            if self.token.borrow().is_none() { Some(Micros::ZERO) } else { self.renew_at.get() };
+        needed_at.map(|at| at.max(self.not_before.get()))
+    }
+
+    /// Whether requests should wait, because the token is being replaced.
+    pub fn holds_requests(&self, now: Micros) -> bool {
+        now < self.hold_requests_until.get()
+    }
+
+    /// Also limits the rate if the attempt is cancelled.
+    pub fn record_attempt(&self, now: Micros) {
+        self.not_before.set(now + MIN_LOGIN_INTERVAL);
+    }
+
+    pub fn record_login(
+        &self,
+        value: String,
+        lifetime: Option<Micros>,
+        requested_at: Micros,
+        now: Micros,
+    ) {
+        let redactor = ApiKeyRedactor::new(Some(&value));
+        self.token.replace(Some(Rc::new(Token {
+            value,
+            redactor,
+            requested_at,
+            received_at: now,
+            is_rejected: Cell::new(false),
+        })));
+        let lifetime = lifetime.or(self.observed_lifetime.get());
+        self.renew_at.set(
+            lifetime.map(|time| requested_at + Micros::from_secs(time.as_secs() * RENEWAL_SHARE)),
+        );
+        self.hold_requests_until.set(Micros::ZERO);
+        self.result.borrow_mut().succeeded += 1;
+    }
+
+    /// Requests continue with the old token, so that the outage shows in their errors.
+    pub fn record_failed_login(&self) {
+        self.hold_requests_until.set(Micros::ZERO);
+    }
+
+    /// Records a 401 for a request that was sent at `sent`. It is ignored for an earlier token.
+    pub fn record_unauthorized(&self, sent: Micros, now: Micros) {
+        let Some(token) = self.current().filter(|token| sent >= token.received_at) else { return };
+        if token.is_rejected.replace(true) {
+            return;
+        }
+        let age = sent.since(token.requested_at);
+        if age >= MIN_OBSERVED_LIFETIME {
+            self.observed_lifetime.set(Some(age));
+        }
+        // An operation that always gets 401 must not stall the load between two logins.
+        if now >= self.not_before.get() {
+            self.hold_requests_until.set(now + MAX_TOKEN_WAIT);
+        }
+        self.renew_at.set(Some(now));
+        self.waker.wake();
+    }
+}

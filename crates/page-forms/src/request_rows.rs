@@ -1,0 +1,427 @@
+//! A custom protocol as editable rows, one per request. The draft's JSON stays the only state: each
+//! edit parses it, changes it and writes it again.
+
+use std::collections::BTreeSet;
+
+use fwit_engine::diagnostics::response_fields::ResponseField;
+use fwit_engine::diagnostics::trial::TrialRole;
+use fwit_plan::json::{parse_json, parse_object, to_compact_string, to_pretty_string};
+use fwit_plan::plan::PlanDraft;
+use fwit_plan::protocol::edit::{
+    take_key_from_response, unique_operation_name, update_key_selection, use_operation_as_login,
+};
+use fwit_plan::protocol::file::{
+    CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
+};
+use fwit_plan::protocol::{HttpMethod, OperationKind};
+use serde_json::Value;
+
+/// How a row shows `${key}` in a path.
+const ID_IN_PATH: &str = "{id}";
+
+/// When a request is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum RequestRole {
+    Login,
+    Setup,
+    Operation,
+    Teardown,
+}
+
+impl RequestRole {
+    pub const ALL: [RequestRole; 4] = [Self::Operation, Self::Login, Self::Setup, Self::Teardown];
+
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Login => "Login",
+            Self::Setup => "Setup",
+            Self::Operation => "Load",
+            Self::Teardown => "Teardown",
+        }
+    }
+}
+
+/// A row's role, and its index among the requests with that role.
+pub type RowId = (RequestRole, usize);
+
+/// The texts of a row's fields.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RequestRow {
+    pub method: String,
+    pub path: String,
+    pub body: String,
+    /// `Name: value`, one per line.
+    pub headers: String,
+    /// The operation's name; empty for other roles.
+    pub name: String,
+    pub is_read: bool,
+    /// The pointer or the header with the ID or the token.
+    pub capture: String,
+    /// Where its ID comes from, or what it provides.
+    pub summary: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RowEdit {
+    Method(String),
+    Path(String),
+    Body(String),
+    Headers(String),
+    Name(String),
+    IsRead(bool),
+    Capture(String),
+    Role(RequestRole),
+    Remove,
+}
+
+/// The draft's protocol; `None` if its JSON is invalid.
+pub fn parse_draft_protocol(draft: &PlanDraft) -> Option<ProtocolFile> {
+    parse_object(draft.custom.as_bytes()).ok()
+}
+
+/// The rows in the order in which their requests are sent.
+pub fn row_ids(file: &ProtocolFile) -> Vec<RowId> {
+    let counts = [
+        (RequestRole::Login, file.login.iter().count()),
+        (RequestRole::Setup, file.setup.len()),
+        (RequestRole::Operation, file.operations.len()),
+        (RequestRole::Teardown, file.teardown.len()),
+    ];
+    counts
+        .into_iter()
+        .flat_map(|(role, count)| (0..count).map(move |index| (role, index)))
+        .collect()
+}
+
+/// The start of the field paths of a row's validation problems.
+pub fn row_field_prefix((role, index): RowId) -> String {
+    match role {
+        RequestRole::Login => "cluster.custom.login.".into(),
+        RequestRole::Setup => format!("cluster.custom.setup.{index}."),
+        RequestRole::Operation => format!("cluster.custom.operations.{index}."),
+        RequestRole::Teardown => format!("cluster.custom.teardown.{index}."),
+    }
+}
+
+pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestRow> {
+    let operation = file.operations.get(index).filter(|_| role == RequestRole::Operation);
+    let (request, capture) = match role {
+        RequestRole::Login => {
+            file.login.as_ref().map(|login| (&login.request, Some(&login.token)))?
+        }
+        RequestRole::Setup => (&file.setup.get(index)?.request, None),
+        RequestRole::Operation => (&operation?.request, operation?.key_from.as_ref()),
+        RequestRole::Teardown => (&file.teardown.get(index)?.request, None),
+    };
+    let provider = operation.and_then(|spec| {
+        file.operations.iter().find(|other| other.fills_named_pool() && other.pool == spec.pool)
+    });
+    let summary = match (role, capture, provider) {
+        (RequestRole::Login, Some(place), _) => format!("token from {place}"),
+        (_, Some(place), _) => format!("returns the ID at {place}"),
+        (_, _, Some(provider)) if Some(provider) != operation => {
+            format!("ID from {}", provider.request.label())
+        }
+        _ if request.path.contains("${key") => "fwit generates the ID".into(),
+        _ => String::new(),
+    };
+    let content_type = request.content_type.iter().map(|kind| format!("Content-Type: {kind}"));
+    let headers: Vec<String> = content_type
+        .chain(request.headers.iter().map(|(name, value)| format!("{name}: {value}")))
+        .collect();
+    Some(RequestRow {
+        method: request.method.name().into(),
+        path: request.path.replace("${key}", ID_IN_PATH),
+        body: request
+            .body
+            .as_ref()
+            .map(|body| body.as_str().map_or_else(|| to_compact_string(body), Into::into))
+            .unwrap_or_default(),
+        headers: headers.join("\n"),
+        name: operation.map(|spec| spec.name.clone()).unwrap_or_default(),
+        is_read: operation.is_some_and(|spec| spec.kind == OperationKind::Read),
+        capture: capture
+            .map(|(CaptureSpec::Pointer(text) | CaptureSpec::Header(text))| text.clone())
+            .unwrap_or_default(),
+        summary,
+    })
+}
+
+fn edit_protocol(draft: &mut PlanDraft, edit: impl FnOnce(&mut ProtocolFile)) {
+    if let Some(mut file) = parse_draft_protocol(draft) {
+        edit(&mut file);
+        draft.custom = to_pretty_string(&file);
+        draft.adapt_to_new_protocol();
+    }
+}
+
+pub fn add_row(draft: &mut PlanDraft) {
+    edit_protocol(draft, |file| add_operation(file, RequestSpec::new(HttpMethod::Get, "/")));
+}
+
+pub fn edit_row(draft: &mut PlanDraft, row: RowId, edit: RowEdit) {
+    edit_protocol(draft, |file| {
+        let operation = Some(row.1)
+            .filter(|index| row.0 == RequestRole::Operation && *index < file.operations.len());
+        match (edit, operation) {
+            (RowEdit::Remove, _) => drop(remove_request(file, row)),
+            (RowEdit::Role(role), _) => change_role(file, row, role),
+            (RowEdit::Capture(text), _) => set_capture(file, row, text.trim()),
+            (RowEdit::Name(name), Some(index)) => file.operations[index].name = name.trim().into(),
+            (RowEdit::IsRead(is_read), Some(index)) => {
+                set_kind(&mut file.operations[index], is_read);
+                update_key_selection(file, index);
+            }
+            (edit, Some(index)) => edit_operation_request(file, index, edit),
+            (edit, None) => request_mut(file, row)
+                .into_iter()
+                .for_each(|request| edit_request(request, edit.clone())),
+        }
+    });
+}
+
+/// Whether a click on a value in a trial's response makes it the token, and not an ID.
+pub fn is_picked_as_token(role: TrialRole, field: &ResponseField) -> bool {
+    role == TrialRole::Login || field.is_secret
+}
+
+/// Uses a value of a trial's response as the token, or as the ID of the items.
+pub fn pick_response_field(draft: &mut PlanDraft, role: TrialRole, field: &ResponseField) {
+    let place = field.place.clone();
+    edit_protocol(draft, |file| match (role, &mut file.login) {
+        (TrialRole::Login, Some(login)) => login.token = place,
+        (TrialRole::Operation(index), _) if is_picked_as_token(role, field) => {
+            use_operation_as_login(file, index, place);
+        }
+        (TrialRole::Operation(index), _) => take_key_from_response(file, index, place),
+        _ => {}
+    });
+}
+
+fn request_mut(file: &mut ProtocolFile, (role, index): RowId) -> Option<&mut RequestSpec> {
+    Some(match role {
+        RequestRole::Login => &mut file.login.as_mut()?.request,
+        RequestRole::Setup => &mut file.setup.get_mut(index)?.request,
+        RequestRole::Operation => &mut file.operations.get_mut(index)?.request,
+        RequestRole::Teardown => &mut file.teardown.get_mut(index)?.request,
+    })
+}
+
+fn remove_request(file: &mut ProtocolFile, row: RowId) -> Option<RequestSpec> {
+    let request = request_mut(file, row)?.clone();
+    match row {
+        (RequestRole::Login, _) => file.login = None,
+        (RequestRole::Setup, index) => drop(file.setup.remove(index)),
+        (RequestRole::Teardown, index) => drop(file.teardown.remove(index)),
+        (RequestRole::Operation, index) => {
+            let removed = file.operations.remove(index);
+            release_unfilled_pool(file, &removed.pool);
+        }
+    }
+    Some(request)
+}
+
+/// Gives the operations of a pool generated keys, if nothing fills it any more.
+fn release_unfilled_pool(file: &mut ProtocolFile, pool: &str) {
+    for index in 0..file.operations.len() {
+        if file.operations[index].has_named_pool() && file.operations[index].pool == pool {
+            update_key_selection(file, index);
+        }
+    }
+}
+
+fn add_operation(file: &mut ProtocolFile, request: RequestSpec) {
+    let mut names: BTreeSet<String> =
+        file.operations.iter().map(|spec| spec.name.clone()).collect();
+    let name = unique_operation_name("", &request, &mut names);
+    let kind = if request.method.has_body() { OperationKind::Write } else { OperationKind::Read };
+    file.operations.push(OperationSpec::new(name, kind, KeySelectionSpec::Any, NO_POOL, request));
+    update_key_selection(file, file.operations.len() - 1);
+}
+
+fn change_role(file: &mut ProtocolFile, row: RowId, role: RequestRole) {
+    let Some(request) = (row.0 != role).then(|| remove_request(file, row)).flatten() else {
+        return;
+    };
+    let step =
+        |request| StepSpec { request, response_rules: Vec::new(), capture: Default::default() };
+    match role {
+        RequestRole::Setup => file.setup.push(step(request)),
+        RequestRole::Teardown => file.teardown.push(step(request)),
+        RequestRole::Operation => add_operation(file, request),
+        RequestRole::Login => {
+            add_operation(file, request);
+            use_operation_as_login(
+                file,
+                file.operations.len() - 1,
+                CaptureSpec::Pointer("/token".into()),
+            );
+        }
+    }
+}
+
+fn set_capture(file: &mut ProtocolFile, (role, index): RowId, text: &str) {
+    let place = if text.is_empty() || text.starts_with('/') {
+        CaptureSpec::Pointer(text.into())
+    } else {
+        CaptureSpec::Header(text.into())
+    };
+    match (role, &mut file.login, file.operations.get_mut(index)) {
+        (RequestRole::Login, Some(login), _) => login.token = place,
+        (RequestRole::Operation, _, Some(spec)) if text.is_empty() => {
+            let Some(_) = spec.key_from.take() else { return };
+            (spec.key, spec.capture) = (KeySelectionSpec::Any, Default::default());
+            let pool = spec.pool.clone();
+            release_unfilled_pool(file, &pool);
+        }
+        (RequestRole::Operation, ..) => take_key_from_response(file, index, place),
+        _ => {}
+    }
+}
+
+fn set_kind(spec: &mut OperationSpec, is_read: bool) {
+    spec.kind = if is_read { OperationKind::Read } else { OperationKind::Write };
+    if spec.key_from.is_some() {
+        spec.key = if is_read { KeySelectionSpec::Any } else { KeySelectionSpec::Fresh };
+    }
+}
+
+/// Also updates the operation's kind, its key, and its name unless the user has chosen that.
+fn edit_operation_request(file: &mut ProtocolFile, index: usize, edit: RowEdit) {
+    let mut names: BTreeSet<String> =
+        file.operations.iter().map(|spec| spec.name.clone()).collect();
+    let spec = &mut file.operations[index];
+    let before = spec.request.clone();
+    edit_request(&mut spec.request, edit);
+    if spec.request.method != before.method && spec.kind != OperationKind::Publish {
+        set_kind(spec, !spec.request.method.has_body());
+    }
+    if spec.request.label() != before.label()
+        && spec.name.starts_with(&unique_operation_name("", &before, &mut BTreeSet::new()))
+    {
+        names.remove(&spec.name);
+        spec.name = unique_operation_name("", &spec.request, &mut names);
+    }
+    if spec.request.label() != before.label()
+        || spec.request.contains("${key") != before.contains("${key")
+    {
+        update_key_selection(file, index);
+    }
+}
+
+fn edit_request(request: &mut RequestSpec, edit: RowEdit) {
+    match edit {
+        RowEdit::Method(name) => {
+            request.method = HttpMethod::ALL
+                .into_iter()
+                .find(|method| method.name() == name)
+                .unwrap_or(request.method);
+        }
+        RowEdit::Path(path) => {
+            request.path = path.trim().replace("${id}", ID_IN_PATH).replace(ID_IN_PATH, "${key}");
+        }
+        RowEdit::Body(text) => {
+            let json = parse_json::<Value>(text.as_bytes())
+                .ok()
+                .filter(|json| json.is_object() || json.is_array());
+            let default_type = json.is_some().then(|| "application/json".to_string());
+            request.body = json.or_else(|| (!text.is_empty()).then(|| text.into()));
+            request.content_type =
+                request.content_type.take().or(default_type).filter(|_| request.body.is_some());
+        }
+        RowEdit::Headers(text) => {
+            let lines = text
+                .lines()
+                .filter(|line| !line.trim().is_empty())
+                .map(|line| line.split_once(':').unwrap_or((line, "")));
+            request.headers =
+                lines.map(|(name, value)| (name.trim().into(), value.trim().into())).collect();
+            let type_name = request
+                .headers
+                .keys()
+                .find(|name| name.eq_ignore_ascii_case("content-type"))
+                .cloned();
+            request.content_type = type_name
+                .filter(|_| request.body.is_some())
+                .and_then(|name| request.headers.remove(&name));
+        }
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_plan::plan::preset_plan;
+    use fwit_plan::protocol::import::import_protocol;
+
+    use super::*;
+    use crate::protocol::apply_import_to_draft;
+
+    fn draft_from_curl(text: &str) -> PlanDraft {
+        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+        apply_import_to_draft(&mut draft, &import_protocol(text).unwrap());
+        draft
+    }
+
+    /// Each row as text. The draft must be a valid plan.
+    fn rows(draft: &PlanDraft) -> Vec<String> {
+        draft.to_plan().unwrap();
+        let file = parse_draft_protocol(draft).unwrap();
+        let describe = |id: RowId| {
+            let RequestRow { method, path, name, summary, .. } = request_row(&file, id).unwrap();
+            format!("{}|{method} {path}|{name}|{summary}", id.0.label())
+        };
+        row_ids(&file).into_iter().map(describe).collect()
+    }
+
+    #[test]
+    fn clicks_in_responses_make_a_login_and_an_id() {
+        let mut draft = draft_from_curl(
+            "curl a:1/v1/enter --json '{\"email\":\"me\",\"password\":\"pw\"}'\n\
+             curl a:1/v1/new --json '{}'\ncurl -X DELETE a:1/v1/notes/$NOTE",
+        );
+        let field = |pointer: &str, is_secret| ResponseField {
+            place: CaptureSpec::Pointer(pointer.into()),
+            text: String::new(),
+            is_secret,
+        };
+        pick_response_field(&mut draft, TrialRole::Operation(0), &field("/jwt", true));
+        pick_response_field(&mut draft, TrialRole::Operation(0), &field("/note/id", false));
+        assert_eq!(
+            rows(&draft),
+            [
+                "Login|POST /v1/enter||token from /jwt",
+                "Load|POST /v1/new|post_new|returns the ID at /note/id",
+                "Load|DELETE /v1/notes/{id}|delete_notes|ID from POST /v1/new",
+            ]
+        );
+        let login = parse_draft_protocol(&draft).unwrap().login.unwrap();
+        assert_eq!(
+            login.request.body,
+            Some(serde_json::json!({ "email": "${user}", "password": "${password}" }))
+        );
+    }
+
+    #[test]
+    fn edited_rows_keep_the_protocol_valid() {
+        let mut draft = draft_from_curl("curl a:1/items --json '{}'\ncurl a:1/items/17");
+        let operation = |index| (RequestRole::Operation, index);
+        add_row(&mut draft);
+        edit_row(&mut draft, operation(2), RowEdit::Method("DELETE".into()));
+        edit_row(&mut draft, operation(2), RowEdit::Path("/items/{id}".into()));
+        assert_eq!(rows(&draft)[2], "Load|DELETE /items/{id}|delete_items|ID from POST /items");
+        assert_eq!(
+            parse_draft_protocol(&draft).unwrap().operations[2].key,
+            KeySelectionSpec::Forget
+        );
+        edit_row(&mut draft, operation(0), RowEdit::Role(RequestRole::Setup));
+        assert_eq!(
+            rows(&draft),
+            [
+                "Setup|POST /items||",
+                "Load|GET /items/{id}|get_items|fwit generates the ID",
+                "Load|DELETE /items/{id}|delete_items|fwit generates the ID",
+            ]
+        );
+    }
+}

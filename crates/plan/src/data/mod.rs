@@ -1,0 +1,187 @@
+//! What the user supplies when a plan is run, and a plan never contains: the data files, and the
+//! consent to a login at another origin.
+
+mod csv_table;
+mod json_lines;
+mod table;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+pub use self::table::DataTable;
+use crate::plan::{BaseUrl, DataFileEntry};
+use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, Protocol, ProtocolFeature};
+use crate::text_encoding::decode_text_file;
+
+/// Maximum size of a data file. A browser's worker holds about three copies while it reads one.
+pub const MAX_DATA_FILE_BYTES: u64 = 512 * 1024 * 1024;
+
+/// A file as the user supplies it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SuppliedFile {
+    /// Its name in the protocol.
+    pub name: String,
+    /// The file's own name, without a folder.
+    pub file_name: String,
+    pub bytes: Vec<u8>,
+}
+
+/// The inputs of a run before they are parsed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SuppliedInputs {
+    pub files: Vec<SuppliedFile>,
+    /// The origins that the user has trusted in person. A plan's own list does not count.
+    pub confirmed_origins: Vec<String>,
+}
+
+/// A data file, ready for use.
+pub struct DataFile {
+    /// What a saved run says about it.
+    pub entry: DataFileEntry,
+    /// Its bytes, if a request sends the whole file.
+    pub content: Option<Arc<[u8]>>,
+    /// The columns that requests use, if any.
+    pub table: Option<DataTable>,
+}
+
+/// The inputs of a run, checked against its protocols.
+#[derive(Debug, Default)]
+pub struct RunInputs {
+    files: BTreeMap<String, DataFile>,
+    confirmed_origins: Vec<BaseUrl>,
+}
+
+impl fmt::Debug for SuppliedFile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Rows may contain secrets.
+        f.debug_struct("SuppliedFile").field("name", &self.name).finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for DataFile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("DataFile").field("entry", &self.entry).finish_non_exhaustive()
+    }
+}
+
+impl RunInputs {
+    /// Reads the files that the protocols use.
+    ///
+    /// # Errors
+    /// A file is not used, can't be read, or lacks a column. The error is a full sentence.
+    pub fn load(protocols: &[&Protocol], supplied: SuppliedInputs) -> Result<RunInputs, String> {
+        let uses: Vec<DataFileUse> =
+            protocols.iter().flat_map(|protocol| protocol.data_file_uses()).collect();
+        let has_multipart = protocols
+            .iter()
+            .any(|protocol| protocol.features().contains(&ProtocolFeature::MultipartBody));
+        let mut files = BTreeMap::new();
+        for file in supplied.files {
+            let name = file.name.clone();
+            let own_uses: Vec<&DataFileUse> =
+                uses.iter().filter(|found| found.file == name).collect();
+            if own_uses.is_empty() {
+                return Err(format!(
+                    "No request uses a data file “{name}”. Write ${{{name}.COLUMN}} or ${{file({name})}} in the protocol."
+                ));
+            }
+            let prefix = format!("The data file “{name}” ({})", file.file_name);
+            let file = load_file(file, &own_uses, has_multipart)
+                .map_err(|error| format!("{prefix} {error}."))?;
+            files.insert(name, file);
+        }
+        let origins =
+            supplied.confirmed_origins.iter().filter_map(|origin| BaseUrl::parse(origin).ok());
+        Ok(RunInputs { files, confirmed_origins: origins.map(|url| url.without_path()).collect() })
+    }
+
+    pub fn file(&self, name: &str) -> Option<&DataFile> {
+        self.files.get(name)
+    }
+
+    pub fn is_confirmed(&self, origin: &BaseUrl) -> bool {
+        self.confirmed_origins.contains(&origin.without_path())
+    }
+
+    /// The message for the first data file of a protocol that was not supplied.
+    pub fn missing_file_message(&self, protocol: &Protocol) -> Option<String> {
+        let uses = protocol.data_file_uses();
+        let DataFileUse { file, place, .. } =
+            uses.iter().find(|found| !self.files.contains_key(found.file))?;
+        Some(format!(
+            "The data file “{file}” is missing, which {place} uses. Choose it in the form, or pass --data {file}=FILE."
+        ))
+    }
+
+    /// Records the name, size and hash of each file of a protocol in its plan's `data`.
+    pub fn describe_files(
+        &self,
+        protocol: &Protocol,
+        entries: &mut BTreeMap<String, DataFileEntry>,
+    ) {
+        let used = protocol.data_file_names();
+        for (name, file) in self.files.iter().filter(|(name, _)| used.contains(name.as_str())) {
+            let entry = entries.entry(name.clone()).or_default();
+            *entry = DataFileEntry { order: entry.order, ..file.entry.clone() };
+        }
+    }
+}
+
+/// An error continues the sentence “The data file …”.
+fn load_file(
+    file: SuppliedFile,
+    uses: &[&DataFileUse],
+    has_multipart: bool,
+) -> Result<DataFile, String> {
+    let SuppliedFile { file_name, bytes, .. } = file;
+    if bytes.len() as u64 > MAX_DATA_FILE_BYTES {
+        return Err("is larger than 512 MiB: use a part of it".into());
+    }
+    if has_multipart && String::from_utf8_lossy(&bytes).contains(MULTIPART_BOUNDARY) {
+        return Err(format!(
+            "contains “{MULTIPART_BOUNDARY}”, which separates the parts of a body: remove that text"
+        ));
+    }
+    let mut table = None;
+    if uses.iter().any(|found| found.column.is_some()) {
+        let text = decode_text_file(&bytes).map_err(|error| format!("can't be read: {error}"))?;
+        table = Some(read_table(&text, uses)?);
+    }
+    let entry = DataFileEntry {
+        file: file_name,
+        bytes: bytes.len() as u64,
+        sha256: Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect(),
+        rows: table.as_ref().map_or(0, |table| table.row_count() as u64),
+        ..DataFileEntry::default()
+    };
+    let content = uses.iter().any(|found| found.column.is_none()).then(|| bytes.into());
+    Ok(DataFile { entry, content, table })
+}
+
+fn read_table(text: &str, uses: &[&DataFileUse]) -> Result<DataTable, String> {
+    let mut table = DataTable::with_columns_of(uses);
+    match text.trim_start().bytes().next() {
+        None => return Err("is empty".into()),
+        Some(b'P') if text.starts_with("PK\u{3}\u{4}") => {
+            return Err("is a workbook or an archive: save it as CSV".into());
+        }
+        Some(b'[') => {
+            return Err(
+                "is a JSON array: write one object per line, for example with jq -c '.[]'".into()
+            );
+        }
+        Some(b'{') => json_lines::read_rows(text, &mut table)?,
+        Some(_) => csv_table::read_rows(text, &mut table)?,
+    }
+    match table.row_count() {
+        0 => Err("has no rows below the names of its columns".into()),
+        _ => Ok(table),
+    }
+}
+
+#[cfg(test)]
+mod tests;

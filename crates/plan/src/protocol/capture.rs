@@ -1,0 +1,137 @@
+//! Takes keys, tokens and other values from responses.
+
+use serde_json::Value;
+
+use super::encoding::{is_unsafe_path_segment, percent_decode};
+use super::file::CaptureSpec;
+use super::response_rules::{JsonPointer, ResponseBody};
+
+/// Maximum length of a key from a response, bytes.
+const MAX_KEY_BYTES: usize = 1_024;
+/// Maximum length of another captured value, bytes.
+const MAX_VALUE_BYTES: usize = 65_536;
+
+/// What was captured from one response.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CapturedValues {
+    /// One key, or any number if the pointer has a step `*`.
+    pub keys: Vec<String>,
+    /// Names and values.
+    pub values: Vec<(String, String)>,
+}
+
+/// The parts of a response that values are captured from.
+pub(super) struct CaptureSource<'a> {
+    body: ResponseBody<'a>,
+    headers: &'a [(String, String)],
+}
+
+impl<'a> CaptureSource<'a> {
+    pub fn new(text: Option<&'a str>, headers: &'a [(String, String)]) -> CaptureSource<'a> {
+        CaptureSource { body: ResponseBody::new(0, text), headers }
+    }
+
+    /// The value at a place. `purpose` names it in the error: `token`.
+    pub fn capture_value(&mut self, place: &CaptureSpec, purpose: &str) -> Result<String, String> {
+        let found = self.find_all(place).into_iter().flatten().next();
+        let is_usable =
+            |value: &String| !is_unsafe_path_segment(value) && value.len() <= MAX_VALUE_BYTES;
+        found.filter(is_usable).ok_or_else(|| missing_value_message(place, purpose))
+    }
+
+    /// The keys at a place. An empty list is no error.
+    pub fn capture_keys(&mut self, place: &CaptureSpec) -> Result<Vec<String>, String> {
+        let mut keys = self.find_all(place).ok_or_else(|| missing_value_message(place, "ID"))?;
+        if matches!(place, CaptureSpec::Header(name) if name.to_ascii_lowercase().ends_with("location"))
+        {
+            keys = keys.iter().map(|url| last_url_segment(url)).collect();
+        }
+        // Such a key could change the meaning of the path or the body that it is inserted into.
+        let is_unusable = |key: &String| {
+            is_unsafe_path_segment(key)
+                || key.len() > MAX_KEY_BYTES
+                || key.starts_with(['{', '[', '<'])
+                || key.contains(|c: char| c.is_control() || c == '"' || c == '\\')
+        };
+        match keys.iter().any(is_unusable) {
+            true => Err(format!("the value at {place} is not an ID, such as a number or a name")),
+            false => Ok(keys),
+        }
+    }
+
+    /// `None` if the place does not exist.
+    fn find_all(&mut self, place: &CaptureSpec) -> Option<Vec<String>> {
+        let pointer = match place {
+            CaptureSpec::Header(name) => {
+                let (_, value) =
+                    self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
+                return Some(vec![value.clone()]);
+            }
+            CaptureSpec::Pointer(pointer) if pointer.is_empty() => {
+                return Some(vec![self.body.text()?.trim().trim_matches('"').into()]);
+            }
+            CaptureSpec::Pointer(pointer) => pointer,
+        };
+        let json = self.body.json()?;
+        let to_text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), Into::into);
+        let found: Vec<String> =
+            JsonPointer::parse(pointer).ok()?.find_all(json).into_iter().map(to_text).collect();
+        let list = pointer.split_once("/*").and_then(|(list, _)| json.pointer(list)?.as_array());
+        (!found.is_empty() || list.is_some_and(Vec::is_empty)).then_some(found)
+    }
+}
+
+fn missing_value_message(place: &CaptureSpec, purpose: &str) -> String {
+    match place {
+        CaptureSpec::Pointer(_) => format!("the response has no {purpose} at {place}"),
+        CaptureSpec::Header(name) => format!(
+            "the response has no {purpose} in the header {name} (a page can only read headers that \
+             Access-Control-Expose-Headers lists)"
+        ),
+    }
+}
+
+/// `17` for `https://api.test/items/17/?a=b`.
+fn last_url_segment(url: &str) -> String {
+    let path = url.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/');
+    percent_decode(path.rsplit('/').next().unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn keys_at(pointer: &str, body: &str) -> Result<Vec<String>, String> {
+        CaptureSource::new(Some(body), &[]).capture_keys(&CaptureSpec::Pointer(pointer.into()))
+    }
+
+    #[test]
+    fn keys_come_from_pointers_lists_and_locations() {
+        assert_eq!(keys_at("/id", r#"{"id": 9007199254740993}"#).unwrap(), ["9007199254740993"]);
+        assert_eq!(
+            keys_at("/all/*/id", r#"{"all": [{"id": "a"}, {"id": 2}]}"#).unwrap(),
+            ["a", "2"]
+        );
+        assert!(keys_at("/all/*/id", r#"{"all": []}"#).unwrap().is_empty());
+        assert_eq!(keys_at("", "\"a-1\"\n").unwrap(), ["a-1"]);
+        let headers = [("location".into(), "http://a/items/x%20y/?new=1".into())];
+        let location = CaptureSpec::Header("Location".into());
+        assert_eq!(CaptureSource::new(None, &headers).capture_keys(&location).unwrap(), ["x y"]);
+    }
+
+    #[test]
+    fn missing_and_dangerous_keys_are_errors_that_name_the_place() {
+        for body in [
+            "",
+            "{}",
+            r#"{"id":null}"#,
+            r#"{"id":""}"#,
+            r#"{"id":".."}"#,
+            r#"{"id":{"a":1}}"#,
+            r#"{"id":"a\"b"}"#,
+        ] {
+            assert!(keys_at("/id", body).unwrap_err().contains("at /id"), "{body}");
+        }
+        assert!(keys_at("/all/*/id", r#"{"all": [{"name": 1}]}"#).is_err());
+    }
+}

@@ -1,0 +1,294 @@
+//! Edits that connect the requests of a protocol: an ID from a response, and a login. The importer
+//! and the form both use them.
+
+use super::file::{BLOBS_POOL, NO_POOL, VALUES_POOL};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+use super::compile_workflow::is_credential_name;
+use super::file::{
+    AuthSpec, CaptureSpec, KeySelectionSpec, LoginSpec, OperationSpec, ProtocolFile, RequestSpec,
+};
+use super::placeholder::is_identifier;
+use super::types::{HttpMethod, OperationKind};
+
+/// The fields of a login that name the user, the most specific first. They are in lower case,
+/// without `_` and `-`.
+const USER_FIELDS: [&str; 11] = [
+    "username",
+    "user",
+    "email",
+    "login",
+    "userid",
+    "identity",
+    "account",
+    "name",
+    "clientid",
+    "roleid",
+    "accesskeyid",
+];
+/// Final path segments of requests that remove an item without the method DELETE.
+const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
+
+/// Whether a path segment looks like one item's ID: a number, a UUID, or a long hexadecimal text.
+pub(super) fn is_literal_id(segment: &str) -> bool {
+    let is_number = !segment.is_empty() && segment.bytes().all(|byte| byte.is_ascii_digit());
+    is_number
+        || segment.len() >= 16
+            && segment.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-')
+}
+
+/// Makes an operation take its key from the response, and the operations on its items use these
+/// keys. If no path begins like its own, these are all other operations that have a key.
+pub fn take_key_from_response(file: &mut ProtocolFile, provider: usize, place: CaptureSpec) {
+    let Some(pool) = make_key_provider(file, provider, place) else { return };
+    link_item_operations(file, provider);
+    if file.operations.iter().filter(|spec| spec.pool == pool).count() == 1 {
+        let unlinked = file
+            .operations
+            .iter_mut()
+            .filter(|spec| !spec.has_named_pool() && spec.request.path.contains("${key"));
+        unlinked.for_each(|spec| use_pool(spec, &pool));
+    }
+}
+
+/// Gives an operation `key_from` and a pool. Returns the pool's name.
+pub(super) fn make_key_provider(
+    file: &mut ProtocolFile,
+    provider: usize,
+    place: CaptureSpec,
+) -> Option<String> {
+    let spec = file.operations.get(provider)?;
+    let pool = if spec.fills_named_pool() {
+        spec.pool.clone()
+    } else {
+        unused_pool_name(file, &spec.request.path)
+    };
+    let spec = file.operations.get_mut(provider)?;
+    spec.key = if spec.kind == OperationKind::Read {
+        KeySelectionSpec::Any
+    } else {
+        KeySelectionSpec::Fresh
+    };
+    (spec.pool, spec.key_from) = (pool.clone(), Some(place));
+    Some(pool)
+}
+
+fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
+    let last = strip_query(path).rsplit('/').find(|segment| is_identifier(segment));
+    let base = last.filter(|name| !["values", "blobs", "none"].contains(name)).unwrap_or("items");
+    let mut names =
+        std::iter::once(base.to_string()).chain((2..).map(|number| format!("{base}_{number}")));
+    names.find(|name| file.operations.iter().all(|spec| spec.pool != *name)).unwrap_or_default()
+}
+
+/// Makes an operation use the keys of a pool.
+pub(super) fn use_pool(spec: &mut OperationSpec, pool: &str) {
+    let last = strip_query(&spec.request.path).rsplit('/').next().unwrap_or_default();
+    let removes = spec.request.method == HttpMethod::Delete
+        || spec.kind == OperationKind::Write && REMOVING_ENDPOINTS.contains(&last);
+    spec.key = if removes { KeySelectionSpec::Forget } else { KeySelectionSpec::Known };
+    spec.pool = pool.into();
+    spec.request.path = spec.request.path.replace("${key|number}", "${key}");
+}
+
+fn strip_query(path: &str) -> &str {
+    path.split('?').next().unwrap_or_default()
+}
+
+/// If an operation addresses one item of the collection that `provider` creates items in, the
+/// position and the text of its ID in the path. `/silence/1` also belongs to `/silences`.
+pub(super) fn item_id_in_path<'a>(
+    provider: &OperationSpec,
+    spec: &'a OperationSpec,
+) -> Option<(usize, &'a str)> {
+    let collection =
+        strip_query(&provider.request.path).trim_end_matches('/').trim_end_matches('s');
+    let path = &spec.request.path;
+    let rest = path.strip_prefix(collection)?.trim_start_matches('s').strip_prefix('/')?;
+    let id = rest.split(['/', '?']).next()?;
+    let is_id =
+        ["${key}", "${key|number}"].contains(&id) || is_literal_id(id) && !path.contains("${key");
+    (is_id && !spec.has_named_pool()).then_some((path.len() - rest.len(), id))
+}
+
+/// Makes the operations on the items of a provider's collection use its keys.
+pub(super) fn link_item_operations(file: &mut ProtocolFile, provider: usize) {
+    let Some(provider) = file.operations.get(provider).cloned() else { return };
+    for spec in &mut file.operations {
+        let Some((start, id)) = item_id_in_path(&provider, spec) else { continue };
+        let id = id.to_string();
+        spec.request.path.replace_range(start..start + id.len(), "${key}");
+        match spec.request.body.as_mut().and_then(|body| body.get_mut("id")) {
+            Some(value) if value.is_number() => *value = "${key|typed}".into(),
+            Some(value) if *value == id => *value = "${key}".into(),
+            _ => {}
+        }
+        use_pool(spec, &provider.pool);
+    }
+}
+
+/// Chooses an operation's key and pool again, after its request or the pools have changed.
+pub fn update_key_selection(file: &mut ProtocolFile, operation: usize) {
+    let providers: Vec<OperationSpec> =
+        file.operations.iter().filter(|spec| spec.fills_named_pool()).cloned().collect();
+    let Some(spec) = file.operations.get_mut(operation) else { return };
+    let is_plain = matches!(
+        spec.key,
+        KeySelectionSpec::Any | KeySelectionSpec::Known | KeySelectionSpec::Forget
+    );
+    if !is_plain || spec.fills_named_pool() || spec.pool == BLOBS_POOL {
+        return;
+    }
+    let has_key = spec.request.contains("${key");
+    let has_captured_value = |provider: &OperationSpec| {
+        provider.capture.keys().any(|name| spec.request.contains(&format!("${{{name}")))
+    };
+    let current = providers
+        .iter()
+        .find(|provider| provider.pool == spec.pool && (has_key || has_captured_value(provider)));
+    spec.pool = if has_key { VALUES_POOL } else { NO_POOL }.into();
+    match providers
+        .iter()
+        .find(|provider| has_key && item_id_in_path(provider, spec).is_some())
+        .or(current)
+    {
+        Some(provider) => use_pool(spec, &provider.pool),
+        None if has_key
+            && (spec.kind == OperationKind::Read
+                || spec.request.method == HttpMethod::Delete
+                || spec.request.contains("${version")) =>
+        {
+            use_pool(spec, VALUES_POOL);
+        }
+        None => spec.key = KeySelectionSpec::Any,
+    }
+}
+
+/// Turns an operation into the protocol's login.
+pub fn use_operation_as_login(file: &mut ProtocolFile, operation: usize, token: CaptureSpec) {
+    if operation < file.operations.len() {
+        let request = file.operations.remove(operation).request;
+        set_login(file, request, token);
+    }
+}
+
+/// Sets the login, with placeholders instead of the credentials in its body. Returns the names of
+/// the fields that were left empty.
+pub(super) fn set_login(
+    file: &mut ProtocolFile,
+    mut request: RequestSpec,
+    token: CaptureSpec,
+) -> Vec<String> {
+    let has_key_in_header = request.headers.values().any(|value| value.contains("${api_key"));
+    let mut names = Vec::new();
+    edit_body_fields(&mut request, &mut |name, _| names.push(name.to_string()));
+    let normalize = |name: &str| name.to_ascii_lowercase().replace(['_', '-'], "");
+    let user =
+        USER_FIELDS.iter().find_map(|known| names.iter().find(|name| normalize(name) == *known));
+    let secrets = || names.iter().filter(|name| is_credential_name(name) && Some(*name) != user);
+    let secret =
+        secrets().find(|name| normalize(name).contains("pass")).or_else(|| secrets().next());
+    let secret = secret.filter(|_| !has_key_in_header);
+    let user = user.filter(|_| secret.is_some());
+    let mut emptied = Vec::new();
+    edit_body_fields(&mut request, &mut |name, value| {
+        let is = |field: Option<&String>| field.is_some_and(|field| field == name);
+        if is(secret) {
+            *value = if user.is_some() { "${password}" } else { "${api_key}" }.into();
+        } else if is(user) {
+            *value = "${user}".into();
+        } else if is_credential_name(name) || value.contains("${key") || value.contains("${value") {
+            value.clear();
+            emptied.push(name.to_string());
+        }
+    });
+    file.login = Some(LoginSpec { origin: None, request, token, lifetime_s: None });
+    if file.auth.as_ref().is_none_or(|auth| auth.basic) {
+        file.auth = Some(AuthSpec {
+            header: "Authorization".into(),
+            prefix: "Bearer ".into(),
+            basic: false,
+        });
+    }
+    emptied
+}
+
+/// Calls `edit` with the name and the value of each string in a JSON body, or each field of a form.
+pub(super) fn edit_body_fields(request: &mut RequestSpec, edit: &mut dyn FnMut(&str, &mut String)) {
+    let mut pending: Vec<&mut Value> = request.body.iter_mut().collect();
+    while let Some(value) = pending.pop() {
+        match value {
+            Value::Array(list) => pending.extend(list),
+            Value::Object(fields) => {
+                for (name, value) in fields {
+                    match value {
+                        Value::String(text) => edit(name, text),
+                        value => pending.push(value),
+                    }
+                }
+            }
+            Value::String(text) if is_urlencoded_form(text) => {
+                let fields = text.split('&').filter_map(|field| field.split_once('=')).map(
+                    |(name, value)| {
+                        let mut value = value.to_string();
+                        edit(name, &mut value);
+                        format!("{name}={value}")
+                    },
+                );
+                *text = fields.collect::<Vec<_>>().join("&");
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Whether a text has the fields of a form: `a=b&c=d`.
+fn is_urlencoded_form(text: &str) -> bool {
+    let is_name = |name: &str| {
+        !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.%[]+".contains(c))
+    };
+    text.split('&').all(|field| field.split_once('=').is_some_and(|(name, _)| is_name(name)))
+}
+
+/// An unused name for an operation: that in the source, or one made from method and path.
+pub fn unique_operation_name(
+    source_name: &str,
+    request: &RequestSpec,
+    used_names: &mut BTreeSet<String>,
+) -> String {
+    let path = request.path.split(['?', '#']).next().unwrap_or_default();
+    let last = path
+        .rsplit('/')
+        .find(|part| !part.is_empty() && !part.contains("${") && !is_literal_id(part));
+    let base = if source_name.trim().is_empty() {
+        format!("{}_{}", request.method.name(), last.unwrap_or("root"))
+    } else {
+        source_name.to_string()
+    };
+    let (mut name, mut before) = (String::new(), ' ');
+    for c in base.chars() {
+        // `listPets` becomes `list_pets`.
+        if c.is_ascii_uppercase() && before.is_ascii_lowercase() {
+            name.push('_');
+        }
+        before = c;
+        match c.to_ascii_lowercase() {
+            c if c.is_ascii_alphanumeric() => name.push(c),
+            _ if !name.is_empty() && !name.ends_with('_') => name.push('_'),
+            _ => {}
+        }
+    }
+    let name = name.trim_matches('_');
+    let name: String = name.chars().take(50).collect();
+    let name = if name.starts_with(|c: char| c.is_ascii_lowercase()) {
+        name
+    } else {
+        format!("op_{name}")
+    };
+    let numbered = (2..).map(|i| format!("{name}_{i}"));
+    let free = std::iter::once(name.clone()).chain(numbered).find(|n| !used_names.contains(n));
+    let free = free.unwrap_or(name);
+    used_names.insert(free.clone());
+    free
+}

@@ -1,0 +1,162 @@
+//! Which features of format version 2 a protocol uses, and which data files it needs.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::Protocol;
+use super::file::{ProtocolFile, RequestSpec};
+use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
+use super::request::RequestTemplate;
+use super::template::REPEAT_MEMBER;
+use super::types::HttpMethod;
+
+/// Version 1 allows this many operations.
+const MAX_VERSION_1_OPERATIONS: usize = 64;
+
+/// A feature that not every way of running a plan supports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ProtocolFeature {
+    Login,
+    SetupOrTeardown,
+    NamedPools,
+    DataFiles,
+    RepeatedItems,
+    HeaderPlaceholders,
+    MultipartBody,
+}
+
+impl ProtocolFeature {
+    pub fn label(self) -> &'static str {
+        match self {
+            ProtocolFeature::Login => "a login",
+            ProtocolFeature::SetupOrTeardown => "setup or teardown requests",
+            ProtocolFeature::NamedPools => "IDs from responses (named pools)",
+            ProtocolFeature::DataFiles => "data files",
+            ProtocolFeature::RepeatedItems => "repeated items ($repeat)",
+            ProtocolFeature::HeaderPlaceholders => "placeholders in headers",
+            ProtocolFeature::MultipartBody => "multipart bodies",
+        }
+    }
+}
+
+/// One use of a data file by a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DataFileUse<'a> {
+    pub file: &'a str,
+    /// `None` if the whole file is sent.
+    pub column: Option<&'a str>,
+    /// Whether the cell is in the path, before the query.
+    pub is_in_path: bool,
+    /// For messages: `the body of “create”`.
+    pub place: String,
+}
+
+impl Protocol {
+    pub fn features(&self) -> BTreeSet<ProtocolFeature> {
+        let requests = || self.dynamic_requests().map(|(_, request)| request);
+        let used = [
+            (ProtocolFeature::Login, self.login.is_some()),
+            (ProtocolFeature::SetupOrTeardown, !self.setup.is_empty() || !self.teardown.is_empty()),
+            (ProtocolFeature::NamedPools, !self.named_pools.is_empty()),
+            (ProtocolFeature::DataFiles, !self.data_file_uses().is_empty()),
+            (
+                ProtocolFeature::RepeatedItems,
+                requests().any(|request| request.body.has_repetition()),
+            ),
+            (
+                ProtocolFeature::HeaderPlaceholders,
+                requests().any(|request| !request.header_templates.is_empty()),
+            ),
+            (
+                ProtocolFeature::MultipartBody,
+                request_specs(&self.file).any(|spec| !spec.multipart.is_empty()),
+            ),
+        ];
+        used.into_iter().filter_map(|(feature, is_used)| is_used.then_some(feature)).collect()
+    }
+
+    pub fn data_file_uses(&self) -> Vec<DataFileUse<'_>> {
+        let mut uses = Vec::new();
+        for (name, request) in self.dynamic_requests() {
+            let headers =
+                request.header_templates.iter().map(|(_, template)| ("a header", template));
+            for (part, template) in
+                headers.chain([("the path", &request.path), ("the body", &request.body)])
+            {
+                for (placeholder, _) in template.placeholders() {
+                    let (file, column) = match placeholder {
+                        Placeholder::Column { file, column } => (file, Some(column.as_str())),
+                        Placeholder::File(file) => (file, None),
+                        _ => continue,
+                    };
+                    let is_in_path =
+                        request.path.placeholders_before_query().any(|other| other == placeholder);
+                    uses.push(DataFileUse {
+                        file,
+                        column,
+                        is_in_path,
+                        place: format!("{part} of “{name}”"),
+                    });
+                }
+            }
+        }
+        uses
+    }
+
+    /// The names of the data files that it needs.
+    pub fn data_file_names(&self) -> BTreeSet<&str> {
+        self.data_file_uses().into_iter().map(|found| found.file).collect()
+    }
+
+    /// The requests that may have dynamic placeholders, with their names.
+    fn dynamic_requests(&self) -> impl Iterator<Item = (&str, &RequestTemplate)> {
+        let operations = self.operations.iter().chain(&self.setup).chain(&self.teardown);
+        let login = self.login.iter().map(|login| ("login", &login.request));
+        operations.map(|operation| (operation.name.as_str(), &operation.request)).chain(login)
+    }
+}
+
+fn request_specs(file: &ProtocolFile) -> impl Iterator<Item = &RequestSpec> {
+    let steps = file.setup.iter().chain(&file.teardown).map(|step| &step.request);
+    file.operations.iter().map(|operation| &operation.request).chain(steps)
+}
+
+/// Whether a protocol has anything that version 1 lacks. Only version 2 has placeholders in
+/// headers, so `${key}` in a header of version 1 stays text.
+pub(super) fn needs_version_2(file: &ProtocolFile) -> bool {
+    let is_new_request = |request: &RequestSpec| {
+        request.method == HttpMethod::Options
+            || !request.multipart.is_empty()
+            || request
+                .headers
+                .values()
+                .chain([&request.path])
+                .any(|text| has_dynamic_placeholder(text))
+            || request.body.as_ref().is_some_and(is_dynamic_body)
+    };
+    file.login.is_some()
+        || !file.setup.is_empty()
+        || !file.teardown.is_empty()
+        || file.operations.len() > MAX_VERSION_1_OPERATIONS
+        || file.operations.iter().any(|spec| spec.has_named_pool() || spec.deleted_by.is_some())
+        || file.headers.values().any(|text| has_dynamic_placeholder(text))
+        || request_specs(file).any(is_new_request)
+}
+
+fn is_dynamic_body(body: &Value) -> bool {
+    match body {
+        Value::String(text) => has_dynamic_placeholder(text),
+        Value::Array(items) => items.iter().any(is_dynamic_body),
+        Value::Object(members) => members.iter().any(|(name, value)| {
+            name == REPEAT_MEMBER || has_dynamic_placeholder(name) || is_dynamic_body(value)
+        }),
+        _ => false,
+    }
+}
+
+fn has_dynamic_placeholder(text: &str) -> bool {
+    let mut names =
+        text.split("${").skip(1).filter_map(|rest| rest.split(['}', '|']).next()).map(str::trim);
+    names.any(|name| name == RUN_PLACEHOLDER || parse_dynamic(name).is_some())
+}

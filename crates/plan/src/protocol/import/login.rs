@@ -1,0 +1,122 @@
+//! Finds the login among curl commands, and removes its credentials.
+
+use super::auth::{AuthHeaderCounts, auth_spec_from_header};
+use super::response_variables::ResponseVariable;
+use super::service_filter::LOGIN_ENDPOINTS;
+use super::{ImportedRequest, last_path_segment, request, urls};
+use crate::protocol::edit::set_login;
+use crate::protocol::file::{CaptureSpec, ProtocolFile};
+use crate::protocol::types::HttpMethod;
+use crate::secret::is_secret_name;
+
+/// Removes the request that yields the token of the others, and returns it with its `token` set.
+pub(super) fn take_login_request(
+    requests: &mut Vec<ImportedRequest>,
+    notes: &mut Vec<String>,
+) -> Option<ImportedRequest> {
+    let (index, variable) = match find_token_variable(requests) {
+        Some((index, variable)) => (index, Some(variable)),
+        None => (find_login_endpoint(requests)?, None),
+    };
+    let mut login = requests.remove(index);
+    // Its variables become placeholders for the credentials, so these notes would be wrong.
+    let own_notes: Vec<String> = notes.drain(login.notes.clone()).collect();
+    notes.extend(own_notes.into_iter().filter(|note| !note.contains(" became ")));
+    let Some(variable) = variable else {
+        let is_oauth = login.body.as_ref().is_some_and(|body| body.contains("grant_type"));
+        let pointer = if is_oauth { "/access_token" } else { "/token" };
+        return Some(ImportedRequest {
+            token: Some(CaptureSpec::Pointer(pointer.into())),
+            ..login
+        });
+    };
+    for request in requests {
+        let header = request.headers.iter().position(|(_, value)| value.contains(&variable.marker));
+        if let Some((name, value)) = header.map(|index| request.headers.remove(index)) {
+            request.auth = Some(auth_spec_from_header(&name, &value));
+        }
+    }
+    login.token = Some(variable.place(notes));
+    Some(login)
+}
+
+/// The last variable from a response that a header sends as a secret, and its request.
+fn find_token_variable(requests: &[ImportedRequest]) -> Option<(usize, ResponseVariable)> {
+    let is_token = |variable: &ResponseVariable| {
+        let mut headers = requests.iter().flat_map(|request| &request.headers);
+        headers.any(|(name, value)| {
+            let is_secret = is_secret_name(name)
+                || is_secret_name(&variable.name) && !name.eq_ignore_ascii_case("cookie");
+            is_secret && value.contains(&variable.marker)
+        })
+    };
+    let found = |(index, request): (usize, &ImportedRequest)| {
+        Some((index, request.outputs.iter().find(|output| is_token(output))?.clone()))
+    };
+    requests.iter().enumerate().rev().find_map(found)
+}
+
+/// A POST to a path such as `/login`, if other requests send a bearer token and it does not.
+fn find_login_endpoint(requests: &[ImportedRequest]) -> Option<usize> {
+    let has_token = |request: &ImportedRequest| {
+        request.headers.iter().any(|(_, value)| value.starts_with("Bearer"))
+    };
+    let is_login = |request: &ImportedRequest| {
+        let is_post =
+            request.method.map_or(request.body.is_some(), |method| method == HttpMethod::Post);
+        is_post
+            && !has_token(request)
+            && LOGIN_ENDPOINTS.contains(&last_path_segment(&request.path))
+    };
+    requests.iter().position(is_login).filter(|_| requests.iter().any(has_token))
+}
+
+/// Makes a request the protocol's login. `nodes` are the origins of the other requests.
+pub(super) fn add_login(
+    file: &mut ProtocolFile,
+    raw: &ImportedRequest,
+    token: CaptureSpec,
+    nodes: &[String],
+    notes: &mut Vec<String>,
+) {
+    let method =
+        raw.method.unwrap_or(if raw.body.is_some() { HttpMethod::Post } else { HttpMethod::Get });
+    let redacted =
+        ImportedRequest { path: urls::encode_and_redact_path(&raw.path, notes), ..raw.clone() };
+    let mut request = request::to_redacted_request_spec(
+        method,
+        &redacted,
+        &mut AuthHeaderCounts::default(),
+        &mut Vec::new(),
+    );
+    let secret_header = raw.headers.iter().find(|(name, _)| is_secret_name(name));
+    let secret_header = secret_header.map(|(name, value)| auth_spec_from_header(name, value));
+    if let Some(auth) = &secret_header {
+        let value = if auth.basic {
+            "Basic ${api_key|base64}".into()
+        } else {
+            format!("{}${{api_key}}", auth.prefix)
+        };
+        request.headers.insert(auth.header.clone(), value);
+    }
+    let mut added =
+        vec![format!("{} is the login, and its token is expected at {token}.", request.label())];
+    let emptied = set_login(file, request, token).into_iter();
+    let Some(login) = &mut file.login else { return };
+    if login.request.contains("${password}") || secret_header.is_some_and(|auth| auth.basic) {
+        added.push(
+            "Its credentials were removed. Enter them as the key, in the form user:password."
+                .into(),
+        );
+    } else if login.request.contains("${api_key") {
+        added.push("Its secret was removed. Enter it as the key.".into());
+    }
+    added.extend(emptied.map(|name| format!("The value of {name} in the login was left out.")));
+    let server = |origin: &str| origin.replace("//localhost", "//127.0.0.1");
+    if !raw.origin.is_empty() && !nodes.iter().any(|node| server(node) == server(&raw.origin)) {
+        added.push(format!("The login is at {}, which you will be asked to trust.", raw.origin));
+        login.origin = Some(raw.origin.clone());
+    }
+    notes.retain(|note| !note.starts_with("Type the API key"));
+    notes.splice(0..0, added);
+}

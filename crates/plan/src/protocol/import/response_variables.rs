@@ -1,0 +1,247 @@
+//! Connects commands through the variables that get values from responses, such as `ID` in
+//! `ID=$(curl … | jq -r .id)`.
+
+use std::collections::BTreeMap;
+
+use super::shell::OutputAssignment;
+use super::urls::is_id_or_key_name;
+use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
+use crate::protocol::edit::{item_id_in_path, link_item_operations, make_key_provider, use_pool};
+use crate::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
+use crate::protocol::placeholder::{is_identifier, is_reserved_name};
+use crate::protocol::types::{HttpMethod, OperationKind};
+
+/// The start of the placeholder that stands for such a variable during the import: `${~1~}`.
+pub(super) const RESPONSE_VARIABLE_PREFIX: char = '~';
+
+/// A variable that has a value of a request's response.
+#[derive(Clone, Debug)]
+pub(super) struct ResponseVariable {
+    pub name: String,
+    /// Its placeholder during the import, without the closing brace. It is unique, even if the name
+    /// is assigned twice.
+    pub marker: String,
+    /// `None` if the command's filter is not understood.
+    pub pointer: Option<String>,
+}
+
+/// The current marker of each variable, while the commands are read in order.
+#[derive(Debug, Default)]
+pub(super) struct ResponseVariables {
+    markers: BTreeMap<String, String>,
+    count: usize,
+}
+
+impl ResponseVariables {
+    /// Replaces the variables in a word that have values from responses.
+    pub fn mark_uses(&self, word: &str) -> String {
+        let mut parts = word.split(VARIABLE_MARKERS[0]);
+        let start = parts.next().unwrap_or_default().to_string();
+        parts.fold(start, |out, part| {
+            let known = part
+                .split_once(VARIABLE_MARKERS[1])
+                .and_then(|(name, rest)| Some((self.markers.get(name)?, rest)));
+            match known {
+                Some((marker, rest)) => out + marker + "}" + rest,
+                None => format!("{out}{}{part}", VARIABLE_MARKERS[0]),
+            }
+        })
+    }
+
+    /// Adds the variable to the last request, or to the one whose response is in its source.
+    pub fn record(
+        &mut self,
+        assignment: Option<OutputAssignment>,
+        requests: &mut [ImportedRequest],
+    ) {
+        let Some(OutputAssignment { variable: name, pointer, source }) = assignment else { return };
+        let has_response = |request: &&mut ImportedRequest| {
+            source
+                .as_ref()
+                .is_none_or(|source| request.outputs.iter().any(|output| output.name == *source))
+        };
+        if let Some(request) = requests.iter_mut().rev().find(has_response) {
+            self.count += 1;
+            let marker = format!("${{{0}{1}{0}", RESPONSE_VARIABLE_PREFIX, self.count);
+            self.markers.insert(name.clone(), marker.clone());
+            request.outputs.push(ResponseVariable { name, marker, pointer });
+        }
+    }
+}
+
+impl ResponseVariable {
+    /// Its place in the response. If the filter is not understood, it is guessed from the name.
+    pub fn place(&self, notes: &mut Vec<String>) -> CaptureSpec {
+        CaptureSpec::Pointer(self.pointer.clone().unwrap_or_else(|| {
+            let guess = format!("/{}", self.name.to_ascii_lowercase());
+            notes.push(format!(
+                "The filter that sets {} is not understood: fwit looks at {guess} in the response.",
+                self.name
+            ));
+            guess
+        }))
+    }
+
+    fn capture_name(&self) -> String {
+        let name = self.name.to_ascii_lowercase();
+        if is_identifier(&name) && !is_reserved_name(&name) { name } else { format!("the_{name}") }
+    }
+}
+
+/// Turns the variables into keys and captured values. `outputs` has the variables of each
+/// operation.
+///
+/// A request whose value is needed to create other items, such as a project's ID, becomes a part of
+/// the setup.
+pub(super) fn connect_operations(
+    file: &mut ProtocolFile,
+    mut outputs: Vec<Vec<ResponseVariable>>,
+    notes: &mut Vec<String>,
+) {
+    for variables in &mut outputs {
+        variables.retain(|variable| {
+            file.operations.iter().any(|spec| spec.request.contains(&variable.marker))
+        });
+    }
+    let (mut setup, mut teardown) = (Vec::new(), Vec::new());
+    for (provider, variables) in
+        outputs.iter().enumerate().filter(|(_, variables)| !variables.is_empty())
+    {
+        let uses = |spec: &OperationSpec, variables: &[ResponseVariable]| {
+            variables.iter().any(|variable| spec.request.contains(&variable.marker))
+        };
+        let users: Vec<usize> =
+            (0..outputs.len()).filter(|op| uses(&file.operations[*op], variables)).collect();
+        let needs_other_key = |op: &usize| {
+            !outputs[*op].is_empty()
+                || outputs[provider + 1..].iter().any(|later| uses(&file.operations[*op], later))
+        };
+        let is_setup = users.iter().any(needs_other_key);
+        let is_in_path = |variable: &&ResponseVariable| {
+            file.operations.iter().any(|spec| spec.request.path.contains(&variable.marker))
+        };
+        let key = variables
+            .iter()
+            .find(is_in_path)
+            .or_else(|| variables.iter().find(|variable| is_id_or_key_name(&variable.name)));
+        let key = key.or(variables.first()).filter(|_| !is_setup);
+        for variable in variables {
+            let is_key = key.is_some_and(|key| key.marker == variable.marker);
+            let name = if is_key { "key".into() } else { variable.capture_name() };
+            file.operations
+                .iter_mut()
+                .for_each(|spec| replace_in_request(spec, &variable.marker, &format!("${{{name}")));
+            if !is_key {
+                file.operations[provider].capture.insert(name, variable.place(notes));
+            }
+        }
+        let label = file.operations[provider].request.label();
+        if let Some(key) = key {
+            let place = key.place(notes);
+            notes.push(format!("{} comes from {place} in the response to {label}.", key.name));
+            let pool = make_key_provider(file, provider, place).unwrap_or_default();
+            users.into_iter().for_each(|op| use_pool(&mut file.operations[op], &pool));
+        } else {
+            notes.push(format!("{label} is sent once before the load, because other requests create items in its result."));
+            setup.push(provider);
+            let creates = file.operations[provider].kind == OperationKind::Write;
+            let deletes_it = |op: &usize| {
+                let request = &file.operations[*op].request;
+                creates
+                    && request.method == HttpMethod::Delete
+                    && !request.contains(&format!("${{{RESPONSE_VARIABLE_PREFIX}"))
+            };
+            teardown.splice(0..0, users.into_iter().filter(deletes_it));
+        }
+    }
+    let step = |op: &usize| {
+        let spec = &file.operations[*op];
+        StepSpec {
+            request: spec.request.clone(),
+            response_rules: Vec::new(),
+            capture: spec.capture.clone(),
+        }
+    };
+    let mut seen = Vec::new();
+    teardown.retain(|op| {
+        !seen.contains(op) && {
+            seen.push(*op);
+            true
+        }
+    });
+    (file.setup, file.teardown) =
+        (setup.iter().map(step).collect(), teardown.iter().map(step).collect());
+    let operations = std::mem::take(&mut file.operations).into_iter().enumerate();
+    file.operations = operations
+        .filter(|(op, _)| !setup.contains(op) && !teardown.contains(op))
+        .map(|(_, spec)| spec)
+        .collect();
+}
+
+/// Replaces the markers that remain, because their requests were left out or are the login.
+pub(super) fn replace_unresolved_markers(
+    file: &mut ProtocolFile,
+    variables: &[ResponseVariable],
+    notes: &mut Vec<String>,
+) {
+    let start = format!("${{{RESPONSE_VARIABLE_PREFIX}");
+    let steps = file.setup.iter_mut().chain(&mut file.teardown).map(|step| &mut step.request);
+    let login = file.login.iter_mut().map(|login| &mut login.request);
+    for request in
+        file.operations.iter_mut().map(|spec| &mut spec.request).chain(steps).chain(login)
+    {
+        let mut json = crate::json::to_compact_string(request);
+        while let Some((before, rest)) = json.split_once(&start) {
+            let (number, after) = rest.split_once('}').unwrap_or((rest, ""));
+            let variable = variables
+                .iter()
+                .find(|variable| format!("{start}{number}").starts_with(&variable.marker));
+            let name = variable.map_or("VALUE", |variable| &variable.name);
+            notes
+                .push(format!("Type the value of {name} into the request: its name is there now."));
+            json = format!("{before}{name}{after}");
+        }
+        *request = crate::json::parse_json(json.as_bytes()).unwrap_or_else(|_| request.clone());
+    }
+}
+
+fn replace_in_request(spec: &mut OperationSpec, from: &str, to: &str) {
+    let json = crate::json::to_compact_string(&spec.request).replace(from, to);
+    if let Ok(request) = crate::json::parse_json(json.as_bytes()) {
+        spec.request = request;
+    }
+}
+
+/// Where a POST creates items of a collection and other requests address one, assumes that the
+/// response has the item's ID in `id`.
+pub(super) fn connect_collections(file: &mut ProtocolFile, notes: &mut Vec<String>) {
+    let mut candidates: Vec<usize> = (0..file.operations.len()).collect();
+    // The items of a nested collection are also below the outer one.
+    candidates.sort_by_key(|op| std::cmp::Reverse(file.operations[*op].request.path.len()));
+    for provider in candidates {
+        let spec = &file.operations[provider];
+        // With a key in the request, the client names the item. `_doc` is Elasticsearch's.
+        let creates = spec.request.method == HttpMethod::Post
+            && spec.kind == OperationKind::Write
+            && !spec.has_named_pool()
+            && !spec.request.contains("${key")
+            && !last_path_segment(&spec.request.path).starts_with('_');
+        if creates && file.operations.iter().any(|other| item_id_in_path(spec, other).is_some()) {
+            notes.push(format!(
+                "Requests for one item use the ID that {} returns. fwit expects it at /id: change “key_from” if it is elsewhere.",
+                spec.request.label()
+            ));
+            make_key_provider(file, provider, CaptureSpec::Pointer("/id".into()));
+            link_item_operations(file, provider);
+        }
+    }
+    // Requests that differed only in their IDs are equal now.
+    let operations = std::mem::take(&mut file.operations);
+    for spec in operations {
+        if !spec.has_named_pool()
+            || file.operations.iter().all(|other| other.request != spec.request)
+        {
+            file.operations.push(spec);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! Recognizes a variable that gets a value from a response: `ID=$(curl … | jq -r .id)`.
+
+use super::{OutputAssignment, ShellCommand, VARIABLE_MARKERS, is_curl_program};
+
+/// Marks the first command of a substitution that follows `NAME=`, if it has a response.
+pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCommand]) {
+    let Some(variable) = word_before.and_then(|word| word.strip_suffix('=')) else { return };
+    let is_jq =
+        |command: &&ShellCommand| command.args.first().is_some_and(|program| program == "jq");
+    let jq = pipeline.iter().find(is_jq);
+    let filter = jq.and_then(|jq| jq.args.iter().find(|arg| arg.starts_with('.')));
+    let curl =
+        pipeline.iter().position(|command| command.args.iter().any(|word| is_curl_program(word)));
+    let pointer = match filter {
+        Some(filter) => jq_filter_to_pointer(filter),
+        None => (curl == Some(pipeline.len().saturating_sub(1))).then(String::new),
+    };
+    let source = pipeline.first().filter(|_| curl.is_none() && jq.is_some()).and_then(|first| {
+        let input = first.stdin.as_ref().or(first.args.last())?.trim();
+        Some(
+            input.strip_prefix(VARIABLE_MARKERS[0])?.strip_suffix(VARIABLE_MARKERS[1])?.to_string(),
+        )
+    });
+    if let Some(command) =
+        pipeline.get_mut(curl.unwrap_or(0)).filter(|_| curl.is_some() || source.is_some())
+    {
+        command.assignment = Some(OutputAssignment { variable: variable.into(), pointer, source });
+    }
+}
+
+/// `/items/0/id` for `.items[0].id`. `None` for a filter that computes something.
+fn jq_filter_to_pointer(filter: &str) -> Option<String> {
+    let path = filter.split("//").next()?.trim().replace("[]", ".*").replace(['[', ']'], ".");
+    let steps = path
+        .split(['.', '|'])
+        .map(|step| step.trim().trim_matches(['"', '?']))
+        .filter(|step| !step.is_empty());
+    let is_name = |step: &str| step.chars().all(|c| c.is_alphanumeric() || "_-*@".contains(c));
+    steps.map(|step| is_name(step).then(|| format!("/{step}"))).collect()
+}

@@ -1,0 +1,143 @@
+//! Tests of importing logins, IDs from responses, and a selection of OpenAPI operations.
+
+use serde_json::{Value, json};
+
+use super::{import_protocol, import_selected_operations};
+use crate::protocol::compile_protocol;
+
+/// The imported protocol as JSON. It must compile.
+fn import(text: &str) -> Value {
+    let file = import_protocol(text).unwrap().file;
+    compile_protocol("custom", file.clone()).unwrap();
+    json!(file)
+}
+
+/// Name, key, pool, path and ID source of each operation.
+fn operations(protocol: &Value) -> Vec<String> {
+    let describe = |spec: &Value| {
+        let fields = [
+            &spec["name"],
+            &spec["key"],
+            &spec["pool"],
+            &spec["request"]["path"],
+            &spec["key_from"]["pointer"],
+        ];
+        fields.iter().filter_map(|field| field.as_str()).collect::<Vec<_>>().join(" ")
+    };
+    protocol["operations"].as_array().unwrap().iter().map(describe).collect()
+}
+
+#[test]
+fn credentials_become_placeholders() {
+    for (command, request) in [
+        (
+            r#"--json '{"email":"me@a.test","password":"hunter2"}'"#,
+            json!({ "body": { "email": "${user}", "password": "${password}" } }),
+        ),
+        (
+            r#"-d "grant_type=client_credentials&client_id=$CLIENT&client_secret=hunter2""#,
+            json!({ "body": "grant_type=client_credentials&client_id=${user}&client_secret=${password}" }),
+        ),
+        (
+            "-u me@a.test:hunter2 -X POST",
+            json!({ "headers": { "Authorization": "Basic ${api_key|base64}" } }),
+        ),
+        ("-H 'X-Api-Key: hunter2'", json!({ "headers": { "X-Api-Key": "${api_key}" } })),
+        (r#"--json "{\"api_key\":\"$SECRET\"}""#, json!({ "body": { "api_key": "${api_key}" } })),
+    ] {
+        let text = format!(
+            "export T=\"$(curl https://auth.test/enter {command} | jq -r '.data.token // empty')\"\ncurl a.test/me -H \"X-Vault-Token: $T\""
+        );
+        let protocol = import(&text);
+        let login = &protocol["login"];
+        request
+            .as_object()
+            .unwrap()
+            .iter()
+            .for_each(|(field, value)| assert_eq!(&login["request"][field], value));
+        assert_eq!(
+            (&login["origin"], &login["token"]),
+            (&json!("https://auth.test"), &json!({ "pointer": "/data/token" }))
+        );
+        assert_eq!(
+            (&protocol["auth"], operations(&protocol)),
+            (&json!({ "header": "X-Vault-Token" }), vec!["get_me any none /me".into()])
+        );
+        let all = format!("{protocol} {:?}", import_protocol(&text).unwrap().notes);
+        assert!(!all.contains("hunter2") && !all.contains("me@a.test"), "{all}");
+    }
+}
+
+#[test]
+fn variables_from_responses_become_keys_captures_and_setup() {
+    let protocol = import(
+        r#"P=$(curl a.test/projects --json '{}' | jq -r .id)
+        R=$(curl a.test/projects/$P/locks --json '{}')
+        ID=$(echo "$R" | jq -r '.locks[0].id'); LEASE=`jq -r .lease <<< "$R"`
+        curl -X PUT a.test/projects/$P/locks/$ID --json "{\"lease\": $LEASE, \"v\": \"${version}\", \"n\": \"${int(1,9)}\"}"
+        curl -X DELETE a.test/projects/$P/locks/$ID
+        curl -X DELETE a.test/projects/$P"#,
+    );
+    assert_eq!(
+        operations(&protocol),
+        [
+            "post_locks fresh locks /projects/${p}/locks /locks/0/id",
+            "put_locks known locks /projects/${p}/locks/${key}",
+            "delete_locks forget locks /projects/${p}/locks/${key}",
+        ]
+    );
+    assert_eq!(
+        protocol["operations"][1]["request"]["body"],
+        json!({ "lease": "${lease|typed}", "v": "${version}", "n": "${int(1,9)}" })
+    );
+    assert_eq!(protocol["setup"][0]["capture"], json!({ "p": { "pointer": "/id" } }));
+    assert_eq!(
+        protocol["teardown"],
+        json!([{ "request": { "method": "DELETE", "path": "/projects/${p}" } }])
+    );
+}
+
+#[test]
+fn literal_ids_are_replaced_only_if_a_request_creates_such_items() {
+    let id = "3f2b8c1e-7a41-4c59-9d10-5b6f0e2a8c77";
+    let items =
+        format!("curl a.test/items/{id}\ncurl a.test/items/12\ncurl -X DELETE a.test/items/{id}");
+    assert_eq!(
+        operations(&import(&format!("curl a.test/items -d a=b\n{items}"))),
+        [
+            "post_items fresh items /items /id",
+            "get_items known items /items/${key}",
+            "delete_items forget items /items/${key}",
+        ]
+    );
+    assert_eq!(operations(&import(&items))[2], format!("delete_items any none /items/{id}"));
+}
+
+#[test]
+fn openapi_operations_are_chosen_and_dangerous_ones_need_their_name() {
+    let mut paths = json!({
+        "/namespaces/{namespace}/pods": { "get": { "operationId": "listPods" }, "post": {}, "delete": {} },
+        "/namespaces/{namespace}/pods/{name}": { "delete": {} },
+        "/namespaces/{namespace}/pods/{name}/exec": { "get": {} },
+        "/namespaces/{name}": { "delete": {} },
+        "/admin/restart": { "post": {} },
+    });
+    let chosen = |paths: &Value, only: &[&str]| {
+        let only: Vec<String> = only.iter().map(ToString::to_string).collect();
+        let imported = import_selected_operations(
+            &json!({ "openapi": "3.0.3", "paths": paths }).to_string(),
+            &only,
+        )?;
+        Ok::<Vec<String>, String>(
+            imported.file.operations.into_iter().map(|spec| spec.name).collect(),
+        )
+    };
+    assert_eq!(chosen(&paths, &[]).unwrap(), ["list_pods", "post_pods", "delete_pods"]);
+    assert_eq!(chosen(&paths, &["DELETE *", "listPods"]).unwrap(), ["list_pods", "delete_pods"]);
+    assert_eq!(chosen(&paths, &["POST /admin/restart"]).unwrap(), ["post_restart"]);
+    assert!(chosen(&paths, &["/pets"]).unwrap_err().contains("No operation matches “/pets”"));
+    (0..252).for_each(|number| paths[format!("/p{number}")] = json!({ "options": {} }));
+    assert_eq!(chosen(&paths, &[]).unwrap().len(), 255);
+    paths["/one-more"] = json!({ "get": {} });
+    assert!(chosen(&paths, &[]).unwrap_err().contains("--only"));
+}

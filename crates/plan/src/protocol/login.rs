@@ -1,0 +1,107 @@
+//! A protocol's login: its request, and the token and lifetime in its response.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use fwit_quantities::units::{Micros, parse_decimal};
+use serde_json::Value;
+
+use super::capture::CaptureSource;
+use super::file::{CaptureSpec, LoginSpec};
+use super::placeholder::{
+    DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, TemplateVariable, USER_PLACEHOLDER,
+};
+use super::request::RequestTemplate;
+use super::template::TemplateValues;
+use super::types::ProtocolRequest;
+
+/// Where OAuth 2 and Vault have a token's lifetime in seconds.
+const LIFETIME_POINTERS: [&str; 3] = ["/expires_in", "/expiresIn", "/auth/lease_duration"];
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Login {
+    pub(super) spec: LoginSpec,
+    pub(super) request: RequestTemplate,
+}
+
+/// What a login needs in the key field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LoginCredentials {
+    None,
+    /// One secret, for `${api_key}`.
+    Key,
+    /// `user:password`.
+    UserAndPassword,
+}
+
+impl Login {
+    /// The login server's address, if that is not a node.
+    pub fn origin(&self) -> Option<&str> {
+        self.spec.origin.as_deref()
+    }
+
+    /// Method and path, with placeholders instead of credentials.
+    pub fn label(&self) -> String {
+        self.spec.request.label()
+    }
+
+    pub fn token_place(&self) -> &CaptureSpec {
+        &self.spec.token
+    }
+
+    pub fn credentials(&self) -> LoginCredentials {
+        let is_part = |found: &Placeholder| matches!(found, Placeholder::Named(name) if name == USER_PLACEHOLDER || name == PASSWORD_PLACEHOLDER);
+        if self.request.placeholders().any(|(found, _)| is_part(found)) {
+            LoginCredentials::UserAndPassword
+        } else if self.request.uses_variable(TemplateVariable::ApiKey) {
+            LoginCredentials::Key
+        } else {
+            LoginCredentials::None
+        }
+    }
+
+    /// `dynamic` provides the user name and the password.
+    pub fn build_request(&self, api_key: &str, dynamic: &dyn DynamicValues) -> ProtocolRequest<'_> {
+        let values =
+            TemplateValues { api_key, dynamic: Some(dynamic), ..TemplateValues::default() };
+        ProtocolRequest { safe: true, ..self.request.render(&values) }
+    }
+
+    /// The token of a successful response, and its lifetime if that is known.
+    pub fn read_token(
+        &self,
+        text: Option<&str>,
+        headers: &[(String, String)],
+        unix_time_ms: i64,
+    ) -> Result<(String, Option<Micros>), String> {
+        let mut response = CaptureSource::new(text, headers);
+        let token = response.capture_value(&self.spec.token, "token")?;
+        let token = token.strip_prefix("Bearer ").unwrap_or(&token).to_string();
+        if token.starts_with(['{', '[']) || !token.chars().all(|c| c == ' ' || c.is_ascii_graphic())
+        {
+            return Err(format!(
+                "the value at {} is not a token that fits into a header",
+                self.spec.token
+            ));
+        }
+        let stated = |pointer: &&str| {
+            parse_decimal(
+                &response.capture_value(&CaptureSpec::Pointer((*pointer).into()), "").ok()?,
+            )
+        };
+        let seconds = self
+            .spec
+            .lifetime_s
+            .map(f64::from)
+            .or_else(|| LIFETIME_POINTERS.iter().find_map(stated))
+            .or_else(|| jwt_lifetime_s(&token, unix_time_ms));
+        Ok((token, seconds.filter(|s| (1.0..1e9).contains(s)).map(Micros::from_secs)))
+    }
+}
+
+/// The time from `iat` to `exp` of a JSON Web Token. Without `iat`, this machine's clock is used.
+fn jwt_lifetime_s(token: &str, unix_time_ms: i64) -> Option<f64> {
+    let claims = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    let claims: Value = crate::json::parse_json(&claims).ok()?;
+    let issued = claims.get("iat").and_then(Value::as_f64).unwrap_or(unix_time_ms as f64 / 1e3);
+    Some(claims.get("exp")?.as_f64()? - issued)
+}

@@ -1,0 +1,167 @@
+//! A compiled operation: its request, its rules, and what it captures from responses.
+
+use std::collections::BTreeMap;
+
+use super::capture::{CaptureSource, CapturedValues};
+use super::encoding::PlaceholderEncoding;
+use super::file::CaptureSpec;
+use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
+use super::request::RequestTemplate;
+use super::response_rules::{ResponseRule, ValueExtractor};
+use super::template::TemplateValues;
+use super::types::{
+    HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationArgs, OperationKind, ProtocolRequest,
+};
+
+/// One operation of a protocol, or a request of its setup or teardown.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Operation {
+    /// Name in plans, files and tables. For setup and teardown, method and path.
+    pub name: String,
+    /// Read, write or publish.
+    pub kind: OperationKind,
+    /// Which key it uses.
+    pub key: KeySelection,
+    /// Whether its request contains a value.
+    pub takes_value: bool,
+    /// Whether its request or its response contains the key's version.
+    pub has_version: bool,
+    /// Whether its request contains the key's version.
+    pub sends_version: bool,
+    /// Whether it reads the newest value at every node. Other reads are only expected to do so at
+    /// the leader.
+    pub linearizable: bool,
+    /// Whether it adds keys to a named pool.
+    pub fills_pool: bool,
+    /// What cleanup can do about the keys that it writes.
+    pub cleanup: CleanupRule,
+    pub(super) request: RequestTemplate,
+    pub(super) rules: Vec<ResponseRule>,
+    /// Statuses whose responses can only be classified with their body text.
+    pub(super) statuses_needing_body: HttpStatusSet,
+    pub(super) value: Option<ValueExtractor>,
+    pub(super) version: Option<ValueExtractor>,
+    pub(super) key_from: Option<CaptureSpec>,
+    pub(super) captures: BTreeMap<String, CaptureSpec>,
+}
+
+/// What cleanup does about the keys that an operation writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CleanupRule {
+    /// The operation creates nothing.
+    CreatesNothing,
+    /// The operation with this index deletes them.
+    DeleteWith(usize),
+    /// They are made with `${key|number}`, and may be real records.
+    NumberedKeys,
+    /// The operation has no key, so fwit does not know what it creates.
+    UnknownKeys,
+    NoDeleteOperation,
+}
+
+impl Operation {
+    /// The pool of the keys in which it stores a value. `None` for reads, deletes and counters.
+    pub fn written_key_pool(&self) -> Option<KeyPool> {
+        match (self.kind, self.key) {
+            (
+                OperationKind::Write,
+                KeySelection::Any(pool) | KeySelection::Known(pool) | KeySelection::Fresh(pool),
+            ) => Some(pool),
+            _ => None,
+        }
+    }
+
+    /// The pool of the keys that it reads.
+    pub fn read_key_pool(&self) -> Option<KeyPool> {
+        match (self.kind, self.key) {
+            (OperationKind::Read, KeySelection::Any(pool) | KeySelection::Known(pool))
+                if !self.fills_pool =>
+            {
+                Some(pool)
+            }
+            _ => None,
+        }
+    }
+
+    /// The index of its pool, if the protocol names that.
+    pub fn named_pool(&self) -> Option<u8> {
+        match self.key.pool()? {
+            KeyPool::Named(index) => Some(index),
+            _ => None,
+        }
+    }
+
+    /// Whether it writes to a key that need not exist.
+    pub(super) fn may_create_key(&self) -> bool {
+        self.kind != OperationKind::Read
+            && self.request.method != HttpMethod::Delete
+            && !matches!(self.key, KeySelection::Known(_) | KeySelection::Forget(_))
+    }
+
+    /// `dynamic` is needed if the protocol [is dynamic](super::Protocol::is_dynamic).
+    pub fn build_request(
+        &self,
+        args: &OperationArgs,
+        dynamic: Option<&dyn DynamicValues>,
+    ) -> ProtocolRequest<'_> {
+        let values = TemplateValues {
+            key: args.key,
+            value: args.value,
+            version: args.version,
+            dynamic,
+            ..TemplateValues::default()
+        };
+        ProtocolRequest { safe: self.kind == OperationKind::Read, ..self.request.render(&values) }
+    }
+
+    /// Where its responses have the key, if they do.
+    pub fn key_source(&self) -> Option<&CaptureSpec> {
+        self.key_from.as_ref()
+    }
+
+    /// The keys and values of a successful response.
+    ///
+    /// # Errors
+    /// One of them is missing. The message names its place.
+    pub fn capture(
+        &self,
+        text: Option<&str>,
+        headers: &[(String, String)],
+    ) -> Result<CapturedValues, String> {
+        let mut response = CaptureSource::new(text, headers);
+        let keys = self.key_from.as_ref().map(|place| response.capture_keys(place)).transpose()?;
+        let values = self.captures.iter().map(|(name, place)| {
+            Ok((name.clone(), response.capture_value(place, &format!("“{name}”"))?))
+        });
+        Ok(CapturedValues {
+            keys: keys.unwrap_or_default(),
+            values: values.collect::<Result<_, String>>()?,
+        })
+    }
+
+    /// Whether its headers or its path have a cell of this data file. Such a row usually identifies
+    /// a user or a tenant.
+    pub fn addresses_row_of(&self, data_file: &str) -> bool {
+        let mut placeholders =
+            self.request.head_templates().flat_map(|template| template.placeholders());
+        placeholders.any(
+            |(found, _)| matches!(found, Placeholder::Column { file, .. } if file == data_file),
+        )
+    }
+
+    /// Whether it needs more than a key, a value and a version.
+    pub fn is_dynamic(&self) -> bool {
+        self.named_pool().is_some()
+            || !self.request.header_templates.is_empty()
+            || self.request.body.has_repetition()
+            || self
+                .request
+                .placeholders()
+                .any(|(found, _)| !matches!(found, Placeholder::Variable(_)))
+    }
+
+    pub(super) fn uses_key_number(&self) -> bool {
+        let numbered = (&Placeholder::Variable(TemplateVariable::Key), PlaceholderEncoding::Number);
+        self.request.placeholders().any(|found| found == numbered)
+    }
+}

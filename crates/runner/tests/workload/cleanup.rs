@@ -1,0 +1,175 @@
+//! Setup, teardown, and what the cleanup deletes and spares.
+
+use fwit_analysis::experiment::{Experiment, default_experiment_file};
+use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
+
+use super::*;
+
+/// A bucket whose ID the setup captures, and the teardown uses.
+fn scenario_with_bucket() -> Scenario {
+    let mut scenario = Scenario::from_curl();
+    scenario.protocol()["setup"] = json!([{ "request": { "method": "POST", "path": "/buckets/${run}" }, "capture": { "bucket": { "pointer": "/id" } } }]);
+    scenario.protocol()["teardown"] =
+        json!([{ "request": { "method": "DELETE", "path": "/buckets/${bucket}" } }]);
+    scenario
+}
+
+fn api_with_buckets(create_status: u16, delete_status: u16) -> RestApi {
+    let api = RestApi::with_tokens_for(10.0);
+    api.respond_instead(move |request, _| {
+        let status = if request.method == "POST" { create_status } else { delete_status };
+        request.path.starts_with("/buckets").then(|| (status, json!({ "id": "b7" })))
+    });
+    api
+}
+
+/// The writes other than logins, as `METHOD PATH`.
+fn writes(api: &RestApi) -> Vec<String> {
+    let server = api.state();
+    let all = server
+        .requests
+        .iter()
+        .filter(|request| request.method != "GET" && request.path != "/login");
+    all.map(|request| format!("{} {}", request.method, request.path)).collect()
+}
+
+#[test]
+fn after_stop_nothing_remains_and_the_teardown_comes_last() {
+    let (api, mut scenario) = (api_with_buckets(200, 200), scenario_with_bucket());
+    // Without think time, creates are in flight at the stop.
+    scenario.plan["load"] = json!({ "entities": 6, "warmup_s": 0, "duration_s": 60, "think_ms": 0, "think_jitter_ms": 0 });
+    (scenario.plan["mix"], scenario.stop_at) = (json!({ "post_items": 1 }), Some(Micros(1)));
+    let file = scenario.run(&api).unwrap();
+    assert_check(
+        &file,
+        CheckKind::Cleanup,
+        CheckStatus::Passed,
+        "keys deleted; 1 teardown request succeeded",
+    );
+    let writes = writes(&api);
+    assert_eq!([&writes[0], &writes[writes.len() - 1]], ["POST /buckets/r1", "DELETE /buckets/b7"]);
+    assert!(api.state().items.is_empty());
+}
+
+#[test]
+fn a_failed_setup_starts_no_load_and_no_teardown() {
+    let api = api_with_buckets(409, 200);
+    let error = scenario_with_bucket().run(&api).unwrap_err().to_string();
+    assert!(error.contains("POST /buckets/${run} failed: HTTP 409"), "{error}");
+    assert_eq!(writes(&api), ["POST /buckets/r1"]);
+}
+
+#[test]
+fn failed_deletes_and_teardowns_are_reported() {
+    let file = scenario_with_bucket().run(&api_with_buckets(200, 500)).unwrap();
+    assert_check(
+        &file,
+        CheckKind::Cleanup,
+        CheckStatus::NotChecked,
+        "DELETE /buckets/${bucket} failed: HTTP 500",
+    );
+
+    let (api, mut scenario) = (RestApi::with_tokens_for(10.0), Scenario::from_curl());
+    scenario.plan["mix"] = json!({ "get_items": 1 });
+    api.respond_instead(|request, _| {
+        (request.method == "DELETE" && request.path != "/items/2")
+            .then(|| (403, json!({ "error": "no" })))
+    });
+    let expected = "1 key deleted; remaining: 5 keys of “post_items”, such as 1, 3, 4; “delete_items” failed: HTTP 403: no";
+    assert_check(
+        &scenario.run(&api).unwrap(),
+        CheckKind::Cleanup,
+        CheckStatus::NotChecked,
+        expected,
+    );
+}
+
+#[test]
+fn cleanup_deletes_generated_keys_and_never_real_records() {
+    let (named, none) = (json!({ "pool": "items" }), json!({}));
+    let returns_id = |pointer: &str| json!({ "pool": "items", "key_from": { "pointer": pointer } });
+    let delete =
+        |path: &str, more| operation("delete", "forget", &format!("DELETE /items/{path}"), more);
+    for (write, delete, is_deleted) in [
+        (operation("load", "any", "PUT /items/${key}", &none), delete("${key}", &none), true),
+        (
+            operation("load", "any", "PUT /items/${key|number}", &none),
+            delete("${key|number}", &none),
+            false,
+        ),
+        (
+            operation("load", "any", "PUT /items/${key}", &none),
+            delete("${key|number}", &none),
+            false,
+        ),
+        (
+            operation("load", "any", "PUT /items/${key}", &none),
+            delete("${real.id}?for=${key}", &none),
+            false,
+        ),
+        (operation("load", "any", "PUT /items/${key}", &none), delete("1", &none), false),
+        (
+            operation("load", "any", "GET /items", &returns_id("/*/id")),
+            delete("${key}", &named),
+            false,
+        ),
+        (
+            operation("load", "fresh", "PUT /items/${real.id}", &returns_id("/id")),
+            delete("${key}", &named),
+            false,
+        ),
+    ] {
+        let (api, mut scenario) =
+            (RestApi::default(), Scenario::with_operations(&json!([write, delete])));
+        api.state().items.insert("1".into(), json!({ "id": 1 }));
+        if scenario.plan.to_string().contains("${real.") {
+            scenario.add_file("real", b"id\n1\n");
+        }
+        (scenario.plan["mix"], scenario.plan["keys"]) =
+            (json!({ "load": 1 }), json!({ "space": 5 }));
+        let file = scenario.run(&api).unwrap();
+        let server = api.state();
+        assert_eq!(
+            server.requests_to("DELETE", "/").len(),
+            if is_deleted { 5 } else { 0 },
+            "{write} {delete}"
+        );
+        assert!(server.items.contains_key("1") && file.totals["load"].ok > 100);
+        assert_eq!(
+            file.cleanup.unwrap().remaining.is_empty(),
+            is_deleted || write["kind"] == "read"
+        );
+    }
+}
+
+#[test]
+fn an_experiment_sets_up_once_and_cleans_up_after_its_last_period() {
+    let api = api_with_buckets(200, 200);
+    let (plan, _) = scenario_with_bucket().prepare();
+    let variants = json!([{ "name": "few", "changes": {} }, { "name": "many", "changes": { "load.entities": 8 } }]);
+    let mut file = default_experiment_file(&plan, "E", serde_json::from_value(variants).unwrap());
+    (file.design.pairs, file.design.period_s, file.design.settle_s) = (6, 4.0, 1.0);
+    let environment = ExperimentEnvironment {
+        transport: &|_| api.clone(),
+        clock: api.clock.clone(),
+        api_key: Some(CREDENTIALS.into()),
+        inputs: Default::default(),
+        stop: StopHandle::default(),
+        id: "e1".into(),
+        calibration: None,
+        on_tick: &|_, _| {},
+        finished_periods: Vec::new(),
+        since_start: Micros::ZERO,
+    };
+    let experiment = Experiment::from_file(&file).unwrap();
+    let outcome =
+        api.clock.block_on(run_experiment(&experiment, environment, &|_| {})).unwrap().unwrap();
+    assert!(
+        outcome.periods.len() >= 12
+            && outcome.cleanup.unwrap().deleted > 0
+            && api.state().items.is_empty()
+    );
+    let buckets: Vec<String> =
+        writes(&api).into_iter().filter(|write| write.contains("/buckets")).collect();
+    assert_eq!(buckets, ["POST /buckets/e1", "DELETE /buckets/b7"]);
+}

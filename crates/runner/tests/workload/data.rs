@@ -1,0 +1,128 @@
+//! Data files and generated values in requests.
+
+use fwit_test_support::rest_api::ApiRequest;
+
+use super::*;
+
+fn post(path: &str, more: &Value) -> Scenario {
+    let mut scenario = Scenario::with_operations(&json!([operation(
+        "post",
+        "any",
+        &format!("POST {path}"),
+        more
+    )]));
+    scenario.plan["load"]["entities"] = json!(1);
+    scenario
+}
+
+fn posted(scenario: &Scenario) -> Vec<ApiRequest> {
+    let api = RestApi::default();
+    scenario.run(&api).unwrap();
+    let server = api.state();
+    server.requests_to("POST", "/").into_iter().cloned().collect()
+}
+
+#[test]
+fn every_cell_is_escaped_for_its_place() {
+    let body = json!({ "text": "${rows.text}", "sql": "x = '${rows.text|sql}'", "n": "${rows.n}", "list": "${rows.list}", "as_text": "${rows.n|json}" });
+    let mut scenario = post(
+        "/a/${rows.text}/${rows.text|raw}?q=${rows.text}",
+        &json!({ "body": body, "headers": { "X-Text": "${rows.text}" } }),
+    );
+    let text = "a \"b'/é#\r\nX: 1";
+    scenario
+        .add_file("rows", json!({ "text": text, "n": 7, "list": [1, "a"] }).to_string().as_bytes());
+    let request = posted(&scenario).remove(0);
+    let encoded = "a%20%22b%27%2F%C3%A9%23%0D%0AX%3A%201";
+    assert_eq!(request.path, format!("/a/{encoded}/a%20%22b'/%C3%A9%23%0D%0AX:%201?q={encoded}"));
+    assert_eq!(request.headers["x-text"], "a \"b'/%C3%A9#%0D%0AX: 1");
+    assert_eq!(
+        request.json(),
+        json!({ "text": text, "sql": format!("x = '{}'", text.replace('\'', "''")), "n": 7, "list": [1, "a"], "as_text": "7" })
+    );
+    for (content_type, expected) in [
+        ("application/x-ndjson", r#"<a \"b'/é#\r\nX: 1>"#),
+        ("text/xml", "<a &#34;b&#39;/é#\r\nX: 1>"),
+    ] {
+        let text_body = Scenario {
+            inputs: scenario.inputs.clone(),
+            ..post("/a", &json!({ "body": "<${rows.text}>", "type": content_type }))
+        };
+        assert_eq!(String::from_utf8_lossy(&posted(&text_body)[0].body), expected);
+    }
+}
+
+#[test]
+fn rows_are_used_in_order_or_at_random_and_each_item_has_its_own() {
+    let body = json!({ "$repeat": 2, "item": ["${rows.a}", "${rows.b|typed}"] });
+    let mut scenario = post("/a", &json!({ "body": body }));
+    scenario.add_file("rows", b"a,b\n1,1\n2,2\n3,3\n");
+    let bodies =
+        |scenario: &Scenario| posted(scenario).iter().map(ApiRequest::json).collect::<Vec<_>>();
+    let in_order = bodies(&scenario);
+    assert_eq!(in_order[..2], [json!([["1", 1], ["2", 2]]), json!([["3", 3], ["1", 1]])]);
+    scenario.plan["data"] = json!({ "rows": { "order": "random" } });
+    let random = bodies(&scenario);
+    assert!(random != in_order && random == bodies(&scenario));
+    assert!(
+        random
+            .iter()
+            .flat_map(|batch| batch.as_array().unwrap())
+            .all(|item| item[0].as_str() == Some(&item[1].to_string()))
+    );
+}
+
+#[test]
+fn the_seed_determines_generated_values() {
+    let body = json!({ "id": "${uuid}", "n": "${int(1,9)}", "vector": { "$repeat": 4, "item": "${float(-1,1)}" } });
+    let mut scenario = post("/a", &json!({ "body": body }));
+    let first = posted(&scenario);
+    assert!(
+        first[0].json()["n"].is_u64()
+            && first[0].json()["vector"][3].is_f64()
+            && first[0].body != first[1].body
+    );
+    assert_eq!(posted(&scenario)[5].body, first[5].body);
+    scenario.plan["seed"] = json!(2);
+    assert_ne!(posted(&scenario)[5].body, first[5].body);
+}
+
+#[test]
+fn a_saved_run_has_no_cells_even_if_the_server_quotes_them() {
+    let mut scenario = post(
+        "/a",
+        &json!({ "body": { "to": "${users.mail}" }, "headers": { "X-Api-Key": "${users.key}", "X-Pin": "${users.pin}" } }),
+    );
+    scenario.add_file("users", b"mail,key,pin\nann@a.test,s3cret-key,q7\n");
+    let api = RestApi::default();
+    api.respond_instead(|request, _| {
+        Some((403, json!({ "error": format!("{:?} for {}", request.headers, request.json()) })))
+    });
+    let file = scenario.run(&api).unwrap();
+    let text = json!(file).to_string();
+    assert!(
+        text.contains("x-api-key")
+            && !["ann@a.test", "s3cret-key", "q7\\"].iter().any(|cell| text.contains(cell)),
+        "{:?}",
+        file.errors
+    );
+    assert_eq!((file.plan.data["users"].rows, file.plan.data["users"].sha256.len()), (1, 64));
+}
+
+#[test]
+fn a_missing_file_prevents_the_start() {
+    let api = RestApi::default();
+    let error = post("/${users.id}", &json!({})).run(&api).unwrap_err().to_string();
+    assert!(
+        error.contains("the path of “post”")
+            && error.contains("--data users=FILE")
+            && api.state().requests.is_empty(),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_header_of_version_1_stays_text() {
+    let scenario = post("/a", &json!({ "headers": { "X-Template": "${key} ${HOME}" } }));
+    assert_eq!(posted(&scenario)[0].headers["x-template"], "${key} ${HOME}");
+}

@@ -1,0 +1,115 @@
+//! Whole runs against a REST API on a virtual clock: logins, IDs from responses, data files, setup
+//! and cleanup.
+
+mod cleanup;
+mod data;
+mod ids;
+mod login;
+mod ycsb;
+
+use std::rc::Rc;
+
+use fwit_engine::environment::Clock;
+use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
+use fwit_engine::workload::session::WorkloadSession;
+use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
+use fwit_plan::plan::{Plan, serialization};
+use fwit_plan::protocol::import::import_protocol;
+use fwit_quantities::units::Micros;
+use fwit_run_file::checks::{CheckKind, CheckStatus};
+use fwit_run_file::format::RunFile;
+use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_test_support::rest_api::{CREDENTIALS, RestApi, curl_commands};
+use serde_json::{Value, json};
+
+/// A run of a plan, which tests edit as JSON.
+struct Scenario {
+    plan: Value,
+    key: Option<&'static str>,
+    inputs: SuppliedInputs,
+    stop_at: Option<Micros>,
+}
+
+impl Scenario {
+    /// The protocol that the importer makes of the usual curl commands, on three nodes.
+    fn from_curl() -> Scenario {
+        let protocol = import_protocol(&curl_commands("http://a:1")).unwrap().file;
+        Scenario { key: Some(CREDENTIALS), ..Scenario::with_protocol(&json!(protocol)) }
+    }
+
+    fn with_operations(operations: &Value) -> Scenario {
+        Scenario::with_protocol(&json!({ "title": "API", "operations": operations }))
+    }
+
+    fn with_protocol(protocol: &Value) -> Scenario {
+        let nodes =
+            ["a", "b", "c"].map(|name| json!({ "name": name, "url": format!("http://{name}:1") }));
+        let plan = json!({
+            "cluster": { "dialect": "custom", "custom": protocol, "nodes": nodes },
+            "load": { "entities": 6, "warmup_s": 0, "duration_s": 3, "think_ms": 50 },
+            "cleanup": true,
+        });
+        Scenario { plan, key: None, inputs: SuppliedInputs::default(), stop_at: None }
+    }
+
+    fn protocol(&mut self) -> &mut Value {
+        &mut self.plan["cluster"]["custom"]
+    }
+
+    fn add_file(&mut self, name: &str, bytes: &[u8]) {
+        self.inputs.files.push(SuppliedFile {
+            name: name.into(),
+            file_name: format!("{name}.csv"),
+            bytes: bytes.into(),
+        });
+    }
+
+    fn prepare(&self) -> (Plan, Rc<WorkloadSession>) {
+        let mut plan = serialization::parse_plan(&self.plan.to_string()).unwrap();
+        let inputs = RunInputs::load(&[&plan.cluster.protocol], self.inputs.clone()).unwrap();
+        inputs.describe_files(&plan.cluster.protocol, &mut plan.data);
+        (plan, WorkloadSession::new("r1", self.key.map(Into::into), inputs.into()))
+    }
+
+    /// The run, as it is read from its saved file.
+    fn run(&self, api: &RestApi) -> Result<RunFile, RunStartError> {
+        let (plan, session) = self.prepare();
+        let run = LiveRun::in_session(
+            session,
+            plan,
+            api.clone(),
+            api.clock.clone(),
+            "r1".into(),
+            StopHandle::default(),
+        );
+        let stop_if_due = |run: &LiveRun<_, _>| {
+            if self.stop_at.is_some_and(|at| api.clock.now() >= at) {
+                run.request_stop();
+            }
+        };
+        let ended = api.clock.block_on(run.execute(stop_if_due)).unwrap()?;
+        let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+        Ok(fwit_run_file::read_run_file(json!(file).to_string().as_bytes()).unwrap())
+    }
+}
+
+/// An operation. `request` is `METHOD PATH`, and `more` has its other fields, and `body` and
+/// `headers` of its request.
+fn operation(name: &str, key: &str, request: &str, more: &Value) -> Value {
+    let (method, path) = request.split_once(' ').unwrap();
+    let kind = if method == "GET" { "read" } else { "write" };
+    let mut operation = json!({ "name": name, "kind": kind, "key": key, "request": { "method": method, "path": path } });
+    for (field, value) in more.as_object().unwrap() {
+        let is_of_request = ["body", "headers", "type", "multipart"].contains(&field.as_str());
+        (if is_of_request { &mut operation["request"] } else { &mut operation })[field] =
+            value.clone();
+    }
+    operation
+}
+
+/// Asserts the status of a check, and a part of its detail.
+#[track_caller]
+fn assert_check(file: &RunFile, kind: CheckKind, status: CheckStatus, detail: &str) {
+    let check = file.checks.iter().find(|check| check.kind == kind).unwrap();
+    assert!(check.status == status && check.detail.contains(detail), "{check:?}");
+}

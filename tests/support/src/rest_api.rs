@@ -1,0 +1,266 @@
+//! An ordinary REST API with CORS: `POST /login` returns a token that expires, and `POST /items`
+//! returns an ID. It runs on a virtual clock or over HTTP, and records every request.
+
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Instant;
+
+use fwit_engine::environment::{
+    Clock, EventStream, EventStreamItem, Transport, TransportError, TransportRequest,
+    TransportResponse,
+};
+use fwit_engine::sim::clock::VirtualClock;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::EventSubscription;
+use fwit_quantities::sample::NetworkTiming;
+use fwit_quantities::units::Micros;
+use serde_json::{Value, json};
+
+pub const CREDENTIALS: &str = "alice:correct-horse";
+/// Every token begins with this.
+pub const TOKEN_PREFIX: &str = "t0ken-";
+
+/// Log in, create, read and delete, as a user would write it. `url` is the server's.
+pub fn curl_commands(url: &str) -> String {
+    format!(
+        r#"TOKEN=$(curl -s {url}/login --json '{{"username":"alice","password":"correct-horse"}}' | jq -r .token)
+ID=$(curl -s -H "Authorization: Bearer $TOKEN" {url}/items --json '{{"text":"${{value}}"}}' | jq -r .id)
+curl -H "Authorization: Bearer $TOKEN" {url}/items/$ID
+curl -H "Authorization: Bearer $TOKEN" -X DELETE {url}/items/$ID"#
+    )
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct ApiRequest {
+    pub at: Micros,
+    pub method: String,
+    pub path: String,
+    /// The names are in lower case.
+    pub headers: BTreeMap<String, String>,
+    pub body: Vec<u8>,
+    /// The status of its response.
+    pub status: u16,
+}
+
+impl ApiRequest {
+    pub fn json(&self) -> Value {
+        serde_json::from_slice(&self.body).unwrap_or_default()
+    }
+}
+
+/// Replaces the response to some requests. It may change the items.
+pub type Override =
+    Box<dyn FnMut(&ApiRequest, &mut BTreeMap<String, Value>) -> Option<(u16, Value)> + Send>;
+
+#[allow(missing_debug_implementations, reason = "holds a closure")]
+#[derive(Default)]
+pub struct ApiState {
+    /// `None`: requests need no token.
+    pub token_lifetime: Option<Micros>,
+    pub items: BTreeMap<String, Value>,
+    pub requests: Vec<ApiRequest>,
+    pub respond_instead: Option<Override>,
+    /// The time at which each token expires.
+    tokens: BTreeMap<String, Micros>,
+    last_id: u64,
+}
+
+impl ApiState {
+    /// The requests with this method whose path begins with `path`.
+    pub fn requests_to(&self, method: &str, path: &str) -> Vec<&ApiRequest> {
+        self.requests
+            .iter()
+            .filter(|request| request.method == method && request.path.starts_with(path))
+            .collect()
+    }
+
+    fn handle(&mut self, mut request: ApiRequest) -> (u16, Value) {
+        let replaced =
+            self.respond_instead.as_mut().and_then(|respond| respond(&request, &mut self.items));
+        let (status, body) = replaced.unwrap_or_else(|| self.respond(&request));
+        request.status = status;
+        self.requests.push(request);
+        (status, body)
+    }
+
+    fn respond(&mut self, request: &ApiRequest) -> (u16, Value) {
+        let (method, path, body) = (request.method.as_str(), request.path.as_str(), request.json());
+        if (method, path) == ("POST", "/login") {
+            if body != json!({ "username": "alice", "password": "correct-horse" }) {
+                return (403, json!({ "error": format!("wrong credentials: {body}") }));
+            }
+            let token = format!("{TOKEN_PREFIX}{}", self.tokens.len());
+            self.tokens.insert(
+                format!("Bearer {token}"),
+                request.at + self.token_lifetime.unwrap_or_default(),
+            );
+            return (200, json!({ "token": token }));
+        }
+        let token = request.headers.get("authorization").cloned().unwrap_or_default();
+        if self.token_lifetime.is_some()
+            && self.tokens.get(&token).is_none_or(|expiry| *expiry <= request.at)
+        {
+            return (401, json!({ "error": format!("{token} has expired") }));
+        }
+        match (method, path, path.strip_prefix("/items/")) {
+            ("POST", "/items", _) => {
+                self.last_id += 1;
+                let item = json!({ "id": self.last_id, "text": body["text"], "lease": format!("lease-{}", self.last_id) });
+                self.items.insert(self.last_id.to_string(), item.clone());
+                (201, item)
+            }
+            ("GET", "/items", _) => (200, self.items.values().cloned().collect()),
+            ("PUT", _, Some(id)) => {
+                self.items.insert(id.into(), json!({ "id": id, "text": body["text"] }));
+                (200, self.items[id].clone())
+            }
+            (_, _, Some(id)) => {
+                let item = if method == "DELETE" {
+                    self.items.remove(id)
+                } else {
+                    self.items.get(id).cloned()
+                };
+                item.map_or((404, json!({ "error": "not found" })), |item| (200, item))
+            }
+            _ => (200, json!({})),
+        }
+    }
+}
+
+/// The API. As a transport, it responds after 2 ms on its virtual clock. Clones share its state.
+#[allow(missing_debug_implementations, reason = "holds a closure")]
+#[derive(Clone, Default)]
+pub struct RestApi {
+    state: Arc<Mutex<ApiState>>,
+    pub clock: VirtualClock,
+}
+
+impl RestApi {
+    pub fn with_tokens_for(seconds: f64) -> RestApi {
+        let api = RestApi::default();
+        api.state().token_lifetime = Some(Micros::from_secs(seconds));
+        api
+    }
+
+    pub fn state(&self) -> MutexGuard<'_, ApiState> {
+        self.state.lock().unwrap()
+    }
+
+    pub fn respond_instead(
+        &self,
+        respond: impl FnMut(&ApiRequest, &mut BTreeMap<String, Value>) -> Option<(u16, Value)>
+        + Send
+        + 'static,
+    ) {
+        self.state().respond_instead = Some(Box::new(respond));
+    }
+
+    /// Serves the API on a free port until the process ends. Returns its URL.
+    #[allow(clippy::disallowed_methods, reason = "a native test server on the real clock")]
+    pub fn serve(&self) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let (state, start) = (self.state.clone(), Instant::now());
+        std::thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let state = state.clone();
+                std::thread::spawn(move || serve_connection(&stream, &state, start));
+            }
+        });
+        url
+    }
+}
+
+fn location_of(status: u16, body: &Value) -> Option<String> {
+    (status == 201).then(|| format!("/items/{}", body["id"]))
+}
+
+fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Instant) -> Option<()> {
+    stream.set_nodelay(true).ok()?;
+    let mut reader = BufReader::new(stream);
+    loop {
+        let mut lines =
+            reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty());
+        let first = lines.next()?;
+        let header = |line: String| {
+            line.split_once(": ").map(|(name, value)| (name.to_lowercase(), value.into()))
+        };
+        let headers: BTreeMap<String, String> = lines.filter_map(header).collect();
+        let mut body =
+            vec![0; headers.get("content-length").map_or(Ok(0), |length| length.parse()).ok()?];
+        reader.read_exact(&mut body).ok()?;
+        let mut words = first.split(' ').map(String::from);
+        let at = Micros(start.elapsed().as_micros() as u64);
+        let request =
+            ApiRequest { at, method: words.next()?, path: words.next()?, headers, body, status: 0 };
+        let is_preflight = request.headers.contains_key("access-control-request-method");
+        let (status, body) =
+            if is_preflight { (200, Value::Null) } else { state.lock().unwrap().handle(request) };
+        let location = location_of(status, &body)
+            .map(|path| format!("Location: {path}\r\n"))
+            .unwrap_or_default();
+        let body = body.to_string();
+        let response = format!(
+            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}Access-Control-Allow-Origin: *\r\n\
+             Access-Control-Allow-Methods: *\r\nAccess-Control-Allow-Headers: *, Authorization\r\n\
+             Access-Control-Expose-Headers: Location\r\nTiming-Allow-Origin: *\r\n\r\n{body}",
+            body.len()
+        );
+        stream.write_all(response.as_bytes()).ok()?;
+    }
+}
+
+#[derive(Debug)]
+pub struct NoEvents;
+
+impl EventStream for NoEvents {
+    async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
+        std::future::pending().await
+    }
+}
+
+impl Transport for RestApi {
+    type Events = NoEvents;
+
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
+        let one_way = || self.clock.sleep_until(self.clock.now() + Micros(1_000));
+        one_way().await;
+        let request = call.request;
+        let mut headers: BTreeMap<_, _> = request
+            .headers
+            .list
+            .iter()
+            .map(|(name, value)| (name.to_lowercase(), value.clone()))
+            .collect();
+        headers.insert("host".into(), call.base.into());
+        let (method, path, body) =
+            (request.method.name().into(), request.path.to_string(), request.body_bytes().into());
+        let (status, body) = self.state().handle(ApiRequest {
+            at: self.clock.now(),
+            method,
+            path,
+            headers,
+            body,
+            status: 0,
+        });
+        one_way().await;
+        let location = location_of(status, &body)
+            .filter(|_| request.headers.captured.iter().any(|name| name == "Location"));
+        Ok(TransportResponse {
+            status,
+            text: (call.wants_text)(status).then(|| body.to_string()),
+            headers: location.map(|path| ("Location".into(), path)).into_iter().collect(),
+            ..TransportResponse::default()
+        })
+    }
+
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
+        Vec::new()
+    }
+
+    fn subscribe(&self, _: &BaseUrl, _: &EventSubscription) -> NoEvents {
+        NoEvents
+    }
+}
