@@ -13,6 +13,7 @@ mod checks;
 mod contract;
 mod faults;
 mod native;
+mod own_api;
 mod shell;
 
 use std::path::Path;

@@ -1,0 +1,114 @@
+//! Runs the examples of docs/your-api.md over HTTP, against a small server.
+
+use std::fs;
+use std::process::Output;
+
+use fwit_quantities::units::Micros;
+use fwit_test_support::rest_api::{CREDENTIALS, RestApi, TOKEN_PREFIX};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::fwit_command;
+
+/// The manual's code block with this name, for the server at `url`.
+fn example(name: &str, url: &str) -> String {
+    let page = include_str!("../../../docs/your-api.md");
+    let (_, rest) = page.split_once(&format!(" example={name}\n")).unwrap();
+    rest.split_once("```").unwrap().0.replace("https://api.example", url)
+}
+
+/// Runs a plan for a few seconds, with `key` in the variable LOGIN. The result is in run.json.
+fn run(folder: &TempDir, mut plan: Value, key: &str, flags: &[&str]) -> Output {
+    plan["load"] = json!({ "entities": 4, "warmup_s": 0, "duration_s": 3, "think_ms": 10, "think_jitter_ms": 0 });
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    let mut command = fwit_command(folder, &["run", "plan.json", "--native", "-o", "run.json"]);
+    command.args(flags).env("LOGIN", key).output().unwrap()
+}
+
+/// The plan that `fwit protocol` makes of the first example, with verification and cleanup.
+fn import_items_example(folder: &TempDir, api: &RestApi) -> Value {
+    api.state().token_lifetime = Some(Micros(2_500_000));
+    fs::write(folder.path().join("items.sh"), example("items", &api.serve())).unwrap();
+    let output = fwit_command(folder, &["protocol", "items.sh", "--plan"]).output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(!text.contains("alice") && !text.contains("secret"), "{text}");
+    let mut plan: Value = serde_json::from_str(&text).unwrap();
+    (plan["verify"], plan["cleanup"]) = (json!(true), json!(true));
+    plan
+}
+
+#[test]
+fn curl_commands_log_in_use_returned_ids_and_leave_nothing() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let plan = import_items_example(&folder, &api);
+    let output = run(&folder, plan, CREDENTIALS, &["--key-env", "LOGIN"]);
+    assert!(output.status.success(), "{output:?}");
+    let server = api.state();
+    assert!(!server.requests_to("GET", "/items/").is_empty() && server.items.is_empty());
+    assert!(server.requests_to("POST", "/login").len() >= 2, "the token is renewed");
+    let saved = fs::read_to_string(folder.path().join("run.json")).unwrap();
+    let all = format!("{saved}{output:?}");
+    assert!(!all.contains("correct-horse") && !all.contains(TOKEN_PREFIX));
+}
+
+#[test]
+fn rejected_credentials_prevent_the_load() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let plan = import_items_example(&folder, &api);
+    let output = run(&folder, plan, "alice:wrong-horse", &["--key-env", "LOGIN"]);
+    let message = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && message.contains("403"), "{output:?}");
+    assert!(!message.contains("wrong-horse"), "{message}");
+    assert!(api.state().requests_to("POST", "/items").is_empty());
+}
+
+#[test]
+fn vectors_are_sent_between_setup_and_teardown() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let plan = serde_json::from_str(&example("vectors", &api.serve())).unwrap();
+    let output = run(&folder, plan, "", &[]);
+    assert!(output.status.success(), "{output:?}");
+    let server = api.state();
+    let requests: Vec<_> =
+        server.requests.iter().filter(|request| request.path.starts_with("/collections")).collect();
+    let [setup, load @ .., teardown] = &requests[..] else { panic!("{requests:?}") };
+    assert_eq!((&*setup.method, &*teardown.method, &setup.path), ("PUT", "DELETE", &teardown.path));
+    let batch = load.iter().find(|request| request.path == format!("{}/points", setup.path));
+    let points = batch.unwrap().json()["points"].take();
+    assert!(points[31]["vector"][127].is_f64() && points[32].is_null(), "{points}");
+    assert_ne!(points[0]["id"], points[1]["id"]);
+}
+
+#[test]
+fn rows_and_files_fill_queries_headers_and_uploads() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let scan: Vec<u8> = (0..=255).collect();
+    fs::write(folder.path().join("scan.pdf"), &scan).unwrap();
+    fs::write(
+        folder.path().join("users.csv"),
+        "\u{feff}token;word\r\nfirst-token;a&b\r\nother-token;c d\r\n",
+    )
+    .unwrap();
+    let mut plan: Value = serde_json::from_str(&example("files", &api.serve())).unwrap();
+    plan["mix"]["upload"] = json!(9);
+
+    let output = run(&folder, plan.clone(), "", &["--data", "users=users.csv"]);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("--data scan=FILE"), "{output:?}");
+    assert!(!output.status.success() && api.state().requests.is_empty());
+
+    let output = run(&folder, plan, "", &["--data", "users=users.csv", "--data", "scan=scan.pdf"]);
+    assert!(output.status.success(), "{output:?}");
+    let server = api.state();
+    for (query, token) in [("a%26b", "Bearer first-token"), ("c%20d", "Bearer other-token")] {
+        let searches = server.requests_to("GET", &format!("/search?q={query}&since=20"));
+        assert!(
+            !searches.is_empty()
+                && searches.iter().all(|request| request.headers["authorization"] == token)
+        );
+    }
+    let upload = server.requests_to("POST", "/documents")[0];
+    assert!(upload.headers["content-type"].starts_with("multipart/form-data; boundary="));
+    assert!(upload.body.windows(scan.len()).any(|part| part == scan));
+    let saved = fs::read_to_string(folder.path().join("run.json")).unwrap();
+    assert!(saved.contains("users.csv") && !saved.contains("first-token"));
+}
