@@ -2,6 +2,8 @@
 
 use crate::inputs;
 use fwit_engine::workload::session::WorkloadSession;
+use fwit_gateway::client_certificate::ClientCertificate;
+use fwit_native_transport::transport::CertificateAdvice;
 use fwit_plan::data::SuppliedInputs;
 use std::cell::{Cell, RefCell};
 use std::num::NonZero;
@@ -57,6 +59,7 @@ pub struct NativeClientConfig {
     pub network: NativeTransportConfig,
     /// Files with certificates to trust, and whether any certificate is trusted.
     certificates: (Vec<PathBuf>, bool),
+    client_certificate: Arc<ClientCertificate>,
     /// Loaded when the first cluster uses https, because some machines have no certificates.
     tls: OnceLock<Arc<ClientConfig>>,
     api_key: Option<String>,
@@ -65,15 +68,26 @@ pub struct NativeClientConfig {
     inputs: SuppliedInputs,
 }
 
+#[derive(Debug)]
+struct RejectionAdvice(Arc<ClientCertificate>);
+
+impl CertificateAdvice for RejectionAdvice {
+    fn advice(&self) -> Option<&'static str> {
+        self.0.rejection_advice()
+    }
+}
+
 impl NativeClientConfig {
     pub fn new(
         flags: &NativeLoadFlags,
         browser_flags: &BrowserFlags,
     ) -> Result<NativeClientConfig> {
         let threads = flags.threads.map_or_else(default_extra_thread_count, |threads| threads - 1);
+        let client_certificate = flags.certificate.load()?;
         let network = NativeTransportConfig {
             clock: NativeClock::start(),
             tls: None,
+            certificate_advice: Some(Arc::new(RejectionAdvice(client_certificate.clone()))),
             max_connections_per_address: flags.connections,
             max_total_connections: raise_and_get_connection_limit(threads),
             threads,
@@ -82,6 +96,7 @@ impl NativeClientConfig {
         Ok(NativeClientConfig {
             network,
             certificates: (flags.ca.clone(), flags.insecure),
+            client_certificate,
             tls: OnceLock::new(),
             api_key: browsers::read_api_key_from_env(browser_flags)?,
             trusted_origins: browser_flags.trust.clone(),
@@ -113,7 +128,7 @@ impl NativeClientConfig {
             return Ok(loaded.clone());
         }
         let (ca, insecure) = &self.certificates;
-        let mut tls = tls::build_client_config(ca, *insecure)?;
+        let mut tls = tls::build_client_config(ca, *insecure, self.client_certificate.clone())?;
         tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         Ok(self.tls.get_or_init(|| Arc::new(tls)).clone())
     }

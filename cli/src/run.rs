@@ -71,7 +71,8 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     check_stdout_conflict(flags.gate.json, &flags.sim_and_save.save)?;
-    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?;
+    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?
+        .with_timeout(flags.native.fault_timeout);
     faults.validate_for_plans([&plan])?;
     check_outputs_writable(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
     let (progress, stop) =
@@ -153,7 +154,8 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
 pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     let file = load_experiment(&flags.file, flags.sim_and_save.sim.as_deref())?;
     check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
-    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?;
+    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?
+        .with_timeout(flags.native.fault_timeout);
     let variants = Experiment::from_file(&file)
         .map_err(|problems| files::validation_error("the experiment", &problems))?;
     faults.validate_for_plans(variants.variants.iter().map(|variant| &variant.plan))?;

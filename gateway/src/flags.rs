@@ -1,5 +1,6 @@
 //! The command line. All flags are checked before the gateway opens a port.
 
+use fwit_plan::protocol::{Protocol, built_in_protocol};
 use std::path::PathBuf;
 
 use anyhow::{Context, bail, ensure};
@@ -7,6 +8,7 @@ use axum::http::{HeaderName, header};
 use clap::Parser;
 use url::Url;
 
+use crate::client_certificate::ClientCertificateFlags;
 use crate::key::GatewayApiKey;
 use crate::leader;
 
@@ -22,11 +24,11 @@ pub struct GatewayFlags {
     /// because everyone on this machine can read the arguments of a program.
     #[arg(long, value_name = "VARIABLE")]
     pub key_env: Option<String>,
-    /// The header for the key.
-    #[arg(long, default_value = "Authorization", value_name = "NAME")]
-    pub key_header: HeaderName,
-    /// The text before the key in its header [default: "Bearer " in Authorization, otherwise
-    /// nothing].
+    /// The header for the key [default: the protocol's, otherwise Authorization].
+    #[arg(long, value_name = "NAME")]
+    pub key_header: Option<HeaderName>,
+    /// The text before the key in its header [default: the protocol's; otherwise "Bearer " in
+    /// Authorization].
     #[arg(long, value_name = "TEXT")]
     pub key_prefix: Option<String>,
     /// A PEM file with certificates to trust besides the system's: an authority's, or a node's own.
@@ -36,7 +38,10 @@ pub struct GatewayFlags {
     /// Accept any certificate. Anyone on the network path to the nodes can then read the key.
     #[arg(long, conflicts_with = "ca")]
     pub insecure: bool,
-    /// The nodes' protocol, for the printed link: etcd, consul, rqlite and so on.
+    #[command(flatten)]
+    pub certificate: ClientCertificateFlags,
+    /// The nodes' protocol, for the key's header and the printed link: etcd, consul, rqlite and so
+    /// on.
     #[arg(long, value_name = "NAME", value_parser = parse_protocol_name)]
     pub protocol: Option<String>,
     /// Port of the first node; the others follow. 0 chooses free ports.
@@ -114,10 +119,30 @@ impl GatewayFlags {
                 "--key-env {variable}: there is no such variable; export it, or leave out the flag"
             )
         })?;
-        let default_prefix = if self.key_header == header::AUTHORIZATION { "Bearer " } else { "" };
-        let prefix = self.key_prefix.as_deref().unwrap_or(default_prefix);
-        let key = GatewayApiKey::new(self.key_header.clone(), prefix, &text);
-        key.map(Some).with_context(|| format!("the key in {variable}"))
+        self.key_for_protocol(&text).map(Some).with_context(|| format!("the key in {variable}"))
+    }
+
+    /// The key as the protocol sends it, unless the flags say otherwise.
+    fn key_for_protocol(&self, text: &str) -> anyhow::Result<GatewayApiKey> {
+        let protocol = self.protocol.as_deref().and_then(built_in_protocol);
+        let protocol = protocol.as_deref().filter(|_| self.key_header.is_none());
+        ensure!(
+            !protocol.is_some_and(Protocol::signs_requests),
+            "the gateway can't sign requests: use the page without it, or `fwit run --native`"
+        );
+        ensure!(
+            protocol.and_then(|protocol| protocol.login_for_key(Some(text))).is_none(),
+            "the gateway can't log in: leave out --key-env and type user:password into the page, or use a token"
+        );
+        let (name, value) = match protocol.and_then(|protocol| protocol.auth_header(text)) {
+            Some((name, value)) => (HeaderName::try_from(name)?, value),
+            None => match self.key_header.clone().unwrap_or(header::AUTHORIZATION) {
+                header::AUTHORIZATION => (header::AUTHORIZATION, format!("Bearer {text}")),
+                name => (name, text.to_owned()),
+            },
+        };
+        let value = self.key_prefix.as_ref().map_or(value, |prefix| format!("{prefix}{text}"));
+        GatewayApiKey::new(name, &value, text)
     }
 
     /// Checks everything that needs no network, and returns the nodes.
@@ -317,6 +342,15 @@ mod tests {
         assert_eq!(key(&[]).unwrap(), "");
         assert_eq!(key(&["--key-env=K"]).unwrap(), "authorization: Bearer s3cret");
         assert_eq!(key(&["--key-env=K", "--key-header=X-Key"]).unwrap(), "x-key: s3cret");
+        for (protocol, header) in [
+            ("etcd", "authorization: s3cret"),
+            ("vault-kv2", "x-vault-token: s3cret"),
+            ("couchdb", "authorization: Basic czNjcmV0"),
+            ("custom", "authorization: Bearer s3cret"),
+        ] {
+            assert_eq!(key(&["--key-env=K", "--protocol", protocol]).unwrap(), header);
+        }
+        assert!(key(&["--key-env=K", "--protocol=s3"]).is_err());
         assert_eq!(
             key(&["--key-env=K", "--key-prefix=Key "]).unwrap(),
             "authorization: Key s3cret"

@@ -24,14 +24,14 @@ impl fmt::Debug for GatewayApiKey {
 }
 
 impl GatewayApiKey {
-    /// Makes a key from its text.
+    /// Makes a key from its header's name and value, and its text.
     ///
     /// # Errors
     /// When the text is empty, or can't be part of a header. The error does not quote it.
-    pub fn new(name: HeaderName, prefix: &str, text: &str) -> anyhow::Result<Self> {
+    pub fn new(name: HeaderName, value: &str, text: &str) -> anyhow::Result<Self> {
         anyhow::ensure!(!text.trim().is_empty(), "is empty");
         anyhow::ensure!(text.trim() == text, "has leading or trailing white space: remove it");
-        let mut value = HeaderValue::from_str(&format!("{prefix}{text}")).ok().context(
+        let mut value = HeaderValue::from_str(value).ok().context(
             "contains a character that is not allowed in a header, such as a line break",
         )?;
         value.set_sensitive(true);
@@ -77,7 +77,7 @@ mod tests {
     use axum::http::header::AUTHORIZATION;
 
     fn bearer_key(text: &str) -> anyhow::Result<GatewayApiKey> {
-        GatewayApiKey::new(AUTHORIZATION, "Bearer ", text)
+        GatewayApiKey::new(AUTHORIZATION, &format!("Bearer {text}"), text)
     }
 
     #[test]

@@ -13,6 +13,7 @@
 //! `tests/gateway` tests the behaviour described in the README, with real sockets.
 
 pub mod access;
+pub mod client_certificate;
 pub mod flags;
 pub mod key;
 pub mod leader;

@@ -239,9 +239,15 @@ impl GatewayState {
         let failure = if error.is_connect() { "can't be reached" } else { "closed the connection" };
         let ProxiedNode { node, .. } = proxied;
         let origin = node.url.origin().ascii_serialization();
+        let advice = self
+            .upstream
+            .certificate_advice()
+            .map(|advice| format!("{advice}. It "))
+            .unwrap_or_default();
         let text = format!(
-            "{} ({origin}) {failure}: {}",
+            "{} ({origin}){}{advice}{failure}: {}",
             node.name,
+            if advice.is_empty() { " " } else { ": " },
             upstream::describe_request_error(error)
         );
         AccessDenial { status: StatusCode::BAD_GATEWAY, message: text }

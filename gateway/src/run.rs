@@ -54,7 +54,8 @@ async fn serve_until_shutdown(
     };
     let secure = nodes.iter().any(|node| node.url.scheme() == "https");
     // If all nodes use plain HTTP, no certificate is needed.
-    let tls = tls::build_client_config(&flags.ca, flags.insecure || !secure)?;
+    let certificate = flags.certificate.load()?;
+    let tls = tls::build_client_config(&flags.ca, flags.insecure || !secure, certificate.clone())?;
     for line in security_warnings(flags, &nodes, key.as_ref()) {
         eprintln!("{}", redact(&format!("WARNING: {line}")));
     }
@@ -85,7 +86,7 @@ async fn serve_until_shutdown(
         None => None,
     };
 
-    let upstream = UpstreamClient::new(&tls);
+    let upstream = UpstreamClient::new(&tls, certificate);
     let body_bytes = flags.body_limit_bytes();
     let gateway = Arc::new(GatewayState {
         nodes: proxied_nodes,

@@ -1,6 +1,6 @@
 //! Which certificates of nodes are accepted.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
@@ -15,6 +15,8 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
 };
 
+use crate::client_certificate::ClientCertificate;
+
 /// The rustls error for a certificate that is its own CA, as most self-signed ones are (`openssl
 /// req -x509`).
 const CA_AS_END_ENTITY_ERROR: &str = "CaUsedAsEndEntity";
@@ -23,7 +25,11 @@ const CA_AS_END_ENTITY_ERROR: &str = "CaUsedAsEndEntity";
 ///
 /// # Errors
 /// When one of `ca_files` contains no certificate, or there is no certificate to trust.
-pub fn build_client_config(ca_files: &[PathBuf], insecure: bool) -> anyhow::Result<ClientConfig> {
+pub fn build_client_config(
+    ca_files: &[PathBuf],
+    insecure: bool,
+    certificate: Arc<ClientCertificate>,
+) -> anyhow::Result<ClientConfig> {
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
@@ -33,7 +39,23 @@ pub fn build_client_config(ca_files: &[PathBuf], insecure: bool) -> anyhow::Resu
     } else {
         Arc::new(TrustedCertVerifier::new(ca_files, provider)?)
     };
-    Ok(builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
+    Ok(builder
+        .dangerous()
+        .with_custom_certificate_verifier(verifier)
+        .with_client_cert_resolver(certificate))
+}
+
+/// The certificates in the PEM file of a flag. There is at least one.
+pub(crate) fn read_certificates(
+    flag: &str,
+    file: &Path,
+) -> anyhow::Result<Vec<CertificateDer<'static>>> {
+    let place = format!("{flag} {}", file.display());
+    let found: Vec<_> = CertificateDer::pem_file_iter(file)
+        .and_then(Iterator::collect)
+        .with_context(|| format!("{place}: can't be read as PEM"))?;
+    ensure!(!found.is_empty(), "{place}: contains no certificate (-----BEGIN CERTIFICATE-----)");
+    Ok(found)
 }
 
 /// Accepts certificates signed by an authority of the system or of `--ca`, and the certificates of
@@ -48,16 +70,7 @@ impl TrustedCertVerifier {
     fn new(files: &[PathBuf], provider: Arc<CryptoProvider>) -> anyhow::Result<Self> {
         let mut certificates = Vec::new();
         for file in files {
-            let flag = || format!("--ca {}", file.display());
-            let found: Vec<CertificateDer<'static>> = CertificateDer::pem_file_iter(file)
-                .and_then(Iterator::collect)
-                .with_context(|| format!("{}: can't be read as PEM", flag()))?;
-            ensure!(
-                !found.is_empty(),
-                "{}: contains no certificate (-----BEGIN CERTIFICATE-----)",
-                flag()
-            );
-            certificates.extend(found);
+            certificates.extend(read_certificates("--ca", file)?);
         }
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);

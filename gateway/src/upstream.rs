@@ -2,6 +2,8 @@
 
 use std::error::Error;
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -15,6 +17,8 @@ use hyper_util::client::legacy::{self, Client};
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use rustls::ClientConfig;
 use tower_service::Service;
+
+use crate::client_certificate::ClientCertificate;
 
 /// Time limit for opening a connection: DNS, TCP and TLS together.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -30,11 +34,13 @@ pub struct UpstreamClient {
     any_version: PooledClient,
     /// For WebSockets: HTTP/2 has no upgrade.
     http1: PooledClient,
+    certificate: Arc<ClientCertificate>,
+    has_had_response: Arc<AtomicBool>,
 }
 
 impl UpstreamClient {
     /// Makes the client. Connections are opened when they are needed.
-    pub fn new(tls: &ClientConfig) -> Self {
+    pub fn new(tls: &ClientConfig, certificate: Arc<ClientCertificate>) -> Self {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
@@ -45,6 +51,8 @@ impl UpstreamClient {
                 builder().enable_all_versions().wrap_connector(tcp.clone()),
             ),
             http1: build_pooled_client(builder().enable_http1().wrap_connector(tcp)),
+            certificate,
+            has_had_response: Arc::default(),
         }
     }
 
@@ -58,7 +66,16 @@ impl UpstreamClient {
         is_websocket: bool,
     ) -> Result<Response<Incoming>, legacy::Error> {
         let connections = if is_websocket { &self.http1 } else { &self.any_version };
-        connections.request(request).await
+        let response = connections.request(request).await?;
+        self.has_had_response.store(true, Ordering::Relaxed);
+        Ok(response)
+    }
+
+    /// Advice about the client certificate, until a node has responded.
+    pub fn certificate_advice(&self) -> Option<&'static str> {
+        self.certificate
+            .rejection_advice()
+            .filter(|_| !self.has_had_response.load(Ordering::Relaxed))
     }
 }
 

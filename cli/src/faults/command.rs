@@ -5,14 +5,12 @@ use std::io::{Read as _, Seek as _, SeekFrom};
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-use fwit_engine::environment::EXTERNAL_FAULT_TIMEOUT;
 use tokio::process::Child;
 use tokio::time::timeout;
 
 use crate::terminal;
 use fwit_process::{GroupSignal, signal_process_group, use_new_process_group};
 
-const COMMAND_TIMEOUT: Duration = Duration::from_micros(EXTERNAL_FAULT_TIMEOUT.0);
 /// How much of the end of the output is read.
 const TAIL_BYTES: i64 = 2_000;
 /// Limit on the output that an error message shows.
@@ -70,11 +68,14 @@ impl RunningCommand {
 
     /// # Errors
     /// When it fails or takes too long, with the last line of its output.
-    pub async fn wait(mut self) -> Result<(), String> {
-        let Ok(result) = timeout(COMMAND_TIMEOUT, self.child.wait()).await else {
+    pub async fn wait(mut self, limit: Duration) -> Result<(), String> {
+        let Ok(result) = timeout(limit, self.child.wait()).await else {
             drop(self.group);
             let _ = self.child.wait().await;
-            return Err(format!("the command did not end within {} s", COMMAND_TIMEOUT.as_secs()));
+            return Err(format!(
+                "the command did not end within {} s (--fault-timeout)",
+                limit.as_secs()
+            ));
         };
         self.group.0 = None;
         match result {
@@ -132,7 +133,7 @@ mod tests {
     use crate::native::block_on_local;
 
     async fn run_to_completion(text: &str) -> Result<(), String> {
-        RunningCommand::spawn(text)?.wait().await
+        RunningCommand::spawn(text)?.wait(Duration::from_secs(600)).await
     }
 
     #[test]
@@ -179,5 +180,12 @@ mod tests {
         block_on_local(run_to_completion(&text)).unwrap().unwrap();
         std::fs::write(format!("{}.go", ended.display()), "").unwrap();
         wait_until(&|| ended.exists());
+    }
+
+    #[test]
+    fn a_command_ends_at_its_timeout() {
+        let wait =
+            async { RunningCommand::spawn("sleep 1000")?.wait(Duration::from_millis(1)).await };
+        assert!(block_on_local(wait).unwrap().unwrap_err().contains("--fault-timeout"));
     }
 }

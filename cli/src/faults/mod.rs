@@ -13,6 +13,7 @@ mod command;
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use anyhow::{Result, anyhow, ensure};
 use fwit_engine::environment::FaultInjector;
@@ -25,12 +26,14 @@ use crate::files;
 
 /// The placeholder for the node's name in a command.
 const NODE_PLACEHOLDER: &str = "${node}";
+const DEFAULT_TIMEOUT_S: u32 = 600;
 
 /// The faults defined on the command line. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub struct ShellFaultInjector {
     definitions: Arc<BTreeMap<String, FaultCommands>>,
     state: Arc<Mutex<InjectionState>>,
+    command_timeout: Duration,
 }
 
 /// The commands that inject and undo one fault.
@@ -70,7 +73,17 @@ impl ShellFaultInjector {
             let fault = fault.ok_or_else(|| anyhow!("--undo {name} has no --fault {name}"))?;
             ensure!(fault.undo.replace(undo).is_none(), "--undo {name} is given twice");
         }
-        Ok(ShellFaultInjector { definitions: Arc::new(definitions), state: Arc::default() })
+        Ok(ShellFaultInjector {
+            definitions: Arc::new(definitions),
+            state: Arc::default(),
+            command_timeout: Duration::from_secs(DEFAULT_TIMEOUT_S.into()),
+        })
+    }
+
+    pub fn with_timeout(self, seconds: Option<u32>) -> ShellFaultInjector {
+        let command_timeout =
+            seconds.map_or(self.command_timeout, |seconds| Duration::from_secs(seconds.into()));
+        ShellFaultInjector { command_timeout, ..self }
     }
 
     /// Checks that every fault in the plans can be injected, and that every command is used.
@@ -145,7 +158,7 @@ impl ShellFaultInjector {
         let _guard = node_lock.lock().await;
         let fault = (name, node);
         let Some(command) = self.spawn_fault_command(&fault, undo)? else { return Ok(()) };
-        let outcome = command.wait().await;
+        let outcome = command.wait(self.command_timeout).await;
         let mut state = self.lock_state();
         match (undo, &outcome) {
             (true, Ok(())) => drop(state.pending_undo.remove(&fault)),
@@ -185,6 +198,15 @@ impl ShellFaultInjector {
 }
 
 impl FaultInjector for ShellFaultInjector {
+    fn wait_for_injections(&self) -> Pin<Box<dyn Future<Output = ()> + '_>> {
+        let locks: Vec<_> = self.lock_state().node_locks.values().cloned().collect();
+        Box::pin(async move {
+            for lock in locks {
+                drop(lock.lock().await);
+            }
+        })
+    }
+
     fn can_undo(&self, name: &str) -> Option<bool> {
         Some(self.definitions.get(name)?.undo.is_some())
     }

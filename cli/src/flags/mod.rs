@@ -4,6 +4,7 @@ mod ab;
 
 pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 
+use fwit_gateway::client_certificate::ClientCertificateFlags;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -251,7 +252,7 @@ pub struct DataFlags {
 
 /// Load that this program sends itself.
 #[derive(Clone, Debug, Default, Args)]
-#[command(next_help_heading = "Without a browser")]
+#[command(next_help_heading = "Without a browser", mut_arg("client_cert", |arg| arg.requires("native")))]
 pub struct NativeLoadFlags {
     /// Send the load from the CLI instead of a browser: many more requests per second
     #[arg(long, conflicts_with_all = ["browsers", "webdriver", "driver", "browser", "firefox", "page", "page_url", "sim"])]
@@ -269,6 +270,8 @@ pub struct NativeLoadFlags {
     /// Accept any certificate. Anybody between this machine and the nodes can then read the key
     #[arg(long, requires = "native", conflicts_with = "ca")]
     pub insecure: bool,
+    #[command(flatten)]
+    pub certificate: ClientCertificateFlags,
     /// Inject a fault from the plan's `chaos` with a command for `sh -c`: 'kill=docker kill
     /// ${node}', in single quotes. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", requires = "native")]
@@ -276,6 +279,9 @@ pub struct NativeLoadFlags {
     /// Undo this fault with a command: 'kill=docker start ${node}'. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", requires = "fault")]
     pub undo: Vec<String>,
+    /// Kill a command of --fault or --undo after this many seconds [default: 600]
+    #[arg(long, value_name = "SECONDS", requires = "fault", value_parser = clap::value_parser!(u32).range(1..=86_400))]
+    pub fault_timeout: Option<u32>,
 }
 
 /// How the results of checks count for the exit code.
@@ -375,13 +381,21 @@ pub struct ApiKeyAndTlsFlags {
     /// Accept any certificate. Anybody between this machine and the nodes can then read the key
     #[arg(long, conflicts_with = "ca")]
     pub insecure: bool,
+    #[command(flatten)]
+    pub certificate: ClientCertificateFlags,
 }
 
 impl ApiKeyAndTlsFlags {
     /// The same settings as flags of `run --native`.
     pub fn into_native_flags(self) -> (NativeLoadFlags, BrowserFlags) {
-        let ApiKeyAndTlsFlags { key_env, trust, data, ca, insecure } = self;
-        let native = NativeLoadFlags { native: true, ca, insecure, ..NativeLoadFlags::default() };
+        let ApiKeyAndTlsFlags { key_env, trust, data, ca, insecure, certificate } = self;
+        let native = NativeLoadFlags {
+            native: true,
+            ca,
+            insecure,
+            certificate,
+            ..NativeLoadFlags::default()
+        };
         (native, BrowserFlags { key_env, trust, data, ..BrowserFlags::default() })
     }
 }

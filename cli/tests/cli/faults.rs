@@ -134,6 +134,35 @@ fn injected_fault_causes_recorded_outage_and_is_undone() {
 }
 
 #[test]
+fn a_rolling_fault_leads_the_result_and_a_node_that_stays_down_fails_it() {
+    let node = TestNode::start("n1", 9, &["at 0s: rolling upgrade within 1s"]);
+    let mut command = node.native_run_command(&["--fault", "upgrade=kill -9 $(cat ${node}.pid)"]);
+    let output = command.stdout(Stdio::piped()).output().unwrap();
+    let text =
+        String::from_utf8_lossy(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(output.status.code(), Some(99), "{output:?}");
+    assert!(
+        text.contains(
+            "“rolling upgrade within 1s” failed: after the step at n1, n1 did not return"
+        ),
+        "{text}"
+    );
+    assert!(
+        text.contains("node downtime write outage errors p50 before p50 after n1 (leader)"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_end_of_the_load_does_not_cut_off_a_command() {
+    let node = TestNode::start("n1", 1, &["at 0s: slow n1"]);
+    node.native_run_command(&["--fault", "slow=sleep 4; echo finished ${node} >> log"])
+        .output()
+        .unwrap();
+    assert_eq!(node.read_fault_log(), "finished n1\n");
+}
+
+#[test]
 fn ctrl_c_undoes_faults_once_or_twice() {
     for twice in [false, true] {
         let node = TestNode::start("n1", 600, &["at 0s: halt n1"]);

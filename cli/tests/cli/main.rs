@@ -10,6 +10,7 @@ mod ab;
 mod benchmark;
 mod broken_server;
 mod checks;
+mod client_certificates;
 mod contract;
 mod faults;
 mod native;

@@ -207,14 +207,16 @@ pub trait Transport {
         true
     }
 
+    /// Whether a WebSocket's request has the API key in a header. Browsers can't add one.
+    fn sends_websocket_headers(&self) -> bool {
+        false
+    }
+
     /// The injector for faults that the protocol does not define. A browser has none.
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {
         None
     }
 }
-
-/// Timeout of [`FaultInjector::inject_or_undo`]. Starting a machine takes longer than a request.
-pub const EXTERNAL_FAULT_TIMEOUT: Micros = Micros(30_000_000);
 
 /// Injects faults that the protocol does not define, for example by running commands.
 pub trait FaultInjector: Debug {
@@ -222,13 +224,18 @@ pub trait FaultInjector: Debug {
     fn can_undo(&self, fault_name: &str) -> Option<bool>;
 
     /// Injects the fault at a node of the plan, or with `undo` ends it. Returns an error message if
-    /// that fails or takes longer than [`EXTERNAL_FAULT_TIMEOUT`].
+    /// that fails or takes too long.
     fn inject_or_undo<'a>(
         &'a self,
         fault_name: &'a str,
         node: &'a NodeConfig,
         undo: bool,
     ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>>;
+
+    /// Waits for injections that are still in progress. An upgrade must not be cut off halfway.
+    fn wait_for_injections(&self) -> Pin<Box<dyn Future<Output = ()> + '_>> {
+        Box::pin(std::future::ready(()))
+    }
 }
 
 /// How many requests a transport can have in flight.

@@ -262,7 +262,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             }
             ended
         };
-        if shared.protocol.login().is_none() {
+        if shared.login().is_none() {
             return run.await;
         }
         match select(Box::pin(shared.log_in()), pin!(self.stop.wait_for_stop_request())).await {
@@ -313,7 +313,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         }
         let has_key = shared.session.api_key.is_some()
             && shared.plan.cluster.sim.is_none()
-            && shared.protocol.login().is_none();
+            && shared.login().is_none();
         if has_key
             && !self.stop.is_stop_requested()
             && let Some(rejection) = shared.probe_api_key_rejection().await
@@ -356,6 +356,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             };
             shared.recorder.borrow_mut().end_measured_window(shared.clock.now());
             shared.leadership.borrow_mut().record_load_end(shared.clock.now());
+            shared.write_outages.borrow_mut().end_at(shared.clock.now());
             self.phase.set(LiveRunPhase::Draining);
             if ended == RunEndReason::Completed {
                 shared.permits.close_to_new_requests();

@@ -1,8 +1,11 @@
 //! The state that the clients of a run share.
 
+use crate::cluster::rolling_state::RollingObservations;
+use crate::cluster::write_outage::WriteOutageTracker;
 use crate::workload::request_values::SharedPoolItem;
 use crate::workload::session::WorkloadSession;
 use fwit_plan::protocol::KeyPool;
+use fwit_quantities::sample::RequestSample;
 use fwit_stats::random::RandomStream;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
@@ -90,6 +93,12 @@ pub struct SharedRunState<T, C> {
     /// Whether each fault was injected and undone.
     pub fault_results: RefCell<Vec<FaultResult>>,
     pub next_fault_id: Cell<u64>,
+    /// The timeline entries of the faults in progress, and their nodes.
+    pub(crate) faulted_nodes: RefCell<Vec<(usize, u16)>>,
+    /// Present while a rolling fault is in progress.
+    pub(crate) rolling: RefCell<Option<Box<RollingObservations>>>,
+    /// Of the measured window.
+    pub(crate) write_outages: RefCell<WriteOutageTracker>,
     /// The manual actions that the user is prompted for. `None` once an action is done.
     pub manual_actions: RefCell<Vec<Option<String>>>,
     /// The number of clients, or the rate, that the user has set.
@@ -164,6 +173,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             active_faults: RefCell::default(),
             fault_results: RefCell::new(initial_fault_results(&plan)),
             next_fault_id: Cell::default(),
+            faulted_nodes: RefCell::default(),
+            rolling: RefCell::default(),
+            write_outages: RefCell::default(),
             manual_actions: RefCell::default(),
             load_override: Cell::default(),
             removed_clients: Cell::default(),
@@ -182,12 +194,40 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         shared
     }
 
+    /// The longest write outage of the measured window so far. `None` if no write was attempted.
+    pub fn longest_outage(&self) -> Option<Micros> {
+        self.write_outages.borrow().longest_until(self.clock.now())
+    }
+
+    /// Updates the outages and the observations of a rolling fault when a write is issued. It
+    /// counts from when it was due, because hanging reads may have occupied all connections since
+    /// then.
+    pub(crate) fn observe_write_attempt(&self, due: Micros) {
+        self.write_outages.borrow_mut().record_attempt(due);
+        self.rolling.borrow_mut().iter_mut().for_each(|seen| seen.outages.record_attempt(due));
+    }
+
+    /// The same when any request ends.
+    pub(crate) fn observe_request_end(&self, is_write: bool, sample: &RequestSample) {
+        let record = |outages: &mut WriteOutageTracker| {
+            if is_write {
+                outages.record_end(sample.due, sample.outcome, sample.done);
+            }
+        };
+        record(&mut self.write_outages.borrow_mut());
+        if let Some(seen) = self.rolling.borrow_mut().as_mut() {
+            seen.record_request(sample.outcome, sample.done.since(sample.issued));
+            record(&mut seen.outages);
+        }
+    }
+
     /// Starts the load now. Earlier records are removed.
     pub fn start_load(&self) {
         let start = self.clock.now();
         let from = start + self.plan.load.warmup;
         let to = from + self.plan.load.duration;
         self.windows.set(RunWindows { start, measured_from: from, measured_to: to });
+        self.write_outages.replace(WriteOutageTracker::new(from, to));
         self.leadership.borrow_mut().reset_at_load_start(start);
         self.timeline.borrow_mut().clear();
         self.session.progress.set(None);

@@ -110,7 +110,8 @@ const STATUSES: [u16; 12] = [200, 201, 204, 302, 400, 404, 409, 412, 421, 429, 5
 #[test]
 fn script_builds_and_classifies_like_engine_in_every_protocol() {
     let choice = OperationArgs { key: "a b.c'd\"é/~*", value: "{\"v\":'1'}", version: "7" };
-    for name in BUILT_IN_PROTOCOLS {
+    // The export refuses setup requests and signatures.
+    for name in BUILT_IN_PROTOCOLS.iter().filter(|name| !["kubernetes", "s3"].contains(name)) {
         let plan = three_node_plan(|file| file["cluster"]["dialect"] = json!(name));
         let snippet = format!(
             "const chosen = {{ key: {:?}, value: {:?}, version: '7' }};

@@ -257,6 +257,7 @@ pub(crate) struct OriginEndpoint {
     pub(crate) idle: RefCell<Vec<IdleConnection>>,
     /// Whether a connection was opened before.
     pub(crate) was_reached: Cell<bool>,
+    pub(crate) has_responded: Cell<bool>,
 }
 
 impl OriginEndpoint {
@@ -276,6 +277,7 @@ impl OriginEndpoint {
             headers: RefCell::default(),
             idle: RefCell::default(),
             was_reached: Cell::default(),
+            has_responded: Cell::default(),
             base,
         })
     }

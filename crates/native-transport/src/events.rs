@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 use std::time::Duration;
+use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 
 use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
@@ -169,8 +170,13 @@ impl EventStreamReader {
         let (stream_socket, _) =
             connection::connect_socket(&origin, inner.settings.websocket_tls.as_ref()).await?;
         let url = format!("{}{}", origin.base.to_websocket_url(), stream.path);
+        let mut request = url.into_client_request().map_err(failed)?;
+        let headers = inner.cached_request_headers(&origin, &stream.headers, true)?;
+        for (name, value) in &headers {
+            request.headers_mut().entry(name).or_insert_with(|| value.clone());
+        }
         let (mut socket, _) =
-            tokio_tungstenite::client_async(url, stream_socket).await.map_err(failed)?;
+            tokio_tungstenite::client_async(request, stream_socket).await.map_err(failed)?;
         let mut first = None;
         if !stream.send.is_empty() {
             socket.send(Message::text(stream.send.clone())).await.map_err(failed)?;

@@ -6,6 +6,7 @@ use crate::connection::IdleConnection;
 use crate::connection::OriginEndpoint;
 use crate::connection::{HttpConnection, format_error_chain};
 use crate::resource_exhaustion::ExhaustedResource;
+use crate::transport::CertificateAdvice;
 use crate::{headers, trace};
 use bytes::Bytes;
 use fwit_engine::environment::{
@@ -43,6 +44,7 @@ pub(crate) struct HttpClientSettings {
     pub(crate) tls: Option<Arc<ClientConfig>>,
     /// The same for WebSockets, which need HTTP/1.1.
     pub(crate) websocket_tls: Option<Arc<ClientConfig>>,
+    pub(crate) certificate_advice: Option<Arc<dyn CertificateAdvice>>,
     /// Counts the response bytes that all threads buffer.
     pub(crate) memory: BodyMemoryBudget,
     /// Redacts the API key.
@@ -206,6 +208,27 @@ impl ThreadHttpClient {
         }
     }
 
+    fn add_certificate_advice(
+        &self,
+        origin: &OriginEndpoint,
+        error: TransportError,
+    ) -> TransportError {
+        let may_be_rejected = origin.base.is_secure()
+            && origin.was_reached.get()
+            && !origin.has_responded.get()
+            && !ExhaustedResource::is_exhaustion_error(&error);
+        match self
+            .settings
+            .certificate_advice
+            .as_ref()
+            .filter(|_| may_be_rejected)
+            .and_then(|source| source.advice())
+        {
+            Some(advice) => TransportError(format!("{advice} ({})", error.0)),
+            None => error,
+        }
+    }
+
     /// Returns whether there were idle connections.
     fn close_idle_connections(&self) -> bool {
         let origins: Vec<Rc<OriginEndpoint>> = self.origins.borrow().values().cloned().collect();
@@ -220,6 +243,7 @@ impl ThreadHttpClient {
         &self,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<UnreadResponse, TransportError> {
+        let explain = |error| self.add_certificate_advice(outgoing.origin, error);
         let mut reuses = true;
         loop {
             let idle = if reuses { self.take_idle_connection(outgoing.origin).await } else { None };
@@ -227,7 +251,7 @@ impl ThreadHttpClient {
                 Some(idle) => (idle, None),
                 None => {
                     let began = self.settings.clock.now();
-                    let new = self.open_connection(outgoing.origin).await?;
+                    let new = self.open_connection(outgoing.origin).await.map_err(explain)?;
                     (new, Some(self.settings.clock.now().since(began)))
                 }
             };
@@ -237,6 +261,7 @@ impl ThreadHttpClient {
             match connection.send(request).await {
                 Ok(response) => {
                     let first_byte_at = self.settings.clock.now();
+                    outgoing.origin.has_responded.set(true);
                     return Ok(UnreadResponse {
                         response,
                         connection,
@@ -250,7 +275,7 @@ impl ThreadHttpClient {
                 {
                     reuses = !failure.was_sent;
                 }
-                Err(failure) => return Err(failure.error),
+                Err(failure) => return Err(explain(failure.error)),
             }
         }
     }

@@ -30,6 +30,12 @@ pub struct NativeTransport {
     fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
 }
 
+/// Explains a connection that a node has closed before its first response.
+pub trait CertificateAdvice: std::fmt::Debug + Send + Sync {
+    /// `None` if no node has asked for a client certificate.
+    fn advice(&self) -> Option<&'static str>;
+}
+
 /// How requests are sent, and how faults are injected.
 #[derive(Clone, Debug)]
 pub struct NativeTransportConfig {
@@ -37,6 +43,7 @@ pub struct NativeTransportConfig {
     pub clock: NativeClock,
     /// TLS settings, with the trusted certificates. `None` if no address uses https.
     pub tls: Option<Arc<ClientConfig>>,
+    pub certificate_advice: Option<Arc<dyn CertificateAdvice>>,
     /// Maximum number of connections to an address. If `None`, there are as many as requests in
     /// flight.
     pub max_connections_per_address: Option<u32>,
@@ -64,6 +71,7 @@ impl NativeTransport {
         let settings = HttpClientSettings {
             clock: config.clock,
             tls: config.tls.clone(),
+            certificate_advice: config.certificate_advice.clone(),
             websocket_tls,
             memory: BodyMemoryBudget::default(),
             redactor: ApiKeyRedactor::new(api_key),
@@ -122,6 +130,10 @@ impl Transport for NativeTransport {
 
     fn concurrency_limits(&self) -> ConcurrencyLimits {
         self.limits
+    }
+
+    fn sends_websocket_headers(&self) -> bool {
+        true
     }
 
     fn allows_only_plan_origins(&self) -> bool {

@@ -17,6 +17,53 @@ pub struct FaultResult {
     pub error: Option<String>,
     /// Whether the plan injects it only with some probability, so that it may never be due.
     pub is_random: bool,
+    /// The first other node that still had a fault when this one began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overlapped: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rolling: Option<RollingResult>,
+}
+
+/// The result of a fault that is applied to one node after another.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RollingResult {
+    pub outcome: RollingOutcome,
+    /// What the cluster was last waiting for, if it did not recover.
+    pub problem: Option<String>,
+    /// The nodes that were touched, in order.
+    pub steps: Vec<RollingStep>,
+}
+
+/// In order of severity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RollingOutcome {
+    Completed,
+    /// The load ended first, or the fault failed.
+    #[default]
+    Unfinished,
+    /// The cluster was not healthy before the first step.
+    NotStarted,
+    /// The cluster did not recover from a step in time.
+    NotRecovered,
+}
+
+/// One node's step, from its fault until the cluster has been healthy for five seconds.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RollingStep {
+    pub node: String,
+    pub was_leader: bool,
+    /// How long the node did not respond.
+    pub downtime_us: u64,
+    /// The longest write outage; `None` if no write was attempted.
+    pub outage_us: Option<u64>,
+    /// Failed requests, at any node.
+    pub errors: u64,
+    /// The median latency of all successful requests in the healthy time before and after the step.
+    pub p50_before_us: Option<u64>,
+    pub p50_after_us: Option<u64>,
+    /// Other nodes that did not respond at some time during the step.
+    pub also_down: Vec<String>,
 }
 
 impl FaultResult {
@@ -26,6 +73,17 @@ impl FaultResult {
         self.failed = self.failed.saturating_add(other.failed);
         self.not_undone = self.not_undone.saturating_add(other.not_undone);
         self.error = self.error.take().or_else(|| other.error.clone());
+        self.overlapped = self.overlapped.take().or_else(|| other.overlapped.clone());
+        match (&mut self.rolling, &other.rolling) {
+            (Some(own), Some(more)) => {
+                if more.outcome > own.outcome {
+                    (own.outcome, own.problem) = (more.outcome, more.problem.clone());
+                }
+                own.steps.extend(more.steps.iter().cloned());
+            }
+            (own @ None, more) => own.clone_from(more),
+            (Some(_), None) => {}
+        }
     }
 }
 

@@ -105,6 +105,9 @@ pub struct RunFile {
     pub thresholds: Vec<ThresholdResult>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verification: Option<VerificationResult>,
+    /// The longest write outage of the measured window, if the plan has a threshold for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub longest_outage_us: Option<u64>,
     /// The logins, if the protocol has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub login: Option<LoginResult>,
@@ -171,6 +174,7 @@ impl RunFile {
             faults: Vec::new(),
             thresholds: Vec::new(),
             verification: None,
+            longest_outage_us: None,
             login: None,
             cleanup: None,
             leadership: None,
@@ -205,6 +209,7 @@ impl RunFile {
             faults: self.faults.clone(),
             thresholds: self.thresholds.clone(),
             verification: self.verification.clone(),
+            longest_outage_us: self.longest_outage_us,
             login: self.login.clone(),
             cleanup: self.cleanup.clone(),
             leadership: self.leadership.clone(),

@@ -86,6 +86,8 @@ fn parse_failed_fault(description: &str) -> Option<FaultResult> {
     let failed = u32::from(FAULT_ERROR_PREFIXES.iter().any(|start| error.starts_with(start)));
     let not_undone = u32::from(error.contains("could not be undone"));
     (failed + not_undone > 0).then(|| FaultResult {
+        overlapped: None,
+        rolling: None,
         text: text.into(),
         injected: 1 - failed,
         failed,

@@ -161,6 +161,10 @@ impl ThresholdCheckInput<'_> {
             }
             ThresholdMetric::Health => result.value.map(|v| ConfidenceBounds { low: v, high: v }),
             ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => None,
+            // The longest outage can only grow.
+            ThresholdMetric::Outage => {
+                result.value.map(|ms| ConfidenceBounds { low: ms * 1e3, high: f64::INFINITY })
+            }
         }
     }
 }
@@ -210,7 +214,10 @@ fn describe_violated_bound(
         ThresholdMetric::Errors => "errors".into(),
         ThresholdMetric::Rate => "rate".into(),
         // These have no bound, and the threshold's own text is enough.
-        ThresholdMetric::Health | ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
+        ThresholdMetric::Health
+        | ThresholdMetric::Outage
+        | ThresholdMetric::LostEvents
+        | ThresholdMetric::LostEventShare => {
             return String::new();
         }
     };

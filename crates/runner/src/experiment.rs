@@ -166,7 +166,7 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
         return same_variants_error("nodes of this protocol do not name a leader");
     }
     // Before the login, nodes may not report their status.
-    if cluster.sim.is_some() || cluster.protocol.login().is_some() {
+    if cluster.sim.is_some() || cluster.protocol.login_for_key(env.api_key.as_deref()).is_some() {
         return Ok(());
     }
     let (transport, clock) = ((env.transport)(0), env.clock.clone());

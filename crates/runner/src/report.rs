@@ -14,6 +14,7 @@ use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::client::VirtualClient;
 use fwit_engine::recorder::{ClientTally, Recorder};
 use fwit_engine::run_windows::RunWindows;
+use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_plan::plan::{LoadModel, serialization};
 use fwit_quantities::sample::{HttpVersion, Measure};
 use fwit_quantities::units::Micros;
@@ -123,7 +124,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .map(|slow| self.to_slow_request(slow))
                 .collect(),
             verification: collect_verification(self.run, ended),
-            login: shared.protocol.login().map(|_| shared.session.login_result()),
+            login: shared.login().map(|_| shared.session.login_result()),
             cleanup: self.cleanup_result(),
             vitals: cluster_events::collect_server_metrics(self.run, to),
             ..run
@@ -197,6 +198,12 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             leadership: cluster_events::collect_leadership(self.run, to),
             timeline: cluster_events::collect_timeline(self.run, to),
             capacity: self.run.capacity_result(),
+            longest_outage_us: shared
+                .longest_outage()
+                .filter(|_| {
+                    shared.plan.thresholds.iter().any(|t| t.metric == ThresholdMetric::Outage)
+                })
+                .map(|outage| outage.0),
             ..RunFile::new(serialization::to_plan_file(&shared.plan))
         };
         let nodes = run.nodes.iter();

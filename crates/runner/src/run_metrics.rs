@@ -138,7 +138,15 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let (empty, none) = (StatsRow::default(), Vec::new());
         // The warm-up is not part of the measurement.
         let (total, by_op) = if measured_s > 0.0 { (total, by_op) } else { (&empty, &none[..]) };
-        let input = ThresholdInput { total, by_op, events, health: health.verdict, measured_s };
+        let longest_outage = self.run.shared.longest_outage();
+        let input = ThresholdInput {
+            total,
+            by_op,
+            events,
+            health: health.verdict,
+            measured_s,
+            longest_outage,
+        };
         let stopped = self.run.stopped_by.borrow();
         let list = self.run.shared.plan.thresholds.iter().map(|t| {
             let mut result = threshold::evaluate_threshold(t, input);

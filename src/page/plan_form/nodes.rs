@@ -5,6 +5,7 @@ use super::http_api_inputs::HttpApiInputs;
 use super::protocol::ProtocolJsonEditor;
 use super::protocol_import::ProtocolImportForm;
 use super::request_rows::RequestRows;
+use fwit_plan::protocol::Protocol;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, Login, LoginCredentials, SIMULATED_PROTOCOL};
 use leptos::prelude::*;
 
@@ -255,6 +256,12 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
             Some(LoginCredentials::UserAndPassword) => ("Credentials", "user:password"),
             Some(LoginCredentials::Key) => ("Credentials", "the login's secret"),
             Some(LoginCredentials::None) => ("Credentials", "the login needs none"),
+            None if protocol.as_deref().is_some_and(Protocol::signs_requests) => {
+                ("API key", "ACCESS_KEY:SECRET")
+            }
+            None if protocol.as_deref().is_some_and(Protocol::has_optional_login) => {
+                ("API key", "token or user:password")
+            }
             None => ("API key", "none"),
         }
     });

@@ -150,7 +150,7 @@ fn OperationChooser(importer: ProtocolImporter) -> impl IntoView {
             .collect::<Vec<_>>()
     };
     let set_chosen = move |index: usize, is_chosen: bool| {
-        choices.update(|all| all.get_mut(index).into_iter().for_each(|entry| entry.1 = is_chosen))
+        choices.update(|all| all.get_mut(index).into_iter().for_each(|entry| entry.1 = is_chosen));
     };
     // Dangerous operations can only be chosen one by one.
     let set_matching = move |is_chosen: bool| {

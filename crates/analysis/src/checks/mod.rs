@@ -9,6 +9,7 @@ mod correctness;
 mod events;
 mod planned;
 mod requests;
+mod rolling;
 mod workload;
 
 use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
@@ -97,6 +98,9 @@ fn evaluate_threshold(result: &ThresholdResult) -> StatusAndDetail {
 
 /// A fault that did not happen says nothing about the cluster, so it never counts as failed.
 fn evaluate_fault_injection(fault: &FaultResult) -> StatusAndDetail {
+    if let Some(result) = rolling::evaluate_rolling_fault(fault) {
+        return result;
+    }
     let error = fault.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
     match fault {
         FaultResult { failed: 1.., injected: 0, .. } => {
@@ -110,7 +114,18 @@ fn evaluate_fault_injection(fault: &FaultResult) -> StatusAndDetail {
             (NotChecked, format!("the fault could not be undone, and may still be active{error}"))
         }
         FaultResult { injected: 1.., .. } => {
-            (Passed, format!("injected {}", format_count_with_noun(fault.injected.into(), "time")))
+            let overlap = fault
+                .overlapped
+                .as_ref()
+                .map(|node| format!(", while {node} still had a fault"))
+                .unwrap_or_default();
+            (
+                Passed,
+                format!(
+                    "injected {}{overlap}",
+                    format_count_with_noun(fault.injected.into(), "time")
+                ),
+            )
         }
         FaultResult { is_random: true, .. } => {
             (Inconclusive, "by chance, the fault was never injected".into())

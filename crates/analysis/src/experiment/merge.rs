@@ -76,6 +76,7 @@ fn accumulate_run(out: &mut RunFile, run: &RunFile) {
     out.subscribers.published = out.subscribers.published.saturating_add(run.subscribers.published);
     out.subscribers.list.iter_mut().zip(&run.subscribers.list).for_each(|(a, b)| a.merge(b));
     merge_fault_results(&mut out.faults, &run.faults);
+    out.longest_outage_us = out.longest_outage_us.max(run.longest_outage_us);
 }
 
 #[cfg(test)]

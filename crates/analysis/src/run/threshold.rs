@@ -25,6 +25,8 @@ pub struct ThresholdInput<'a> {
     pub health: HealthVerdict,
     /// The time that was measured so far, s.
     pub measured_s: f64,
+    /// `None` if no write was attempted, or the run did not record it.
+    pub longest_outage: Option<Micros>,
 }
 
 impl<'a> From<&'a RunView> for ThresholdInput<'a> {
@@ -35,12 +37,14 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             events: &run.file.subscribers,
             health: run.file.health.verdict,
             measured_s: run.file.window.measured_s,
+            longest_outage: run.file.longest_outage_us.map(Micros),
         }
     }
 }
 
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
-    let ThresholdInput { total, by_op, events, health: verdict, measured_s } = input;
+    let ThresholdInput { total, by_op, events, health: verdict, measured_s, longest_outage } =
+        input;
     let lost = events.total_lost() as f64;
     let expected_events = Some(events.total_delivered() as f64 + lost).filter(|count| *count > 0.0);
     let row = match &threshold.op {
@@ -56,11 +60,14 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
             (verdict != HealthVerdict::NotJudged).then(|| f64::from(verdict as u8))
         }
         ThresholdMetric::LostEvents => expected_events.map(|_| lost),
+        ThresholdMetric::Outage => longest_outage.map(|outage| outage.0 as f64),
         ThresholdMetric::LostEventShare => expected_events.map(|expected| lost / expected),
     });
     let passes = |value: f64| threshold.operator.is_satisfied(value, threshold.limit);
     let format_value = |value: f64| match threshold.metric {
-        ThresholdMetric::Latency(..) => Micros(value.round() as u64).to_string(),
+        ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
+            Micros(value.round() as u64).to_string()
+        }
         ThresholdMetric::LostEvents => format_with_commas(value as u64),
         ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
             format!("{}%", format_three_significant_digits(100.0 * value))
@@ -85,12 +92,13 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         });
     let without_value = match threshold.metric.is_event_metric() {
         true => "no result yet, or no event was published while a subscriber listened",
+        false if threshold.metric == ThresholdMetric::Outage => "no write was attempted",
         false => "too few requests to say",
     };
     ThresholdResult {
         text: threshold.text.clone(),
         value: value.map(|v| match threshold.metric {
-            ThresholdMetric::Latency(..) => v / 1e3,
+            ThresholdMetric::Latency(..) | ThresholdMetric::Outage => v / 1e3,
             _ => v,
         }),
         value_text: value.map_or_else(|| without_value.into(), format_value) + &redirect_caveat,
@@ -140,6 +148,7 @@ mod tests {
             let r = evaluate_threshold(
                 &t,
                 ThresholdInput {
+                    longest_outage: None,
                     total: &total,
                     by_op: std::slice::from_ref(&get),
                     events: &events,
@@ -174,6 +183,7 @@ mod tests {
             let found = evaluate_threshold(
                 &t,
                 ThresholdInput {
+                    longest_outage: None,
                     total: &row,
                     by_op: &[],
                     events: &SubscriberResults::default(),

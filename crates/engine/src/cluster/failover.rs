@@ -104,9 +104,12 @@ pub fn failover_node(
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Whether a node sends any response to a status request.
     pub async fn is_node_reachable(&self, node: u16) -> bool {
-        let Some((address, base)) = self.topology.borrow().first_address(node) else {
-            return false;
-        };
+        self.probe_status_code(node).await.is_some()
+    }
+
+    /// The HTTP status of a status request. `None` without a response.
+    pub(crate) async fn probe_status_code(&self, node: u16) -> Option<u16> {
+        let (address, base) = self.topology.borrow().first_address(node)?;
         let request = self.protocol.status_request();
         let probe = async {
             let _permit = self.permits.acquire_with_priority(address).await;
@@ -118,9 +121,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 wants_text: &|_| false,
                 follow_redirects: false,
             };
-            self.send(&call).await.is_ok()
+            self.send(&call).await.ok().map(|response| response.status)
         };
-        with_timeout(&self.clock, PROBE_TIMEOUT, probe).await == Some(true)
+        with_timeout(&self.clock, PROBE_TIMEOUT, probe).await.flatten()
     }
 
     /// Probes abandoned nodes until they respond again. Never returns.

@@ -13,7 +13,13 @@ pub(crate) fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
         if results.iter().all(|result| result.text != line.text) {
             let is_random =
                 matches!(line.schedule, ChaosSchedule::Every(_, probability) if probability < 1.0);
-            results.push(FaultResult { text: line.text.clone(), is_random, ..Default::default() });
+            let rolling = line.action.is_rolling().then(Default::default);
+            results.push(FaultResult {
+                text: line.text.clone(),
+                is_random,
+                rolling,
+                ..Default::default()
+            });
         }
     }
     results

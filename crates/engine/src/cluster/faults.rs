@@ -4,9 +4,8 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 
 use super::fault_state::ActiveFault;
-use crate::environment::{
-    Clock, EXTERNAL_FAULT_TIMEOUT, Transport, TransportRequest, with_timeout,
-};
+use super::rolling::RollingFault;
+use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::run_state::SharedRunState;
 use fwit_plan::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
 use fwit_plan::protocol::{ProtocolFault, ProtocolRequest};
@@ -19,9 +18,8 @@ use fwit_stats::random::RandomStream;
 const FAULT_REQUEST_TIMEOUT: Micros = Micros(10_000_000);
 /// How long the end of a run waits until its faults are undone.
 const UNDO_TIMEOUT: Micros = Micros(3_000_000);
-/// The same for faults that the protocol does not define: twice [`EXTERNAL_FAULT_TIMEOUT`], because
-/// the injection may still be in progress.
-const EXTERNAL_UNDO_TIMEOUT: Micros = Micros(2 * EXTERNAL_FAULT_TIMEOUT.0 + 1_000_000);
+/// The same for faults that the protocol does not define: two commands of a day each.
+const MAX_EXTERNAL_UNDO_TIME: Micros = Micros(172_801_000_000);
 /// Number of attempts to undo a fault during the load, and the pause between them.
 const MAX_UNDO_ATTEMPTS: u32 = 3;
 const UNDO_RETRY_INTERVAL: Micros = Micros(1_000_000);
@@ -117,6 +115,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 self.update_active_clients();
                 self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
             }
+            ChaosAction::Fault { fault, target: FaultTarget::Rolling(timeout), duration } => {
+                let duration = duration.unwrap_or_default();
+                Box::pin(self.run_rolling_fault(RollingFault {
+                    rule_text,
+                    fault,
+                    duration,
+                    timeout: *timeout,
+                }))
+                .await;
+            }
             ChaosAction::Fault { fault, target: target_node, duration } => {
                 self.inject_fault(rule_text, fault, *target_node, *duration, random).await;
             }
@@ -124,7 +132,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Adds to the result of a fault's line.
-    fn record_fault_result(&self, rule_text: &str, update: &FaultResult) {
+    pub(super) fn record_fault_result(&self, rule_text: &str, update: &FaultResult) {
         let mut results = self.fault_results.borrow_mut();
         if results.len() < MAX_FAULT_RESULTS
             && results.iter().all(|result| result.text != rule_text)
@@ -142,6 +150,62 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn record_failed_fault(&self, rule_text: &str, error: &str) {
         let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
         self.record_fault_result(rule_text, &failed);
+    }
+
+    /// Injects and undoes the fault at one node. Returns whether both succeeded.
+    pub(super) async fn inject_rolling_step(&self, rolling: &RollingFault<'_>, node: u16) -> bool {
+        let RollingFault { rule_text, fault, duration, .. } = *rolling;
+        let can_undo = match fault {
+            FaultId::Protocol(index) => {
+                self.protocol.faults().get(*index).map(ProtocolFault::has_undo)
+            }
+            FaultId::External(name) => {
+                self.transport.fault_injector().and_then(|faults| faults.can_undo(name))
+            }
+        };
+        let duration = (can_undo == Some(true)).then_some(duration);
+        self.inject_fault(
+            rule_text,
+            fault,
+            FaultTarget::Node(node),
+            duration,
+            &mut self.manual_fault_rng(),
+        )
+        .await;
+        let has_failed = self
+            .fault_results
+            .borrow()
+            .iter()
+            .any(|result| result.text == rule_text && result.failed > 0);
+        !has_failed && self.active_faults.borrow().iter().all(|open| open.line != rule_text)
+    }
+
+    /// Adds a fault to the timeline, and records if another node still has one.
+    fn begin_fault_entry(&self, rule_text: &str, message: &str, node: u16) -> usize {
+        let other = self
+            .faulted_nodes
+            .borrow()
+            .iter()
+            .map(|(_, other)| *other)
+            .find(|other| *other != node);
+        if let Some(other) = other {
+            self.record_fault_result(
+                rule_text,
+                &FaultResult { overlapped: Some(self.node_name(other)), ..FaultResult::default() },
+            );
+        }
+        let index = self.timeline.borrow_mut().begin_entry(
+            TimelineEventKind::Fault,
+            message,
+            self.clock.now(),
+        );
+        self.faulted_nodes.borrow_mut().push((index, node));
+        index
+    }
+
+    fn end_fault_entry(&self, timeline_index: usize, error: Option<&str>) {
+        self.faulted_nodes.borrow_mut().retain(|(index, _)| *index != timeline_index);
+        self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), error);
     }
 
     async fn inject_fault(
@@ -175,11 +239,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let message = format!("{name} {}{}", self.node_name(node), duration_suffix(duration));
         let began = self.clock.now();
-        let index =
-            self.timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, began);
+        let index = self.begin_fault_entry(rule_text, &message, node);
         let end = |error: Option<&str>| {
             error.into_iter().for_each(|error| self.record_failed_fault(rule_text, error));
-            self.timeline.borrow_mut().end_entry(index, self.clock.now(), error);
+            self.end_fault_entry(index, error);
         };
         let Some(can_undo) = has_undo else {
             return end(Some(&chaos::unknown_fault_message(name, &self.protocol)));
@@ -273,7 +336,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         if self.active_faults.borrow().iter().any(same) {
             self.active_faults.borrow_mut().retain(|open| open.id != active_fault_id);
-            self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
+            self.end_fault_entry(timeline_index, None);
             return true;
         }
         if let Err(reason) = self.inject_or_undo_fault(&fault, node, None).await {
@@ -283,7 +346,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return false;
         }
         self.active_faults.borrow_mut().retain(|open| open.id != active_fault_id);
-        self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
+        self.end_fault_entry(timeline_index, None);
         true
     }
 
@@ -293,12 +356,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let open: Vec<u64> = self.active_faults.borrow().iter().map(|open| open.id).collect();
         let outside = |open: &ActiveFault| matches!(open.fault, FaultId::External(_));
         let any_outside = self.active_faults.borrow().iter().any(outside);
-        let timeout = if any_outside { EXTERNAL_UNDO_TIMEOUT } else { UNDO_TIMEOUT };
+        // The injector limits the time of its commands.
+        let timeout = if any_outside { MAX_EXTERNAL_UNDO_TIME } else { UNDO_TIMEOUT };
         let mut undoing: FuturesUnordered<_> =
             open.into_iter().map(|n| self.undo_fault(n)).collect();
         let all = async { while undoing.next().await.is_some() {} };
         with_timeout(&self.clock, timeout, all).await;
         if is_last_attempt {
+            if let Some(injector) = self.transport.fault_injector() {
+                injector.wait_for_injections().await;
+            }
             for open in self.active_faults.take() {
                 self.excuse_event_losses_at_node(open.node, open.began, Micros::MAX);
                 let error = open.undo_error.clone();
@@ -442,6 +509,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         match target_node {
             FaultTarget::Node(node) => Some(node),
+            FaultTarget::Rolling(_) => None,
             FaultTarget::Any => (nodes > 0).then(|| random.uniform_below(u32::from(nodes)) as u16),
             FaultTarget::Leader => leader(),
             FaultTarget::Follower => {
@@ -478,5 +546,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 }
 
 fn duration_suffix(duration: Option<Micros>) -> String {
-    duration.map(|duration| format!(" for {duration}")).unwrap_or_default()
+    duration
+        .filter(|duration| duration.0 > 0)
+        .map(|duration| format!(" for {duration}"))
+        .unwrap_or_default()
 }

@@ -108,7 +108,7 @@ struct Trial<'a, T, C> {
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
     /// Returns whether the trial can continue.
     async fn log_in(&mut self) -> bool {
-        let Some(login) = self.shared.protocol.login() else { return true };
+        let Some(login) = self.shared.login() else { return true };
         let sent = self.shared.clock.now();
         let LoginAttempt { base_url, response, error } = self.shared.attempt_login(login).await;
         let mut step = TrialRequestResult {
@@ -284,7 +284,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .first_address(result.node)
             .map(|(_, base)| base.to_string())
             .unwrap_or_default();
-        let has_key = shared.session.api_key.is_some() || shared.protocol.login().is_some();
+        let has_key = shared.session.api_key.is_some() || shared.login().is_some();
         let reasons =
             preflight_reasons(request, has_key, shared.protocol.token_header("")).into_iter();
         let text = result.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();

@@ -206,7 +206,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
         shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
         loop {
-            if shared.protocol.login().is_some() {
+            if shared.login().is_some() {
                 Box::pin(shared.wait_for_token()).await;
             }
             self.execute_request(shared.clock.now()).await;
@@ -324,7 +324,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pending.sample.first_node = node;
         let Some(mut permit) = self.acquire_permit(node, false).await else { return };
 
-        if shared.protocol.login().is_some() {
+        if shared.login().is_some() {
             Box::pin(shared.wait_for_token()).await;
         }
         let mut chosen = self.reusable_request.take();
@@ -350,8 +350,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pending.record_issued();
         let issued = pending.sample.issued;
         let (operation, key) = (&operations[chosen.op], &chosen.key);
-        if operation.kind != OperationKind::Read && issued >= shared.windows.get().measured_from {
-            shared.leadership.borrow_mut().record_write_issued(pending.sample.first_node);
+        if operation.kind != OperationKind::Read {
+            shared.observe_write_attempt(pending.sample.due);
+            if issued >= shared.windows.get().measured_from {
+                shared.leadership.borrow_mut().record_write_issued(pending.sample.first_node);
+            }
         }
         let write =
             TimedOperation::new(true, op as u8, pending.sample.first_node, self.number, issued);
@@ -662,6 +665,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             outcome,
             response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
         );
+        let is_write = shared.protocol.operations()[chosen.op].kind != OperationKind::Read;
+        shared.observe_request_end(is_write, &pending.sample);
         if pending.sample.issued >= shared.windows.get().measured_from {
             let slowest = &mut shared.recorder.borrow_mut().slowest;
             if slowest.should_retain(&pending.sample) {

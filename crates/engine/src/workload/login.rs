@@ -12,6 +12,7 @@ use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{EventSubscription, Login, LoginCredentials, ProtocolRequest};
 use fwit_quantities::units::Micros;
 
+use super::signature::SigningKey;
 use super::token::MIN_LOGIN_INTERVAL;
 use crate::environment::{
     Clock, Transport, TransportError, TransportRequest, TransportResponse, with_timeout,
@@ -43,40 +44,52 @@ pub(crate) struct LoginError {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Sends a request, with the token if the protocol has a login.
+    /// The login that this run sends.
+    pub fn login(&self) -> Option<&Login> {
+        self.protocol.login_for_key(self.session.api_key.as_deref())
+    }
+
+    /// Sends a request, with the token or the signature if the protocol has one.
     pub(crate) fn send<'a>(
         &'a self,
         call: &'a TransportRequest<'a>,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
-        match self.protocol.login() {
-            // Redirects that the transport follows may lead anywhere.
-            Some(_) if !call.follow_redirects => Either::Left(Box::pin(self.send_with_token(call))),
-            _ => Either::Right(self.transport.send(call)),
+        // Redirects that the transport follows may lead anywhere.
+        match (self.protocol.signs_requests() || self.login().is_some()) && !call.follow_redirects {
+            true => Either::Left(Box::pin(self.send_authorized(call))),
+            false => Either::Right(self.transport.send(call)),
         }
     }
 
-    async fn send_with_token(
+    async fn send_authorized(
         &self,
         call: &TransportRequest<'_>,
     ) -> Result<TransportResponse, TransportError> {
         let token = self.session.token.current();
-        let Some((token, (name, value))) = token
-            .as_ref()
-            .and_then(|token| Some((token, self.protocol.token_header(&token.value)?)))
-        else {
-            return self.transport.send(call).await;
+        let token_header =
+            token.as_ref().and_then(|token| self.protocol.token_header(&token.value));
+        let signing_key =
+            self.session.api_key.as_deref().filter(|_| self.protocol.signs_requests());
+        let headers = match (signing_key, token_header) {
+            (Some(key), _) => SigningKey::parse(key)
+                .and_then(|key| key.sign(call.base, call.request, self.clock.unix_time_ms()))
+                .map_err(TransportError)?,
+            (None, Some((name, value))) => call.request.headers.with_header(name, value),
+            (None, None) => return self.transport.send(call).await,
         };
         let request = ProtocolRequest {
             path: Cow::Borrowed(&call.request.path),
             body: Cow::Borrowed(&call.request.body),
             binary_body: call.request.binary_body.clone(),
-            headers: Cow::Owned(call.request.headers.with_header(name, value)),
+            headers: Cow::Owned(headers),
             ..*call.request
         };
         let mut response =
             self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
-        for text in [&mut response.text, &mut response.id, &mut response.leader_hint] {
-            *text = text.take().map(|text| token.redactor.redact_owned(text));
+        if let Some(token) = token {
+            for text in [&mut response.text, &mut response.id, &mut response.leader_hint] {
+                *text = text.take().map(|text| token.redactor.redact_owned(text));
+            }
         }
         if response.status >= 400 {
             response.text = response.text.map(|text| self.session.redact_credentials(text));
@@ -86,7 +99,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The secret for an event stream's URL: the token if there is a login, otherwise the API key.
     pub(crate) fn subscription_key(&self) -> Option<String> {
-        match self.protocol.login() {
+        if self.transport.sends_websocket_headers() && self.protocol.stream_accepts_key_header() {
+            return None;
+        }
+        match self.login() {
             Some(_) => self.session.token.current().map(|token| token.value.clone()),
             None => self.session.api_key.clone(),
         }
@@ -114,7 +130,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Waits until the first login has succeeded, if the protocol has one.
     pub(crate) async fn wait_for_first_token(&self) {
-        while self.protocol.login().is_some() && self.session.token.current().is_none() {
+        while self.login().is_some() && self.session.token.current().is_none() {
             self.clock.sleep_until(self.clock.now() + TOKEN_POLL_INTERVAL).await;
         }
     }
@@ -125,8 +141,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if let Some(message) = self.session.inputs.missing_file_message(&self.protocol) {
             return Err(RunStartError::Preparation(message));
         }
-        let Some(login) = self.protocol.login() else { return Ok(()) };
         let key = self.session.api_key.as_deref();
+        if let Some(key) = key.filter(|_| self.protocol.signs_requests()) {
+            SigningKey::parse(key).map_err(RunStartError::Preparation)?;
+        }
+        let Some(login) = self.login() else { return Ok(()) };
         let needed = match login.credentials() {
             LoginCredentials::Key if key.is_none() => Some("a secret"),
             LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
@@ -156,7 +175,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Obtains a token, unless the session has one that needs no renewal yet.
     pub(crate) async fn log_in(&self) -> Result<(), RunStartError> {
-        let Some(login) = self.protocol.login() else { return Ok(()) };
+        let Some(login) = self.login() else { return Ok(()) };
         let deadline = self.clock.now() + FIRST_LOGIN_TIMEOUT;
         let max_connection_attempts =
             MIN_CONNECTION_ATTEMPTS.max(self.plan.cluster.nodes.len() as u32);
@@ -188,7 +207,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Renews the token whenever that is due. Returns only if the server rejects a login.
     pub(crate) async fn keep_logged_in(&self) {
-        let Some(login) = self.protocol.login() else { return std::future::pending().await };
+        let Some(login) = self.login() else { return std::future::pending().await };
         let state = &self.session.token;
         loop {
             let due = state.next_login_at();

@@ -8,5 +8,6 @@ pub(crate) mod login;
 pub(crate) mod request_values;
 pub mod session;
 pub(crate) mod setup;
+mod signature;
 mod token;
 pub(crate) mod unmeasured;

@@ -52,11 +52,12 @@ impl fmt::Debug for WorkloadSession {
 
 impl WorkloadSession {
     pub fn new(id: &str, api_key: Option<String>, inputs: Arc<RunInputs>) -> Rc<WorkloadSession> {
-        let parts = api_key
-            .as_deref()
-            .and_then(|key| key.split_once(':'))
-            .into_iter()
-            .flat_map(|(user, password)| [password, user]);
+        let parts = api_key.as_deref().and_then(|key| key.split_once(':')).into_iter().flat_map(
+            |(user, password)| {
+                // A key for signatures may end with a session token.
+                [password, user, password.splitn(3, ':').nth(2).unwrap_or_default()]
+            },
+        );
         let credential_redactors = parts
             .filter(|part| part.len() >= MIN_REDACTED_CHARS)
             .map(|part| ApiKeyRedactor::new(Some(part)))

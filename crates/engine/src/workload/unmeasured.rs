@@ -106,8 +106,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Ok(None) => (RequestOutcome::Timeout, 0),
                 Err(_) => (RequestOutcome::Network, 0),
             };
-            let is_unauthorized =
-                status == 401 && outcome.is_error() && self.protocol.login().is_some();
+            let is_unauthorized = status == 401 && outcome.is_error() && self.login().is_some();
             let is_temporary = outcome == RequestOutcome::RateLimited
                 || outcome != RequestOutcome::WrongAnswer && may_have_taken_effect(outcome);
             let is_retried = is_unauthorized

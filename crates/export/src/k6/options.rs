@@ -138,6 +138,7 @@ pub(super) fn convert_threshold(
             return Err("the script has no subscribers");
         }
         ThresholdMetric::Health => return Err("k6 does not check its own health"),
+        ThresholdMetric::Outage => return Err("k6 does not measure outages"),
         ThresholdMetric::Latency(measure, stat) => {
             let aggregate = match stat {
                 LatencyStatistic::Percentile(p) => format!("p({})", (p * 1e5).round() / 1e3),

@@ -98,7 +98,7 @@ const PLAN = {
 // What its nodes speak (docs/dialects.md of fwit).
 const PROTOCOL = {
   "format": "fwit-dialect",
-  "version": 1,
+  "version": 2,
   "title": "fwit's demo cluster, and insi",
   "auth": {
     "header": "Authorization",

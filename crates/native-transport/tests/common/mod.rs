@@ -26,6 +26,7 @@ pub fn single_node_transport_with_tls(
     cluster.nodes[0].url = BaseUrl::parse(node).unwrap();
     let clock = NativeClock::start();
     let network = NativeTransportConfig {
+        certificate_advice: None,
         clock,
         tls,
         max_connections_per_address: None,

@@ -4,7 +4,7 @@
 //! The form is `WHEN: ACTION`. WHEN is `at TIME` or `every TIME [with P%]`, from the start of the
 //! load. ACTION is a fault of the protocol with a node (`leader`, `follower`, `any`, or a name),
 //! followed by `for TIME` if the fault can be undone; or `remove a client [for TIME]` (older plans
-//! have `remove an entity`); or `say WORDS`.
+//! have `remove an entity`); or `say WORDS`; or `rolling FAULT [for TIME] [within TIME]`.
 //!
 //! A fault that the protocol does not define is a [`FaultId::External`]: a shell command passed to
 //! the CLI may inject it. Plans never contain commands. Before running a plan, check with
@@ -19,6 +19,8 @@ use crate::protocol::{Protocol, validate_fault_name};
 const MAX_TIME_S: f64 = 86_400.0;
 /// Maximum length of a `say` message.
 const MAX_MESSAGE_CHARS: usize = 200;
+
+const DEFAULT_ROLLING_TIMEOUT: Micros = Micros(120_000_000);
 
 /// One line: an action, and when to do it.
 #[derive(Clone, Debug, PartialEq)]
@@ -56,6 +58,12 @@ pub enum ChaosAction {
     Prompt(String),
 }
 
+impl ChaosAction {
+    pub fn is_rolling(&self) -> bool {
+        matches!(self, ChaosAction::Fault { target: FaultTarget::Rolling(_), .. })
+    }
+}
+
 /// Identifies a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FaultId {
@@ -76,6 +84,8 @@ pub enum FaultTarget {
     Any,
     /// This node of the plan, by its index.
     Node(u16),
+    /// Every node, one after another. Contains how long the cluster may take to recover after each.
+    Rolling(Micros),
 }
 
 /// Parses a line.
@@ -91,6 +101,9 @@ pub fn parse_chaos_rule(
     };
     let when = parse_schedule(when.trim()).map_err(bad)?;
     let action = parse_chaos_action(action, protocol, nodes).map_err(bad)?;
+    if action.is_rolling() && matches!(when, ChaosSchedule::Every(..)) {
+        return Err(bad("a rolling fault happens once: write “at 10s: …”".into()));
+    }
     Ok(ChaosRule { text: text.into(), schedule: when, action })
 }
 
@@ -124,6 +137,17 @@ fn parse_duration(text: &str) -> Result<Micros, String> {
     time.map(Micros::from_secs).ok_or_else(invalid)
 }
 
+/// Splits `pause n1 for 5s` at the keyword.
+fn split_time_suffix<'a>(
+    text: &'a str,
+    keyword: &str,
+) -> Result<(&'a str, Option<Micros>), String> {
+    match text.rsplit_once(keyword) {
+        Some((start, time)) => Ok((start.trim(), Some(parse_duration(time)?))),
+        None => Ok((text, None)),
+    }
+}
+
 /// Parses an action: `pause leader for 5s`.
 pub fn parse_chaos_action(
     text: &str,
@@ -138,10 +162,18 @@ pub fn parse_chaos_action(
         }
         return Ok(ChaosAction::Prompt(message.into()));
     }
-    let (command, duration) = match text.rsplit_once(" for ") {
-        Some((command, time)) => (command.trim(), Some(parse_duration(time)?)),
-        None => (text, None),
+    let (text, timeout) = split_time_suffix(text, " within ")?;
+    let (command, duration) = split_time_suffix(text, " for ")?;
+    // A fault may itself be named “rolling”. It is then followed by its target.
+    let is_target = |word: &str| {
+        ["leader", "follower", "any"].contains(&word) || nodes.iter().any(|node| node == word)
     };
+    let rolling_fault =
+        command.strip_prefix("rolling ").map(str::trim).filter(|word| !is_target(word));
+    if timeout.is_some() && rolling_fault.is_none() {
+        return Err("only a rolling fault takes “within”".into());
+    }
+    let command = rolling_fault.unwrap_or(command);
     if matches!(command, "remove a client" | "remove client" | "remove an entity" | "remove entity")
     {
         return Ok(ChaosAction::RemoveClient(duration));
@@ -158,6 +190,12 @@ pub fn parse_chaos_action(
     };
     let at_leader = protocol_fault.is_some_and(|f| f.at_leader);
     let target = match target_name {
+        _ if rolling_fault.is_some() && (at_leader || !target_name.is_empty()) => {
+            return Err("a rolling fault is sent to every node: write “rolling NAME”, with a fault that any node accepts".into());
+        }
+        _ if rolling_fault.is_some() => {
+            FaultTarget::Rolling(timeout.unwrap_or(DEFAULT_ROLLING_TIMEOUT))
+        }
         "" | "leader" if at_leader => FaultTarget::Leader,
         _ if at_leader => {
             return Err(format!(
@@ -338,5 +376,32 @@ mod tests {
         let json = super::super::serialization::plan_to_json(&plan);
         assert_eq!(super::super::serialization::parse_plan(&json), Ok(plan.clone()));
         assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Err(none));
+    }
+
+    #[test]
+    fn a_rolling_fault_has_a_timeout_and_no_node() {
+        let insi = crate::protocol::built_in_protocol("insi").unwrap();
+        let parse =
+            |text: &str| parse_chaos_rule(text, &insi, &["n1".into()]).map(|rule| rule.action);
+        let external = |name: &str, target, duration| {
+            Ok(ChaosAction::Fault { fault: FaultId::External(name.into()), target, duration })
+        };
+        assert_eq!(
+            parse("at 1s: rolling upgrade"),
+            external("upgrade", FaultTarget::Rolling(DEFAULT_ROLLING_TIMEOUT), None)
+        );
+        assert_eq!(
+            parse("at 1s: rolling stop for 2s within 9s"),
+            external("stop", FaultTarget::Rolling(Micros(9_000_000)), Some(Micros(2_000_000)))
+        );
+        assert_eq!(parse("at 1s: rolling n1"), external("rolling", FaultTarget::Node(0), None));
+        for text in [
+            "at 1s: rolling step-down",
+            "at 1s: rolling crash n1",
+            "at 1s: crash n1 within 5s",
+            "every 9s: rolling crash",
+        ] {
+            assert!(parse(text).is_err(), "{text}");
+        }
     }
 }

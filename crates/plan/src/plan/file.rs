@@ -61,8 +61,18 @@ impl PlanFile {
     /// protocols of version 2.
     pub fn min_format_version(&self) -> u32 {
         let has_new_keys = self.keys.preload || self.keys.distribution != KeyDistribution::Uniform;
+        let is_about_outages = |text: &String| {
+            text.split(['<', '>', '='])
+                .next()
+                .is_some_and(|metric| metric.trim().ends_with("outage"))
+        };
         if self.cleanup
             || has_new_keys
+            || self.thresholds.iter().any(is_about_outages)
+            || self.chaos.iter().flatten().any(|line| {
+                line.split_once(':')
+                    .is_some_and(|(_, action)| action.trim().starts_with("rolling "))
+            })
             || self.cluster.custom.as_ref().is_some_and(|protocol| protocol.version > 1)
         {
             return 3;

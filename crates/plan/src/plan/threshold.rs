@@ -1,5 +1,5 @@
 //! Thresholds: `get.service.p95 < 50ms`, `errors < 0.1%`, `rate > 200/s`, `events.lost = 0`,
-//! `health = healthy`.
+//! `outage < 2s`, `health = healthy`.
 //!
 //! The form is `[abort:] [OPERATION.]MEASURE.STATISTIC SIGN VALUE`. The operation may be `all`, or
 //! be left out. With `abort:`, the run ends when the threshold is not met.
@@ -39,6 +39,8 @@ pub enum ThresholdMetric {
     LostEvents,
     /// The same as a fraction of all events that the subscribers should have received.
     LostEventShare,
+    /// The longest time during which writes were attempted and none was acknowledged, µs.
+    Outage,
 }
 
 impl ThresholdMetric {
@@ -169,8 +171,11 @@ pub fn parse_operation_and_metric<'t>(
             (metric_text, reason)
         }
     })?;
-    if metric == ThresholdMetric::Health && op.is_some() {
-        return Err((text, "health applies to the whole run: leave the operation out".into()));
+    if matches!(metric, ThresholdMetric::Health | ThresholdMetric::Outage) && op.is_some() {
+        return Err((
+            text,
+            format!("{metric_text} applies to the whole run: leave the operation out"),
+        ));
     }
     Ok((op, metric))
 }
@@ -180,12 +185,13 @@ fn parse_metric(text: &str) -> Result<ThresholdMetric, String> {
         "errors" => return Ok(ThresholdMetric::Errors),
         "rate" => return Ok(ThresholdMetric::Rate),
         "health" => return Ok(ThresholdMetric::Health),
+        "outage" => return Ok(ThresholdMetric::Outage),
         _ => {}
     }
     let (measure, stat) = text.split_once('.').unwrap_or((text, ""));
     let Some(measure) = Measure::ALL.into_iter().find(|m| m.name() == measure) else {
         return Err(format!(
-            "“{text}” is not known: write cluster.p95 (or service, wait, response, first_byte), errors, rate, events.lost or health"
+            "“{text}” is not known: write cluster.p95 (or service, wait, response, first_byte), errors, rate, outage, events.lost or health"
         ));
     };
     let stat = match stat {
@@ -206,7 +212,7 @@ fn parse_metric(text: &str) -> Result<ThresholdMetric, String> {
 fn parse_limit(metric: ThresholdMetric, text: &str) -> Result<f64, String> {
     let number = |text: &str| parse_decimal(text).filter(|n| *n >= 0.0);
     match metric {
-        ThresholdMetric::Latency(..) => {
+        ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
             let units = [("ms", 1e3), ("µs", 1.0), ("us", 1.0), ("s", 1e6)];
             let found = units
                 .iter()

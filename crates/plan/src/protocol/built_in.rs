@@ -30,13 +30,24 @@ embed_protocol_files!(
     "elasticsearch",
     "opensearch",
     "seaweedfs",
-    "hazelcast"
+    "hazelcast",
+    "kubernetes",
+    "s3"
 );
 
 /// The built-in protocols whose nodes report no leader. With this list, showing a result compiles
 /// no protocol.
-pub const LEADERLESS_PROTOCOLS: [&str; 7] =
-    ["nacos", "nacos-3", "couchdb", "elasticsearch", "opensearch", "seaweedfs", "hazelcast"];
+pub const LEADERLESS_PROTOCOLS: [&str; 9] = [
+    "nacos",
+    "nacos-3",
+    "couchdb",
+    "elasticsearch",
+    "opensearch",
+    "seaweedfs",
+    "hazelcast",
+    "kubernetes",
+    "s3",
+];
 
 /// The built-in protocol with this name, or that of the simulated cluster. It is compiled on first
 /// use.

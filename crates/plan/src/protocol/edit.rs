@@ -203,9 +203,11 @@ pub(super) fn set_login(
             emptied.push(name.to_string());
         }
     });
-    file.login = Some(LoginSpec { origin: None, request, token, lifetime_s: None });
+    file.login =
+        Some(LoginSpec { origin: None, request, token, lifetime_s: None, optional: false });
     if file.auth.as_ref().is_none_or(|auth| auth.basic) {
         file.auth = Some(AuthSpec {
+            sigv4: false,
             header: "Authorization".into(),
             prefix: "Bearer ".into(),
             basic: false,

@@ -18,6 +18,7 @@ const MAX_VERSION_1_OPERATIONS: usize = 64;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProtocolFeature {
     Login,
+    SignedRequests,
     SetupOrTeardown,
     NamedPools,
     DataFiles,
@@ -30,6 +31,7 @@ impl ProtocolFeature {
     pub fn label(self) -> &'static str {
         match self {
             ProtocolFeature::Login => "a login",
+            ProtocolFeature::SignedRequests => "signed requests",
             ProtocolFeature::SetupOrTeardown => "setup or teardown requests",
             ProtocolFeature::NamedPools => "IDs from responses (named pools)",
             ProtocolFeature::DataFiles => "data files",
@@ -56,7 +58,8 @@ impl Protocol {
     pub fn features(&self) -> BTreeSet<ProtocolFeature> {
         let requests = || self.dynamic_requests().map(|(_, request)| request);
         let used = [
-            (ProtocolFeature::Login, self.login.is_some()),
+            (ProtocolFeature::Login, self.login().is_some()),
+            (ProtocolFeature::SignedRequests, self.signs_requests()),
             (ProtocolFeature::SetupOrTeardown, !self.setup.is_empty() || !self.teardown.is_empty()),
             (ProtocolFeature::NamedPools, !self.named_pools.is_empty()),
             (ProtocolFeature::DataFiles, !self.data_file_uses().is_empty()),
@@ -136,6 +139,8 @@ pub(super) fn needs_version_2(file: &ProtocolFile) -> bool {
             || request.body.as_ref().is_some_and(is_dynamic_body)
     };
     file.login.is_some()
+        || file.auth.as_ref().is_some_and(|auth| auth.sigv4)
+        || file.events.as_ref().is_some_and(|events| events.accepts_key_header)
         || !file.setup.is_empty()
         || !file.teardown.is_empty()
         || file.operations.len() > MAX_VERSION_1_OPERATIONS

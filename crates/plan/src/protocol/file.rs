@@ -128,6 +128,9 @@ pub struct AuthSpec {
     /// The key is `user:password`, sent as HTTP Basic.
     #[serde(default, skip_serializing_if = "is_false")]
     pub basic: bool,
+    /// The key is `ACCESS_KEY:SECRET`, and requests get an AWS Signature Version 4 for S3.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub sigv4: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -231,6 +234,9 @@ pub struct LoginSpec {
     /// How long a token is valid, if neither the response nor the token says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lifetime_s: Option<u32>,
+    /// It is only sent if the key has the form `user:password`. Any other key is the token.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub optional: bool,
 }
 
 /// A request of the setup or the teardown.
@@ -442,6 +448,10 @@ pub struct EventStreamSpec {
     /// Added to the path if there is an API key, because a WebSocket can't send it in a header.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub path_with_key: String,
+    /// The nodes also read the key from the header, so clients that can send it omit
+    /// `path_with_key`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub accepts_key_header: bool,
     /// For `websocket` the first message, otherwise the body of a POST.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub send: Option<Value>,

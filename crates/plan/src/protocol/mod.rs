@@ -142,8 +142,29 @@ impl Protocol {
         self.is_dynamic
     }
 
+    /// The login, unless it is optional.
     pub fn login(&self) -> Option<&Login> {
-        self.login.as_ref()
+        self.login_for_key(None)
+    }
+
+    /// The login that a run with this key sends.
+    pub fn login_for_key(&self, key: Option<&str>) -> Option<&Login> {
+        let is_sent = || !self.has_optional_login() || key.is_some_and(|key| key.contains(':'));
+        self.login.as_ref().filter(|_| is_sent())
+    }
+
+    pub fn has_optional_login(&self) -> bool {
+        self.file.login.as_ref().is_some_and(|login| login.optional)
+    }
+
+    /// Whether the key is used for AWS Signature Version 4.
+    pub fn signs_requests(&self) -> bool {
+        self.file.auth.as_ref().is_some_and(|auth| auth.sigv4)
+    }
+
+    /// Whether a subscription that has the key in a header needs it nowhere else.
+    pub fn stream_accepts_key_header(&self) -> bool {
+        self.file.events.as_ref().is_some_and(|events| events.accepts_key_header)
     }
 
     /// The requests that are sent once before the load.
@@ -358,14 +379,15 @@ impl Protocol {
     }
 
     /// Name and value of the header with the API key. `None` if the protocol has none, or
-    /// if the key is only for its login.
+    /// if the key is only for its login or for signatures.
     pub fn auth_header(&self, api_key: &str) -> Option<(&str, String)> {
-        self.token_header(api_key).filter(|_| self.login.is_none())
+        self.token_header(api_key)
+            .filter(|_| self.login_for_key(Some(api_key)).is_none() && !self.signs_requests())
     }
 
     /// Name and value of the header with a login's token, or with an API key.
     pub fn token_header(&self, api_key: &str) -> Option<(&str, String)> {
-        let AuthSpec { header, prefix, basic } = self.file.auth.as_ref()?;
+        let AuthSpec { header, prefix, basic, .. } = self.file.auth.as_ref()?;
         let value = if *basic {
             let credentials =
                 TextTemplate::parse("Basic ${api_key|base64}", encoding::PlaceholderEncoding::Raw);

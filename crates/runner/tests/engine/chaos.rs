@@ -16,7 +16,7 @@ use fwit_runner::report::{RunMetadata, RunReporter};
 use super::cluster::FakeCluster;
 use super::{quick_plan, run_on_fake_cluster};
 
-fn plan_with_fault(line: &str) -> Plan {
+pub(super) fn plan_with_fault(line: &str) -> Plan {
     let mut plan = quick_plan();
     let names: Vec<String> = plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
     plan.chaos = vec![chaos::parse_chaos_rule(line, &plan.cluster.protocol, &names).unwrap()];

@@ -18,6 +18,7 @@ mod queueing;
 mod recovery;
 mod redirects;
 mod replicas;
+mod rolling;
 mod select;
 mod sim;
 mod slowest;

@@ -110,3 +110,38 @@ fn only_the_user_can_trust_the_origin_of_a_login() {
                 == (request.path == "/login"))
     );
 }
+
+#[test]
+fn an_optional_login_is_sent_only_for_a_user_and_a_password() {
+    for (key, logs_in) in [(Some(CREDENTIALS), true), (Some("a-token"), false), (None, false)] {
+        let mut scenario = Scenario { key, ..Scenario::from_curl() };
+        scenario.protocol()["login"]["optional"] = json!(true);
+        let api = RestApi::default();
+        let file = scenario.run(&api).unwrap();
+        assert_eq!(
+            (file.login.is_some(), api.state().requests_to("POST", "/login").len()),
+            (logs_in, logs_in.into())
+        );
+    }
+    let etcd = fwit_plan::protocol::built_in_protocol("etcd").unwrap();
+    assert!(etcd.auth_header("root:secret").is_none() && etcd.auth_header("token").is_some());
+}
+
+#[test]
+fn every_s3_request_is_signed_and_the_secret_is_never_sent() {
+    let mut scenario = Scenario { key: Some("access:s3cret:garage"), ..Scenario::from_curl() };
+    scenario.plan["cluster"] =
+        json!({ "dialect": "s3", "nodes": [{ "name": "a", "url": "http://a:1/bucket" }] });
+    let api = RestApi::default();
+    scenario.run(&api).unwrap();
+    assert!(!api.state().requests_to("PUT", "/fwit/").is_empty());
+    for request in &api.state().requests {
+        let signature = &request.headers["authorization"];
+        assert!(
+            signature.contains("/garage/s3/aws4_request") && !signature.contains("s3cret"),
+            "{signature}"
+        );
+    }
+    scenario.key = Some("only-one-part");
+    assert!(scenario.run(&api).unwrap_err().to_string().contains("ACCESS_KEY:SECRET"));
+}

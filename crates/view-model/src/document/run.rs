@@ -20,8 +20,8 @@ use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::table_cells::role_and_timing_header_labels;
 use crate::run::verdict::run_verdict;
 use crate::run::{
-    capacity, checks, contradiction, import_source, latency_breakdown, messages, server_metrics,
-    simulated,
+    capacity, checks, contradiction, import_source, latency_breakdown, messages, rolling,
+    server_metrics, simulated,
 };
 use crate::statistical_methods;
 use crate::tone::ColorTone;
@@ -170,14 +170,20 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
 
 /// The first sentence of the document.
 pub fn run_headline(run: &RunView) -> String {
-    checks::failed_check_headline(&run.file.checks).unwrap_or_else(|| run_verdict(run).headline)
+    failed_check_headline(run).unwrap_or_else(|| run_verdict(run).headline)
+}
+
+/// The verdict of a rolling fault names the failed check itself.
+fn failed_check_headline(run: &RunView) -> Option<String> {
+    checks::failed_check_headline(&run.file.checks)
+        .filter(|_| rolling::rolling_headline(run).is_none())
 }
 
 fn first_screen_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
     let selection = filters.selection;
     let verdict = run_verdict(run);
     let checked = run.file.verification.as_ref();
-    let problem = checks::failed_check_headline(&run.file.checks);
+    let problem = failed_check_headline(run);
     let has_no_problem = problem.is_none();
     let (first, second) = match problem {
         Some(problem_text) => {
@@ -192,6 +198,7 @@ fn first_screen_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
     };
     let mut blocks = vec![Block::Text(TextStyle::Verdict, first)];
     blocks.extend(second.map(|text| Block::Text(TextStyle::Lead, text)));
+    blocks.extend(rolling::rolling_table(run));
     let mut notes = lead::status_notes(run);
     let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
     notes.extend(combined_note_block(

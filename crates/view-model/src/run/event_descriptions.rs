@@ -107,7 +107,10 @@ pub fn describe_leadership(leadership: &LeadershipHistory) -> Vec<String> {
 fn describe_leader_sequence(leadership: &LeadershipHistory) -> Option<String> {
     let mut names: Vec<&String> = leadership.spans.iter().filter_map(|s| s.node.as_ref()).collect();
     names.dedup();
-    let (first, rest) = names.split_first()?;
+    let Some((first, rest)) = names.split_first() else {
+        let unknown = "The leader is unknown: no node's status identified one of the plan's nodes as the leader.";
+        return (leadership.polls > 0).then(|| unknown.into());
+    };
     let terms: Vec<u64> = leadership.spans.iter().filter_map(|s| s.term).collect();
     let term = match (terms.first(), terms.last()) {
         (Some(a), Some(b)) if a == b => format!(" (term {a})"),

@@ -12,6 +12,7 @@ pub mod latency_breakdown;
 pub mod messages;
 pub mod node_status;
 pub mod request_errors;
+pub(crate) mod rolling;
 pub mod selection;
 pub mod server_metrics;
 pub mod simulated;

@@ -6,8 +6,8 @@ use fwit_analysis::run::view::{
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 
-use super::capacity;
 use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
+use super::{capacity, rolling};
 use crate::number_format::{format_integer, format_percent};
 use fwit_analysis::run::view::Percentile;
 
@@ -41,6 +41,13 @@ pub struct RunVerdict {
 
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
+    if let Some(headline) = rolling::rolling_headline(run) {
+        return RunVerdict {
+            headline,
+            cause: rolling::describe_overlapping_faults(run),
+            suggests_near_reads: false,
+        };
+    }
     if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.file.capacity.is_none() {
         // The latency of the few successful requests is not representative.
         let headline =
@@ -108,7 +115,12 @@ fn describe_latency_shift_after_event(run: &RunView) -> Option<String> {
 /// The effect of the worst fault. If a fault was not injected, its apparent effect is coincidence.
 pub(crate) fn fault_headline(run: &RunView) -> Option<String> {
     let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
-    crate::run::event_descriptions::describe_worst_fault(run).filter(|_| is_injected)
+    let effect = rolling::rolling_headline(run).or_else(|| {
+        crate::run::event_descriptions::describe_worst_fault(run).filter(|_| is_injected)
+    });
+    let sentences: Vec<String> =
+        effect.into_iter().chain(rolling::describe_overlapping_faults(run)).collect();
+    (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
 fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {

@@ -62,7 +62,7 @@ impl EngineClient {
             });
             if let Ok(entry) = &entry {
                 self.inputs.update(|inputs| {
-                    drop(inputs.picked.insert(file.name.clone(), (entry.sha256.clone(), file)))
+                    drop(inputs.picked.insert(file.name.clone(), (entry.sha256.clone(), file)));
                 });
             }
             on_done(entry);

@@ -98,6 +98,9 @@ pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, Str
         ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
             return Err(error("write a threshold into the plan, such as “events.lost = 0”"));
         }
+        ThresholdMetric::Outage => {
+            return Err(error("write a threshold into the plan, such as “outage < 2s”"));
+        }
         ThresholdMetric::Health => {
             return Err(error("health has no confidence interval: write a threshold"));
         }

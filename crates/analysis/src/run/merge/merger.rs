@@ -53,6 +53,7 @@ pub struct RunMerger {
     subscribers: Vec<(u32, Vec<SubscriberStats>)>,
     published: u64,
     faults: Vec<FaultResult>,
+    longest_outage_us: Option<u64>,
     login: Option<LoginResult>,
     cleanup: Option<CleanupResult>,
     deliveries: Histogram<u64>,
@@ -82,6 +83,7 @@ impl RunMerger {
             subscribers: Vec::new(),
             published: 0,
             faults: Vec::new(),
+            longest_outage_us: None,
             login: None,
             cleanup: None,
             deliveries: new_latency_histogram(),
@@ -195,6 +197,7 @@ impl RunMerger {
         self.events.add_part(number, (start_us, end_us), &mut run);
         self.clients.add_part(number, std::mem::take(&mut run.clients));
         merge_fault_results(&mut self.faults, &run.faults);
+        self.longest_outage_us = self.longest_outage_us.max(run.longest_outage_us);
         if let Some(login) = run.login.take() {
             self.login.get_or_insert_default().merge(login);
         }
@@ -290,6 +293,7 @@ impl RunMerger {
             health,
             verification,
             faults: self.faults,
+            longest_outage_us: self.longest_outage_us,
             login: self.login,
             cleanup: self.cleanup,
             leadership: self.events.take_leadership((run_start_us, self.ended_us)),

@@ -60,5 +60,5 @@ pub(super) fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
     });
     let basic = scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case("basic"));
     let prefix = scheme.filter(|_| !basic).map(|scheme| format!("{scheme} ")).unwrap_or_default();
-    AuthSpec { header: name.into(), prefix, basic }
+    AuthSpec { header: name.into(), prefix, basic, sigv4: false }
 }

@@ -42,7 +42,7 @@ pub(super) fn operation_auth(
 fn parse_security_scheme(scheme: &Value) -> Result<AuthSpec, String> {
     let get_str = |at: &str| scheme.get(at).and_then(Value::as_str).unwrap_or_default();
     let auth = |header: &str, prefix: &str, basic| {
-        Ok(AuthSpec { header: header.into(), prefix: prefix.into(), basic })
+        Ok(AuthSpec { sigv4: false, header: header.into(), prefix: prefix.into(), basic })
     };
     match (get_str("type"), get_str("in"), get_str("scheme").to_ascii_lowercase().as_str()) {
         ("apiKey", "header", _) => auth(get_str("name"), "", false),

@@ -1,0 +1,194 @@
+//! Applies a fault to one node after another, as in a rolling upgrade.
+//!
+//! Invariant: a node is touched only after all nodes have responded for [`STABLE_TIME`], and never
+//! after the load has ended.
+
+use std::pin::pin;
+
+use futures_util::future::{join_all, select};
+use fwit_plan::plan::chaos::FaultId;
+use fwit_quantities::units::Micros;
+use fwit_run_file::faults::{FaultResult, RollingOutcome, RollingResult, RollingStep};
+
+use super::rolling_state::RollingObservations;
+use crate::environment::{Clock, Transport, with_timeout};
+use crate::run_state::SharedRunState;
+
+const STABLE_TIME: Micros = Micros(5_000_000);
+/// The resolution of the measured downtime.
+const PROBE_INTERVAL: Micros = Micros(100_000);
+const PROBE_TIMEOUT: Micros = Micros(2_000_000);
+
+/// A rolling fault, as its line describes it.
+pub(super) struct RollingFault<'a> {
+    pub rule_text: &'a str,
+    pub fault: &'a FaultId,
+    /// How long to wait before the undo, if the fault has one.
+    pub duration: Micros,
+    /// How long the cluster may take to recover, from the end of a step's commands.
+    pub timeout: Micros,
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    pub(super) async fn run_rolling_fault(&self, rolling: RollingFault<'_>) {
+        // Two at once would take two nodes down.
+        while self.rolling.borrow().is_some() {
+            self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
+        }
+        let nodes = self.plan.cluster.nodes.len();
+        self.rolling.replace(Some(Box::new(RollingObservations::new(nodes))));
+        self.record_fault_result(rolling.rule_text, &FaultResult::default());
+        let probes = join_all((0..nodes as u16).map(|node| self.probe_continuously(node)));
+        select(pin!(self.apply_to_each_node(&rolling)), pin!(probes)).await;
+        self.rolling.take();
+    }
+
+    async fn apply_to_each_node(&self, rolling: &RollingFault<'_>) {
+        let update = |change: &dyn Fn(&mut RollingResult)| {
+            self.update_rolling_result(rolling.rule_text, change);
+        };
+        let end = |outcome, problem: Option<String>| {
+            update(&|result| (result.outcome, result.problem) = (outcome, problem.clone()));
+        };
+        end(RollingOutcome::Unfinished, None);
+        let mut remaining: Vec<u16> = (0..self.plan.cluster.nodes.len() as u16).collect();
+        let mut leader = match self.wait_until_stable(rolling.timeout).await {
+            Ok(leader) => leader,
+            Err(problem) => return end(RollingOutcome::NotStarted, Some(problem)),
+        };
+        while !remaining.is_empty() && !self.permits.is_closed_to_new_requests() {
+            let follower = remaining.iter().position(|node| Some(*node) != leader);
+            let node = remaining.remove(follower.unwrap_or_default());
+            let step = self.begin_step(node, leader);
+            update(&|result| result.steps.push(step.clone()));
+            let save_step = |p50_after_us| {
+                let step = RollingStep { p50_after_us, ..self.measure_step(node, step.clone()) };
+                update(&|result| {
+                    result.steps.last_mut().into_iter().for_each(|last| last.clone_from(&step));
+                });
+            };
+            let mut work = pin!(async {
+                (
+                    self.inject_rolling_step(rolling, node).await,
+                    self.wait_until_stable(rolling.timeout).await,
+                )
+            });
+            // The run may end at any time, so the step's result is always up to date.
+            let (is_applied, recovery) = loop {
+                match with_timeout(&self.clock, PROBE_INTERVAL, work.as_mut()).await {
+                    Some(result) => break result,
+                    None => save_step(None),
+                }
+            };
+            save_step(self.healthy_median_us().filter(|_| recovery.is_ok()));
+            match recovery {
+                Err(problem) => return end(RollingOutcome::NotRecovered, Some(problem)),
+                Ok(_) if !is_applied => return,
+                Ok(current) => leader = current,
+            }
+            if remaining.is_empty() {
+                end(RollingOutcome::Completed, None);
+            }
+        }
+    }
+
+    fn update_rolling_result(&self, rule_text: &str, change: &dyn Fn(&mut RollingResult)) {
+        if let Some(result) =
+            self.fault_results.borrow_mut().iter_mut().find(|result| result.text == rule_text)
+        {
+            change(result.rolling.get_or_insert_default());
+        }
+    }
+
+    fn healthy_median_us(&self) -> Option<u64> {
+        self.rolling.borrow().as_ref()?.median_latency_us()
+    }
+
+    fn begin_step(&self, node: u16, leader: Option<u16>) -> RollingStep {
+        self.rolling.borrow_mut().iter_mut().for_each(|seen| seen.begin_step(self.clock.now()));
+        RollingStep {
+            node: self.node_name(node),
+            was_leader: leader == Some(node),
+            p50_before_us: self.healthy_median_us(),
+            ..RollingStep::default()
+        }
+    }
+
+    /// Adds what was observed since the step began.
+    fn measure_step(&self, node: u16, step: RollingStep) -> RollingStep {
+        let (seen, now) = (self.rolling.borrow(), self.clock.now());
+        let Some(seen) = seen.as_ref() else { return step };
+        let downtimes = (0..).zip(&seen.nodes).map(|(index, state)| {
+            (index, state.downtime + now.since(state.down_since.unwrap_or(now)))
+        });
+        let (own, others): (Vec<_>, Vec<_>) =
+            downtimes.filter(|(_, time)| time.0 > 0).partition(|(index, _)| *index == node);
+        RollingStep {
+            downtime_us: own.first().map_or(0, |(_, time)| time.0),
+            outage_us: seen.outages.longest_until(now).map(|outage| outage.0),
+            errors: seen.errors,
+            also_down: others.into_iter().map(|(index, _)| self.node_name(index)).collect(),
+            ..step
+        }
+    }
+
+    /// Waits until all nodes have responded for [`STABLE_TIME`] from now on, and returns the
+    /// leader.
+    ///
+    /// # Errors
+    /// What was missing after the timeout.
+    async fn wait_until_stable(&self, timeout: Micros) -> Result<Option<u16>, String> {
+        self.rolling.borrow_mut().iter_mut().for_each(|seen| seen.healthy_since = None);
+        let deadline = self.clock.now() + timeout;
+        loop {
+            self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
+            let now = self.clock.now();
+            let healthy_since = self.rolling.borrow().as_ref().and_then(|seen| seen.healthy_since);
+            if healthy_since.is_some_and(|since| now.since(since) >= STABLE_TIME) {
+                // Some clusters never name a leader, such as insi on one host.
+                let has_leader = self
+                    .leadership
+                    .borrow()
+                    .leader_spans()
+                    .iter()
+                    .any(|span| span.leader.is_some());
+                match self.leadership.borrow().current_leader() {
+                    None if has_leader && now >= deadline => {
+                        return Err(format!("no leader was elected within {timeout}"));
+                    }
+                    None if has_leader => {}
+                    leader => return Ok(leader),
+                }
+            } else if now >= deadline && healthy_since.is_none() {
+                let seen = self.rolling.borrow();
+                let nodes = seen.iter().flat_map(|seen| (0..).zip(&seen.nodes));
+                let down: Vec<String> = nodes
+                    .filter(|(_, state)| state.down_since.is_some())
+                    .map(|(node, _)| self.node_name(node))
+                    .collect();
+                if !down.is_empty() {
+                    return Err(format!("{} did not return within {timeout}", down.join(", ")));
+                }
+            }
+        }
+    }
+
+    /// Never returns.
+    async fn probe_continuously(&self, node: u16) {
+        loop {
+            let sent = self.clock.now();
+            let is_up = match self.protocol.supports_leader_discovery() {
+                true => with_timeout(&self.clock, PROBE_TIMEOUT, self.fetch_node_status(node))
+                    .await
+                    .flatten()
+                    .is_some(),
+                false => self.probe_status_code(node).await.is_some_and(|status| status < 500),
+            };
+            self.rolling
+                .borrow_mut()
+                .iter_mut()
+                .for_each(|seen| seen.record_probe(node, is_up, sent, self.clock.now()));
+            self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
+        }
+    }
+}
