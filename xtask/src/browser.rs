@@ -124,6 +124,7 @@ pub fn install_test_programs_in_ci() -> Result<()> {
         ("nginx", "nginx-light"),
         ("caddy", "caddy"),
         ("npm", "npm"),
+        ("shellcheck", "shellcheck"),
     ];
     let missing: Vec<&str> = packages
         .into_iter()

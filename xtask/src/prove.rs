@@ -306,9 +306,10 @@ pub const ALL_PROOFS: [ValidationProof; 29] = [
     ValidationProof {
         name: "systems",
         description: "that fwit counts the writes of real systems (Vault, Consul, Nomad, etcd, CouchDB, \
-                OpenSearch, SeaweedFS) as they do, and what it reports when a leader is killed \
+                OpenSearch, SeaweedFS, Kubernetes, Garage, MinIO) as they do, also with certificates and \
+                logins, and what it reports when a leader is killed or a cluster is upgraded \
                 (docs/dev/evidence.md)",
-        duration: "15 min",
+        duration: "30 min",
         method: ProofMethod::Script("systems.sh"),
         ci_method: None,
     },

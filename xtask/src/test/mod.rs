@@ -73,6 +73,24 @@ impl TestStep {
     }
 }
 
+/// Runs ShellCheck on the scripts that have one of its directives.
+fn lint_shell_scripts() -> Result<()> {
+    browser::install_test_programs_in_ci()?;
+    let Some(shellcheck) =
+        optional_tools::find_program_or_skip("shellcheck", "install ShellCheck")?
+    else {
+        return Ok(());
+    };
+    let mut command = Command::new(shellcheck);
+    for entry in std::fs::read_dir(workspace::root_dir()?.join("studies/scripts/systems"))? {
+        let path = entry?.path();
+        if std::fs::read_to_string(&path)?.contains("# shellcheck ") {
+            command.arg(path);
+        }
+    }
+    process::echo_and_run(&mut command)
+}
+
 /// Runs the steps, even after one has failed, and prints a table.
 pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
     process::install_signal_handler()?;
@@ -89,6 +107,7 @@ pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
         let result = match step {
             TestStep::Fmt => {
                 process::echo_and_run(cargo_command().args(["fmt", "--all", "--check"]))
+                    .and_then(|()| lint_shell_scripts())
             }
             TestStep::Clippy => lint_native(),
             TestStep::ClippyWasm => {
