@@ -6,7 +6,7 @@ prepare() {
   "$fwit" gateway --protocol etcd --token --port 0 "${flags[@]}" \
     --node "n1=$(node 1)" --node "n2=$(node 2)" --node "n3=$(node 3)" >gateway.txt &
   helpers+=($!)
-  until [ -n "$(plan_url 3)" ]; do kill -0 "${helpers[0]}" && sleep 0.1; done
+  until grep -qs '^ready' gateway.txt; do kill -0 "${helpers[0]}"; sleep 0.1; done
   flags=()
 }
-plan_url() { sed -n "s|^n$1 [^h]*\(http://[^ ]*\).*|\1|p" gateway.txt; }
+plan_url() { awk -v name="n$1" '$2 == name { print $3 }' gateway.txt; }

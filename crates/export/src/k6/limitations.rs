@@ -20,6 +20,10 @@ pub fn describe_limitations(plan: &Plan) -> Vec<String> {
     add(plan.verify, "Verification: no key is read back, and no history is checked.".into());
     add(plan.cleanup, "Cleanup: the keys that k6 writes remain.".into());
     add(
+        plan.cluster.protocol.has_optional_login(),
+        "The login: FWIT_API_KEY must be a token, not user:password.".into(),
+    );
+    add(
         plan.load.failover && plan.cluster.nodes.len() > 1,
         "Failover: if a node can't be reached, k6 neither pauses nor uses another one.".into(),
     );
