@@ -59,7 +59,8 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
     let node_index = shared.subscriber_node(subscriber);
     let Some(node) = nodes.get(node_index) else { return };
     let addresses = shared.topology.borrow().nodes.get(node_index).map(|n| n.addresses.clone());
-    let address = addresses.filter(|_| shared.protocol.stream_occupies_connection());
+    let address = addresses
+        .filter(|_| shared.protocol.stream_occupies_connection() || shared.stream_needs_http());
     let address = address.and_then(|l| l.get(subscriber / nodes.len() % l.len().max(1)).copied());
     let mut position = None;
     loop {

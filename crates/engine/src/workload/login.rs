@@ -9,7 +9,9 @@ use std::task::Poll;
 
 use futures_util::future::{Either, select};
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{EventSubscription, Login, LoginCredentials, ProtocolRequest};
+use fwit_plan::protocol::{
+    EventStreamKind, EventSubscription, Login, LoginCredentials, ProtocolRequest,
+};
 use fwit_quantities::units::Micros;
 
 use super::signature::SigningKey;
@@ -108,11 +110,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Adds the login's token to the headers of a subscription.
+    pub(crate) fn stream_needs_http(&self) -> bool {
+        self.session.api_key.is_some() && self.protocol.stream_uses_http_with_key()
+    }
+
+    /// Adds the login's token to the headers of a subscription, and chooses a stream that can send
+    /// it.
     pub(crate) fn authorize_subscription(
         &self,
         mut stream: EventSubscription,
     ) -> EventSubscription {
+        if self.stream_needs_http() {
+            stream.kind = EventStreamKind::Json;
+        }
         if let Some((name, value)) =
             self.session.token.current().and_then(|token| self.protocol.token_header(&token.value))
         {

@@ -140,7 +140,10 @@ pub(super) fn needs_version_2(file: &ProtocolFile) -> bool {
     };
     file.login.is_some()
         || file.auth.as_ref().is_some_and(|auth| auth.sigv4)
-        || file.events.as_ref().is_some_and(|events| events.accepts_key_header)
+        || file
+            .events
+            .as_ref()
+            .is_some_and(|events| events.accepts_key_header || events.http_with_key)
         || !file.setup.is_empty()
         || !file.teardown.is_empty()
         || file.operations.len() > MAX_VERSION_1_OPERATIONS

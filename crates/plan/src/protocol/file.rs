@@ -452,6 +452,9 @@ pub struct EventStreamSpec {
     /// `path_with_key`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub accepts_key_header: bool,
+    /// The WebSocket can't be authenticated, so a run with a key uses the stream `json` instead.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub http_with_key: bool,
     /// For `websocket` the first message, otherwise the body of a POST.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub send: Option<Value>,

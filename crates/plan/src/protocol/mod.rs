@@ -162,6 +162,11 @@ impl Protocol {
         self.file.auth.as_ref().is_some_and(|auth| auth.sigv4)
     }
 
+    /// Whether a run with a key receives events as a JSON stream instead of over a WebSocket.
+    pub fn stream_uses_http_with_key(&self) -> bool {
+        self.file.events.as_ref().is_some_and(|events| events.http_with_key)
+    }
+
     /// Whether a subscription that has the key in a header needs it nowhere else.
     pub fn stream_accepts_key_header(&self) -> bool {
         self.file.events.as_ref().is_some_and(|events| events.accepts_key_header)

@@ -267,7 +267,7 @@ pub struct EventSubscription {
     pub kind: EventStreamKind,
     /// Path and query, relative to the node's base URL.
     pub path: String,
-    /// Headers of all requests. A WebSocket sends none.
+    /// Headers of all requests. A browser's WebSocket sends none.
     pub headers: RequestHeaders,
     /// The first message of a WebSocket, or the body of a POST. Empty if there is none.
     pub send: String,
