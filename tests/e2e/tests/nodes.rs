@@ -37,7 +37,7 @@ fn simulated_examples_run_without_contacting_a_node() {
         return [document.querySelector('.node-states').textContent,
             performance.getEntriesByType('resource').some(({ name }) => /:7101\\/|worker_loader/.test(name))];";
     assert_eq!(browser.eval(contacted_script, &[]).unwrap(), json!(["", false]));
-    browser.eval("document.querySelectorAll('[name=cluster]')[1].click();", &[]).unwrap();
+    browser.eval("document.querySelectorAll('[name=cluster]')[2].click();", &[]).unwrap();
     wait_for_text(&browser, ".actions", "for 10");
     click_button(&browser, "Undo");
     wait_for_text(&browser, ".actions", "for 20 s");
