@@ -242,12 +242,11 @@ impl GatewayState {
         let advice = self
             .upstream
             .certificate_advice()
-            .map(|advice| format!("{advice}. It "))
+            .map(|advice| format!(": {advice}. It"))
             .unwrap_or_default();
         let text = format!(
-            "{} ({origin}){}{advice}{failure}: {}",
+            "{} ({origin}){advice} {failure}: {}",
             node.name,
-            if advice.is_empty() { " " } else { ": " },
             upstream::describe_request_error(error)
         );
         AccessDenial { status: StatusCode::BAD_GATEWAY, message: text }

@@ -45,7 +45,12 @@ pub struct TransportRequest<'a> {
     pub follow_redirects: bool,
 }
 
-impl TransportRequest<'_> {
+impl<'a> TransportRequest<'a> {
+    /// A request whose response's text is always needed, and whose redirects are not followed.
+    pub fn with_text(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
+        TransportRequest { address, base, request, wants_text: &|_| true, follow_redirects: false }
+    }
+
     /// The start of the lowest status class (200, 300, 400 or 500) with a status whose body text is
     /// needed. 600 if there is none.
     pub fn min_status_needing_text(&self) -> u16 {

@@ -152,18 +152,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.record_fault_result(rule_text, &failed);
     }
 
-    /// Injects and undoes the fault at one node. Returns whether both succeeded.
-    pub(super) async fn inject_rolling_step(&self, rolling: &RollingFault<'_>, node: u16) -> bool {
-        let RollingFault { rule_text, fault, duration, .. } = *rolling;
-        let can_undo = match fault {
+    /// `None` if there is no such fault.
+    fn can_undo_fault(&self, fault: &FaultId) -> Option<bool> {
+        match fault {
             FaultId::Protocol(index) => {
                 self.protocol.faults().get(*index).map(ProtocolFault::has_undo)
             }
-            FaultId::External(name) => {
-                self.transport.fault_injector().and_then(|faults| faults.can_undo(name))
-            }
-        };
-        let duration = (can_undo == Some(true)).then_some(duration);
+            FaultId::External(name) => self.transport.fault_injector()?.can_undo(name),
+        }
+    }
+
+    /// Injects and undoes the fault at one node. Returns whether both succeeded.
+    pub(super) async fn inject_rolling_step(&self, rolling: &RollingFault<'_>, node: u16) -> bool {
+        let RollingFault { rule_text, fault, duration, .. } = *rolling;
+        let duration = (self.can_undo_fault(fault) == Some(true)).then_some(duration);
         self.inject_fault(
             rule_text,
             fault,
@@ -220,11 +222,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             FaultId::Protocol(index) => self.protocol.faults().get(*index),
             FaultId::External(_) => None,
         };
-        let (name, has_undo) = match (fault, protocol_fault) {
-            (FaultId::External(name), _) => {
-                (name, self.transport.fault_injector().and_then(|faults| faults.can_undo(name)))
-            }
-            (_, Some(known)) => (&known.name, Some(known.has_undo())),
+        let name = match (fault, protocol_fault) {
+            (FaultId::External(name), _) => name,
+            (_, Some(known)) => &known.name,
             (_, None) => return,
         };
         let Some(node) = self.wait_for_fault_target(target_node, random).await else {
@@ -244,7 +244,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             error.into_iter().for_each(|error| self.record_failed_fault(rule_text, error));
             self.end_fault_entry(index, error);
         };
-        let Some(can_undo) = has_undo else {
+        let Some(can_undo) = self.can_undo_fault(fault) else {
             return end(Some(&chaos::unknown_fault_message(name, &self.protocol)));
         };
         let target = match protocol_fault.is_some_and(ProtocolFault::needs_second_node) {
@@ -454,13 +454,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let Some(base) = self.planned_node_url(node) else {
             return Err(FaultError::UntrustedLeader);
         };
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request,
-            wants_text: &|_| true,
-            follow_redirects: false,
-        };
+        let call = TransportRequest::with_text(address, &base, request);
         match with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.send(&call)).await {
             None => Err(FaultError::NoResponse("in time".into())),
             Some(Err(error)) => Err(FaultError::NoResponse(error.0)),

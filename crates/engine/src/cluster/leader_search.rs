@@ -262,13 +262,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let permit = self.permits.acquire_with_priority(address).await;
         self.recorder.borrow_mut().record_status_request(node);
         let request = self.protocol.status_request();
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request: &request,
-            wants_text: &|_| true,
-            follow_redirects: false,
-        };
+        let call = TransportRequest::with_text(address, &base, &request);
         let sent = self.clock.now();
         let Ok(reply) = self.send(&call).await else {
             self.record_node_downtime(node, sent);

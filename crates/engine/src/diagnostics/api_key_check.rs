@@ -26,13 +26,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut generator = RequestGenerator::new(&self.plan, 0, &self.run_id);
         generator.fill_key_and_value(operations, &self.topic, self.clock.now(), &mut chosen);
         let request = self.protocol.build_request(op, &chosen.as_operation_args());
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request: &request,
-            wants_text: &|_| true,
-            follow_redirects: false,
-        };
+        let call = TransportRequest::with_text(address, &base, &request);
         let reply =
             with_timeout(&self.clock, self.plan.load.timeout, self.send(&call)).await?.ok()?;
         let text = reply.text.unwrap_or_default();

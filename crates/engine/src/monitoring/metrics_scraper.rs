@@ -76,13 +76,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let (address, base) = self.topology.borrow().first_address(node)?;
         let _permit = self.permits.acquire_with_priority(address).await;
         self.recorder.borrow_mut().record_status_request(node);
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request,
-            wants_text: &|_| true,
-            follow_redirects: false,
-        };
+        let call = TransportRequest::with_text(address, &base, request);
         let reply = self.send(&call).await.ok()?;
         reply.text.filter(|_| reply.status == 200)
     }

@@ -277,13 +277,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let values = self.unmeasured_values(None);
         let request =
             login.build_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
-        let call = TransportRequest {
-            address: 0,
-            base: &base_url,
-            request: &request,
-            wants_text: &|_| true,
-            follow_redirects: false,
-        };
+        let call = TransportRequest::with_text(0, &base_url, &request);
         let sent = self.clock.now();
         state.record_attempt(sent);
         let mut response =

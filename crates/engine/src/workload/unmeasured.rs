@@ -142,13 +142,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let base = self.topology.borrow().addresses[address].base.clone();
         let _permit = self.permits.acquire_for_next_hop(address).await;
         self.wait_for_token().await;
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request,
-            wants_text: &|_| true,
-            follow_redirects: false,
-        };
+        let call = TransportRequest::with_text(address, &base, request);
         (
             self.clock.now(),
             with_timeout(&self.clock, self.plan.load.timeout, self.send(&call)).await.transpose(),

@@ -57,18 +57,15 @@ pub struct PlanFile {
 
 impl PlanFile {
     /// The lowest version of the format that has everything in this plan. Version 2 adds the
-    /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, and
-    /// protocols of version 2.
+    /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
+    /// faults, the threshold `outage`, and protocols of version 2.
     pub fn min_format_version(&self) -> u32 {
         let has_new_keys = self.keys.preload || self.keys.distribution != KeyDistribution::Uniform;
-        let is_about_outages = |text: &String| {
-            text.split(['<', '>', '='])
-                .next()
-                .is_some_and(|metric| metric.trim().ends_with("outage"))
-        };
+        let parse = |text: &String| Some(threshold::parse_threshold(text, &[]).ok()?.metric);
+        let metrics: Vec<_> = self.thresholds.iter().filter_map(parse).collect();
         if self.cleanup
             || has_new_keys
-            || self.thresholds.iter().any(is_about_outages)
+            || metrics.contains(&threshold::ThresholdMetric::Outage)
             || self.chaos.iter().flatten().any(|line| {
                 line.split_once(':')
                     .is_some_and(|(_, action)| action.trim().starts_with("rolling "))
@@ -77,10 +74,7 @@ impl PlanFile {
         {
             return 3;
         }
-        let is_about_events = |text: &String| {
-            threshold::parse_threshold(text, &[]).is_ok_and(|t| t.metric.is_event_metric())
-        };
-        if self.thresholds.iter().any(is_about_events) { 2 } else { 1 }
+        if metrics.iter().any(|metric| metric.is_event_metric()) { 2 } else { 1 }
     }
 
     /// Whether the nodes of its protocol report a leader.
