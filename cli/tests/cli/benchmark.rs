@@ -120,10 +120,11 @@ fn the_compared_and_the_ignored_lines_are_printed_once() {
 
 #[test]
 fn strict_turns_an_inconclusive_comparison_into_exit_code_4() {
-    // The pairs alternate between ratios of 2 and 1/2.
+    // The pairs have the ratios 2, 1/2, 4 and 1/4. With only two different ratios, the random order
+    // of the builds would sometimes explain all of the variation.
     let load = load_command_per_build(
-        "echo put: $((100 + (n - 1) / 2 % 2 * 100)) ms",
-        "echo put: $((200 - (n - 1) / 2 % 2 * 100)) ms",
+        "set -- 100 200 100 400; shift $(((n - 1) / 2 % 4)); echo put: $1 ms",
+        "set -- 200 100 400 100; shift $(((n - 1) / 2 % 4)); echo put: $1 ms",
     );
     for (flags, code) in [(&["--fail-if-worse"][..], 0), (&["--fail-if-worse", "--strict"], 4)] {
         let (exit_code, json, text) = run_ab_benchmark(&TempDir::new().unwrap(), &load, flags);
