@@ -1,6 +1,6 @@
-//! Embeds the hosted page in the binary. Only release builds build the page, so that tests and
-//! editors don't wait for it. `FWIT_PAGE` names a page built by `cargo xtask dist` to embed
-//! instead.
+//! Embeds the hosted page in the binary. Only release builds with the feature `page` build it, so
+//! that tests and editors don't wait for it. `FWIT_PAGE` names a page built by `cargo xtask dist`
+//! to embed instead.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -34,7 +34,9 @@ fn main() -> Result<()> {
         ensure!(hosted, "FWIT_PAGE: {} has no hosted page", page.display());
         println!("cargo:rerun-if-changed={}", page.display());
         Some(page)
-    } else if env::var_os("PROFILE").is_some_and(|profile| profile == "release") {
+    } else if cfg!(feature = "page")
+        && env::var_os("PROFILE").is_some_and(|profile| profile == "release")
+    {
         Some(build_page(&variable("CARGO_MANIFEST_DIR")?.join(".."), &out)?)
     } else {
         println!("cargo:rerun-if-changed=build.rs");

@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("quantities", &[]),
     ("process", &[]),
+    ("http-server", &[]),
     ("stats", &["quantities"]),
     ("chart", &[]),
     ("plan", &["quantities"]),

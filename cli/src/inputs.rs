@@ -45,3 +45,14 @@ pub fn load_plan_inputs(plan: &mut Plan, supplied: SuppliedInputs) -> Result<Run
 pub fn announce_unmeasured_requests(plan: &Plan, progress: &ProgressReporter) {
     describe_unmeasured_requests(plan).iter().for_each(|line| progress.line_printer()(line));
 }
+
+/// The nodes' API key.
+pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
+    let Some(name) = &flags.key_env else { return Ok(None) };
+    let key = std::env::var(name).map_err(|_| {
+        anyhow::anyhow!(
+            "--key-env: no such environment variable is set. Pass the variable's name, not the key"
+        )
+    });
+    key.map(Some)
+}

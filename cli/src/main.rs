@@ -5,13 +5,18 @@
 //! codes. Statistics, result texts and comparisons are in the library crates. The tests in
 //! tests/cli/ run the binary.
 
+#![cfg_attr(not(unix), allow(dead_code, reason = "`ab` and `bisect` exist only on Unix"))]
+
 #[cfg(unix)]
 mod ab;
 mod browsers;
 mod capacity;
 mod compare;
 mod convert;
+#[cfg(feature = "cluster")]
+mod demo;
 mod exit;
+mod experiment_summary;
 mod export;
 mod faults;
 mod file_groups;
@@ -37,21 +42,24 @@ mod simulate;
 mod start_error;
 mod status_line;
 mod terminal;
+mod unavailable;
 
 use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{CommandFactory as _, Parser as _};
-use fwit_webdriver::BrowserRunError;
 
 use exit::ExitOutcome;
 use flags::{Cli, CliCommand};
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     match run_subcommand(Cli::parse().task) {
         Ok(exit) => exit.into(),
         Err(error) => {
-            let stopped = matches!(error.downcast_ref(), Some(BrowserRunError::Stopped));
+            let stopped = browsers::is_stopped_before_start(&error);
             let text = format!("{error:#}");
             // The text may contain a file's name or content.
             let lines: Vec<String> =
@@ -72,9 +80,20 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         CliCommand::Ab(flags) => return ab::run_ab(&flags),
         #[cfg(unix)]
         CliCommand::Bisect(flags) => return ab::run_bisect(&flags),
+        #[cfg(not(unix))]
+        CliCommand::Ab(_) | CliCommand::Guard(_) => {
+            Err(unavailable::posix_shell_error("`fwit ab`"))
+        }
+        #[cfg(not(unix))]
+        CliCommand::Bisect(_) => Err(unavailable::posix_shell_error("`fwit bisect`")),
         CliCommand::Check(flags) => return run::evaluate_saved_run_checks(&flags),
         CliCommand::Serve(flags) => serve::run_serve(&flags),
-        CliCommand::Demo(flags) => serve::run_demo(&flags),
+        #[cfg(feature = "cluster")]
+        CliCommand::Demo(flags) => demo::run_demo(&flags),
+        #[cfg(not(feature = "cluster"))]
+        CliCommand::Demo(_) => {
+            Err(unavailable::missing_feature_error("the local cluster", "cluster", ""))
+        }
         CliCommand::Gateway(flags) => serve::run_gateway(*flags),
         CliCommand::Open(flags) => open::run_open(&flags),
         CliCommand::Plan(flags) => run::print_preset_plan(&flags),
@@ -90,6 +109,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         }
         #[cfg(unix)]
         CliCommand::Guard(flags) => std::process::exit(ab::run_guard(&flags)?),
+        #[cfg(feature = "cluster")]
         CliCommand::Node(flags) => {
             serve::block_on_multi_thread(fwit_cluster::serve::run_node(flags))
         }

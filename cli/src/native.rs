@@ -45,7 +45,7 @@ use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
 use crate::start_error::start_error_with_trust_hint;
 use crate::status_line::StatusLine;
-use crate::{browsers, files, run_metadata};
+use crate::{files, run_metadata};
 
 /// If the CPU utilization exceeds this fraction, latencies may include delays in the load
 /// generator.
@@ -98,7 +98,7 @@ impl NativeClientConfig {
             certificates: (flags.ca.clone(), flags.insecure),
             client_certificate,
             tls: OnceLock::new(),
-            api_key: browsers::read_api_key_from_env(browser_flags)?,
+            api_key: inputs::read_api_key_from_env(browser_flags)?,
             trusted_origins: browser_flags.trust.clone(),
             inputs: inputs::read_supplied_inputs(browser_flags)?,
         })

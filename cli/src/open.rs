@@ -12,7 +12,8 @@ use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use fwit_cluster::{listen, page as page_server};
+use fwit_http_server::page as page_server;
+use fwit_http_server::shutdown::shutdown_signal;
 use fwit_view_model::page::route::Route;
 
 use crate::flags::OpenFlags;
@@ -32,7 +33,7 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
         page::page_files_router(flags.page.as_deref())?.merge(file_routes),
     );
     serve::block_on_multi_thread(async {
-        let stopped = listen::shutdown_signal(false)?;
+        let stopped = shutdown_signal(false)?;
         let origin = page_server::serve_on_loopback(router, flags.port).await?;
         println!("open: {origin}/{link}");
         println!("The page loads the files from this process. Press Ctrl-C when they are open.");

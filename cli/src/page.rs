@@ -2,10 +2,12 @@
 
 use std::path::Path;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use axum::Router;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+
+use crate::unavailable::missing_feature_error;
 
 /// The files by their path below the page's address.
 static EMBEDDED_FILES: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/page.rs"));
@@ -16,13 +18,12 @@ static EMBEDDED_FILES: &[(&str, &[u8])] = &include!(concat!(env!("OUT_DIR"), "/p
 /// When the binary was built without the page, or `folder` does not contain one.
 pub fn page_files_router(folder: Option<&Path>) -> Result<Router> {
     if let Some(folder) = folder {
-        return fwit_cluster::page::static_file_router(folder);
+        return fwit_http_server::page::static_file_router(folder);
     }
-    ensure!(
-        !EMBEDDED_FILES.is_empty(),
-        "this fwit binary was built without the page. `cargo install --locked --path cli` in \
-         fwit's repository builds it with the page; --page DIR serves one that is built already"
-    );
+    if EMBEDDED_FILES.is_empty() {
+        let alternative = "Or serve a page that is already built, with --page DIR.";
+        return Err(missing_feature_error("the page", "page", alternative));
+    }
     Ok(Router::new().fallback(serve_embedded_file))
 }
 

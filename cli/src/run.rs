@@ -12,8 +12,8 @@ use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::json;
 use fwit_plan::plan::{PLAN_PRESETS, Plan, SIM_PRESETS, preset_plan, serialization, validate_plan};
 use fwit_view_model::library::run_file_name;
-use fwit_webdriver::BrowserStopHandle;
 
+use crate::browsers::{BrowserOutcomes, BrowserStopHandle};
 use crate::exit::ExitOutcome;
 use crate::faults::ShellFaultInjector;
 use crate::files::{self, LoadedRun, OpenedItem};
@@ -88,14 +88,19 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
         before_exit,
     )?;
     let (file, browser_outcomes) = if plan.cluster.sim.is_some() {
-        (simulate::run_simulated_plan(plan, None, &interrupt, &progress)?, Vec::new())
+        (
+            simulate::run_simulated_plan(plan, None, &interrupt, &progress)?,
+            BrowserOutcomes::default(),
+        )
     } else if flags.native.native {
         let client_config =
             NativeClientConfig::new(&flags.native, &flags.browsers)?.with_faults(faults);
-        (native::run_plan_natively(plan, None, &client_config, &interrupt, &progress)?, Vec::new())
+        (
+            native::run_plan_natively(plan, None, &client_config, &interrupt, &progress)?,
+            BrowserOutcomes::default(),
+        )
     } else {
-        let outcome = browsers::run_plan_in_browsers(&plan, &flags.browsers, &stop, &progress)?;
-        (outcome.file, outcome.browsers)
+        browsers::run_plan_in_browsers(&plan, &flags.browsers, &stop, &progress)?
     };
     progress.finish_and_clear();
     let mut run = LoadedRun::new("the run", file)?;
@@ -174,7 +179,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     )?;
     let (file, mut view, browser_outcomes) = if file.base.cluster.sim.is_some() {
         let (file, view) = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
-        (file, view, Vec::new())
+        (file, view, BrowserOutcomes::default())
     } else if flags.native.native {
         let client_config =
             NativeClientConfig::new(&flags.native, &flags.browsers)?.with_faults(faults);
@@ -185,12 +190,12 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
             &interrupt,
             &progress,
         )?;
-        (file, view, Vec::new())
+        (file, view, BrowserOutcomes::default())
     } else {
-        let outcome =
+        let (file, outcomes) =
             browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
-        let view = fwit_analysis::experiment::analyze_experiment(&outcome.file)?;
-        (outcome.file, view, outcome.browsers)
+        let view = fwit_analysis::experiment::analyze_experiment(&file)?;
+        (file, view, outcomes)
     };
     progress.finish_and_clear();
     let saved = save_result(
@@ -210,7 +215,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     if flags.json {
         let file = saved.map(|path| path.display().to_string());
         let fields = serde_json::json!({
-            "answer": crate::ab::summary::summary_line(&view),
+            "answer": crate::experiment_summary::summary_line(&view),
             "comparisons": view.comparisons,
             "file": file,
         });

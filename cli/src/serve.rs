@@ -1,24 +1,14 @@
-//! `fwit serve`, `fwit demo` and `fwit gateway`: the page on loopback, alone or with a cluster.
+//! `fwit serve` and `fwit gateway`: the page on loopback, alone or with a gateway.
 
 use std::future::Future;
 
 use anyhow::{Result, anyhow};
-use clap::Parser as _;
-use fwit_cluster::flags::{Cli as ClusterCli, ClusterCommand as ClusterTask};
-use fwit_cluster::{listen, page as page_server, up};
 use fwit_gateway::flags::GatewayFlags;
-use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_http_server::page as page_server;
+use fwit_http_server::shutdown::shutdown_signal;
 
-use crate::flags::{DemoFlags, PageServerFlags, ServeCommandFlags};
+use crate::flags::{PageServerFlags, ServeCommandFlags};
 use crate::{page, terminal};
-
-/// Round-trip times to the demo's nodes, ms, unless the user sets the cluster's latency. One node
-/// is on the other side of the world, as in `cargo xtask demo`.
-const FAR_NODE_RTT_MS: &str = "400";
-const NEAR_NODE_RTT_MS: &str = "5";
-/// The flags that set a cluster's latency.
-const LATENCY_FLAGS: [&str; 5] =
-    ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"];
 
 /// Serves the page until Ctrl-C.
 ///
@@ -29,7 +19,7 @@ pub fn run_serve(flags: &ServeCommandFlags) -> Result<()> {
     let router =
         page_server::with_page_headers_and_null_route(page::page_files_router(page.as_deref())?);
     block_on_multi_thread(async {
-        let stopped = listen::shutdown_signal(false)?;
+        let stopped = shutdown_signal(false)?;
         let origin = match address {
             Some(address) => {
                 page_server::serve_on_address(router, (*address, *port).into()).await?
@@ -40,74 +30,6 @@ pub fn run_serve(flags: &ServeCommandFlags) -> Result<()> {
         stopped.await;
         Ok(())
     })
-}
-
-/// Starts a cluster and the page until Ctrl-C.
-///
-/// # Errors
-/// When there is no page, a port is taken, or the cluster does not come up.
-pub fn run_demo(flags: &DemoFlags) -> Result<()> {
-    let router = page_server::with_page_headers_and_null_route(page::page_files_router(
-        flags.serve.page.as_deref(),
-    )?);
-    block_on_multi_thread(async {
-        let origin = page_server::serve_on_loopback(router, flags.serve.port).await?;
-        let args = demo_cluster_args(flags, &origin);
-        let task = ClusterCli::try_parse_from(args)?.task;
-        let ClusterTask::Up(cluster) = task else { return Err(anyhow!("no cluster")) };
-        terminal::print_stderr_line("Starting the cluster");
-        up::run_cluster(cluster, |nodes| {
-            for node in nodes {
-                println!("node: {} {} {}", node.name, node.url, node.role);
-            }
-            let nodes = nodes.iter().map(|node| (node.name.clone(), node.url.clone()));
-            let form = PlanPrefill {
-                nodes: nodes.collect(),
-                protocol: Some("insi".into()),
-                ..PlanPrefill::default()
-            };
-            let link = format!("{origin}/{}", Route::Plan(form));
-            println!("page: {link}\nCtrl-C stops the page and the cluster.");
-            if should_add_distant_node(flags) {
-                terminal::print_stderr_line(&format!(
-                    "n1 has a {FAR_NODE_RTT_MS} ms round-trip time on purpose, like a node on \
-                     another continent."
-                ));
-            }
-            if !flags.no_open {
-                open_in_browser(&link);
-            }
-            Ok(())
-        })
-        .await
-    })
-}
-
-/// Whether the demo gives the first node a high round-trip time. It does unless the user passes
-/// latency flags.
-fn should_add_distant_node(flags: &DemoFlags) -> bool {
-    let shapes_network =
-        |arg: &String| LATENCY_FLAGS.contains(&arg.split('=').next().unwrap_or_default());
-    !flags.cluster.iter().any(shapes_network)
-}
-
-/// The command line of the demo's cluster; the user's own flags come last.
-fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
-    let mut args: Vec<String> = ["fwit-cluster", "up", "--faults", "--restart-s", "3"]
-        .into_iter()
-        .map(String::from)
-        .collect();
-    args.push(format!("--nodes={}", flags.nodes));
-    args.push(format!("--port={}", flags.cluster_port));
-    args.push(format!("--page-origin={origin}"));
-    if should_add_distant_node(flags) {
-        let near =
-            std::iter::repeat_n(NEAR_NODE_RTT_MS, usize::from(flags.nodes).saturating_sub(1));
-        let rtts: Vec<&str> = std::iter::once(FAR_NODE_RTT_MS).chain(near).collect();
-        args.push(format!("--client-ms={}", rtts.join(",")));
-    }
-    args.extend(flags.cluster.iter().cloned());
-    args
 }
 
 /// Runs the gateway. It serves the embedded page, unless the flags name a page, an allowed origin

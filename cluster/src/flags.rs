@@ -198,6 +198,10 @@ pub struct ClusterFlags {
     /// Another host name that clients may use for the nodes. Loopback names are always allowed.
     #[arg(long)]
     pub allow_host: Vec<String>,
+    /// Number of additional ports per node, from --port plus 10000. A browser opens only six
+    /// connections per port, and Safari has no other way to get more.
+    #[arg(long, default_value_t = if cfg!(target_os = "macos") { 8 } else { 0 }, value_parser = clap::value_parser!(u16).range(0..=41))]
+    pub extra_ports: u16,
 }
 
 /// Parses a delay in milliseconds.
@@ -210,6 +214,8 @@ fn parse_millis(text: &str) -> Result<f64, String> {
         Err(format!("{text} is not within 0 and 60000 ms"))
     }
 }
+
+const EXTRA_PORT_OFFSET: u16 = 10_000;
 
 impl ClusterFlags {
     /// Checks combinations of flags.
@@ -229,6 +235,12 @@ impl ClusterFlags {
         anyhow::ensure!(
             self.port.abs_diff(peer) >= nodes,
             "public ports from {} and peer ports from {peer} overlap; use --peer-port",
+            self.port
+        );
+        anyhow::ensure!(
+            self.extra_ports == 0
+                || self.port.checked_add(EXTRA_PORT_OFFSET + nodes * self.extra_ports).is_some(),
+            "--port {} is too high for --extra-ports",
             self.port
         );
         anyhow::ensure!(
@@ -258,6 +270,20 @@ impl ClusterFlags {
         self.port + node_port_offset(id)
     }
 
+    /// A node's additional public ports.
+    pub fn extra_port_range(&self, id: NodeId) -> std::ops::Range<u16> {
+        let first =
+            self.port.saturating_add(EXTRA_PORT_OFFSET + node_port_offset(id) * self.extra_ports);
+        first..first.saturating_add(self.extra_ports)
+    }
+
+    /// The additional ports of all nodes as the page's links have them: `17101-17108,17109-17116`.
+    pub fn extra_port_list(&self) -> Option<String> {
+        let ranges = self.node_ids().map(|id| self.extra_port_range(id));
+        let ranges = ranges.map(|ports| format!("{}-{}", ports.start, ports.end - 1));
+        (self.extra_ports > 0).then(|| ranges.collect::<Vec<_>>().join(","))
+    }
+
     /// A node's public URL.
     pub fn public_url(&self, id: NodeId) -> String {
         format!("http://127.0.0.1:{}", self.public_port(id))
@@ -285,6 +311,7 @@ impl ClusterFlags {
             format!("--port={}", self.port),
             format!("--writes={}", value_enum_name(&self.writes)),
             format!("--reads={}", value_enum_name(&self.reads)),
+            format!("--extra-ports={}", self.extra_ports),
             format!("--rate={}", self.rate),
             format!("--event-rate={}", self.event_rate),
             format!("--hop-ms={}", self.hop_ms),

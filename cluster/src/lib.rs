@@ -7,7 +7,6 @@
 //! | `control` | `status` and the fault commands |
 //! | `page` | serves the built page next to the cluster |
 //! | `serve` | one node on its two ports |
-//! | `listen` | opens and serves loopback ports, and waits for the signal to stop |
 //! | `http` | the requests to a node's public port and its peer port |
 //! | `node` | one node, made of the parts below |
 //! | `secret` | the shared secret with which nodes of a cluster authenticate |
@@ -15,14 +14,13 @@
 //! | `shape` | precise delays, a node's single server, gates |
 //! | `metrics` | a node's metrics |
 //!
-//! Dependencies: `up`, `page`, `serve` -> `listen`; `serve` -> `http` -> `node` -> `raft`,
+//! Dependencies: `serve` -> `http` -> `node` -> `raft`,
 //! `metrics`, `secret`, `shape`; `raft` -> `shape`. All may use `flags`. The cluster imports
 //! nothing of fwit's page, and treats it like any browser.
 
 pub mod control;
 pub mod flags;
 pub mod http;
-pub mod listen;
 pub mod metrics;
 pub mod node;
 pub mod page;

@@ -34,7 +34,14 @@ fn run_command(cli: Cli) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
         match cli.task {
-            ClusterCommand::Up(flags) => up::run_cluster(flags, up::print_started_nodes).await,
+            ClusterCommand::Up(flags) => {
+                let extra_ports = flags.cluster.extra_port_list();
+                up::run_cluster(flags, |nodes| {
+                    extra_ports.inspect(|list| println!("extra ports: {list}"));
+                    up::print_started_nodes(nodes)
+                })
+                .await
+            }
             ClusterCommand::Node(flags) => serve::run_node(flags).await,
             ClusterCommand::Page(flags) => page::run_page_server(flags).await,
             ClusterCommand::Status(flags) => control::print_cluster_status(&flags).await,

@@ -223,6 +223,7 @@ struct ProcessUsage {
 }
 
 /// Reads /proc/self/stat and /proc/self/fd, see proc(5). `None` without /proc.
+#[cfg(unix)]
 fn read_process_usage() -> Option<ProcessUsage> {
     let stat = fwit_process::ProcessStat::from_file("/proc/self/stat".as_ref())?;
     let per_second = f64::from(u32::try_from(rustix::param::clock_ticks_per_second()).ok()?);
@@ -233,4 +234,9 @@ fn read_process_usage() -> Option<ProcessUsage> {
         threads: i64::from(stat.threads),
         open_files: i64::try_from(open_files).ok()?,
     })
+}
+
+#[cfg(not(unix))]
+fn read_process_usage() -> Option<ProcessUsage> {
+    None
 }

@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use fwit_http_server::listen;
+use fwit_http_server::shutdown::shutdown_signal;
+
 use crate::flags::NodeFlags;
+use crate::http;
 use crate::node::ClusterNode;
-use crate::{http, listen};
 
 /// Runs a node until a signal, or the end of standard input, stops it.
 ///
@@ -18,9 +21,12 @@ pub async fn run_node(flags: Box<NodeFlags>) -> anyhow::Result<()> {
         "--id {} is not one of {nodes} nodes",
         flags.id
     );
-    let stopped = listen::shutdown_signal(flags.exit_on_stdin_eof)?;
+    let stopped = shutdown_signal(flags.exit_on_stdin_eof)?;
     let peers = listen::bind_address(flags.cluster.peer_address(flags.id)?).await?;
-    let public = listen::bind_loopback_v4_and_v6(flags.cluster.public_port(flags.id)).await?;
+    let mut public = listen::bind_loopback_v4_and_v6(flags.cluster.public_port(flags.id)).await?;
+    for port in flags.cluster.extra_port_range(flags.id) {
+        public.extend(listen::bind_loopback_v4_and_v6(port).await?);
+    }
     let node = ClusterNode::start(&flags).await?;
     tokio::spawn(listen::serve_http(peers, http::peer_router(&node)));
     node.bootstrap_and_spawn_tasks().await?;

@@ -10,11 +10,12 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::Context;
+use fwit_http_server::listen::port_in_use_message;
+use fwit_http_server::shutdown::shutdown_signal;
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::control::{self, PingResponse};
 use crate::flags::{API_KEY_ENV, ClusterFlags, UpFlags};
-use crate::listen::{port_in_use_message, shutdown_signal};
 use crate::raft::NodeId;
 
 /// How long the nodes may take to find a leader.
@@ -95,7 +96,7 @@ pub async fn run_cluster(
 fn ensure_ports_free(cluster: &ClusterFlags) -> anyhow::Result<()> {
     for id in cluster.node_ids() {
         let public = cluster.public_port(id);
-        for port in [public, cluster.peer_address(id)?.port()] {
+        for port in cluster.extra_port_range(id).chain([public, cluster.peer_address(id)?.port()]) {
             anyhow::ensure!(
                 TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok(),
                 port_in_use_message(port)

@@ -2,9 +2,8 @@
 //! and timing headers that the page needs to measure it.
 //!
 //! It covers access control (`access`), the API key and its redaction (`key`), forwarding (`proxy`,
-//! `upgrade`, `upstream`, `tls`), redirects (`leader`), response headers (`response`), ports
-//! (`listen`) and serving the page (`page`). It depends on no other fwit crate, and treats fwit
-//! like any page of an allowed origin.
+//! `upgrade`, `upstream`, `tls`), redirects (`leader`), response headers (`response`) and ports
+//! (`listen`). It treats fwit like any page of an allowed origin.
 //!
 //! Invariants: no request is forwarded before `access` has admitted it. Every response, including
 //! rejections, passes through `response::add_common_headers`. The gateway's own messages pass
@@ -18,7 +17,6 @@ pub mod flags;
 pub mod key;
 pub mod leader;
 pub mod listen;
-pub mod page;
 pub mod proxy;
 pub mod response;
 pub mod run;

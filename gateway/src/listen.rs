@@ -1,4 +1,4 @@
-//! Opens ports, serves them, and waits for the signal to stop.
+//! Opens ports and serves them.
 
 use std::convert::Infallible;
 use std::io;
@@ -119,45 +119,6 @@ pub async fn serve_connections<S>(
             let _ = connection.await;
         });
     }
-}
-
-/// Waits for SIGINT, SIGTERM or, with `on_stdin_eof`, the end of standard input. Signals are caught
-/// from this call on, not only once the future is awaited.
-pub fn shutdown_signal(on_stdin_eof: bool) -> io::Result<impl Future<Output = ()>> {
-    let (sender, eof) = tokio::sync::oneshot::channel();
-    if on_stdin_eof {
-        std::thread::spawn(move || {
-            let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
-            let _ = sender.send(());
-        });
-    }
-    let signal = wait_for_termination_signal()?;
-    Ok(async move {
-        tokio::select! {
-            () = signal => {}
-            Ok(()) = eof, if on_stdin_eof => {}
-        }
-    })
-}
-
-#[cfg(unix)]
-fn wait_for_termination_signal() -> io::Result<impl Future<Output = ()>> {
-    use tokio::signal::unix::{SignalKind, signal};
-    let (mut interrupt, mut terminate) =
-        (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
-    Ok(async move {
-        tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-        }
-    })
-}
-
-#[cfg(not(unix))]
-fn signal() -> io::Result<impl Future<Output = ()>> {
-    Ok(async {
-        let _ = tokio::signal::ctrl_c().await;
-    })
 }
 
 #[cfg(test)]

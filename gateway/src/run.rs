@@ -7,6 +7,8 @@ use std::sync::Arc;
 use anyhow::Context;
 use axum::Router;
 use axum::http::Request;
+use fwit_http_server::page::{static_file_router, with_page_headers_and_null_route};
+use fwit_http_server::shutdown::shutdown_signal;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::service::TowerToHyperService;
@@ -17,8 +19,8 @@ use crate::flags::{GatewayFlags, NodeConfig};
 use crate::key::GatewayApiKey;
 use crate::listen::{self, HEADER_READ_TIMEOUT, ListenScope};
 use crate::proxy::{GatewayState, ProxiedNode};
+use crate::tls;
 use crate::upstream::UpstreamClient;
-use crate::{page, tls};
 
 /// Runs until a signal, or the end of standard input, stops it.
 ///
@@ -74,7 +76,8 @@ async fn serve_until_shutdown(
         proxied_nodes.push(ProxiedNode { node, port: first.local_addr()?.port() });
         listeners.push(port_listeners);
     }
-    let page = flags.page.as_deref().map(page::page_router).or_else(|| flags.own_page.clone());
+    let files = flags.page.as_deref().map(static_file_router).transpose()?;
+    let page = files.map(with_page_headers_and_null_route).or_else(|| flags.own_page.clone());
     let page = match page {
         Some(router) => {
             let scope = if flags.listen_all { scope } else { ListenScope::Loopback(1) };
@@ -108,7 +111,7 @@ async fn serve_until_shutdown(
             tokio::spawn(serve_page(listener, router.clone()));
         }
     }
-    let stopped = listen::shutdown_signal(flags.exit_on_stdin_eof).context("signals")?;
+    let stopped = shutdown_signal(flags.exit_on_stdin_eof).context("signals")?;
     println!("ready");
     stopped.await;
     Ok(())

@@ -171,11 +171,6 @@ fn executable_from_env(variable: &str) -> Result<Option<PathBuf>> {
     Ok(Some(path))
 }
 
-/// Whether this process runs as root.
-pub fn is_root() -> bool {
-    process::capture_stdout(Command::new("id").arg("-u")).as_deref() == Some("0")
-}
-
 fn apt_install(packages: &[&str], manual_instructions: &str) -> Result<()> {
     let package_names = packages.join(" and ");
     if fs::metadata("/etc/debian_version").is_err() || find_on_path("apt-get").is_none() {
@@ -183,7 +178,7 @@ fn apt_install(packages: &[&str], manual_instructions: &str) -> Result<()> {
             "{package_names}: not found, and this is no Debian to install from; {manual_instructions}"
         );
     }
-    let root = is_root();
+    let root = fwit_process::is_root();
     let sudo =
         !root && process::capture_stdout(Command::new("sudo").args(["-n", "true"])).is_some();
     if !root && !sudo {

@@ -28,6 +28,7 @@ pub struct AnnouncedNode {
 pub struct ClusterProcess {
     service: BackgroundProcess,
     nodes: Vec<AnnouncedNode>,
+    extra_ports: Option<String>,
 }
 
 impl ClusterProcess {
@@ -49,12 +50,17 @@ impl ClusterProcess {
         for node in &mut announcements.nodes {
             node.pid = announcements.pids.get(&node.name).copied();
         }
-        Ok(Self { service, nodes: announcements.nodes })
+        Ok(Self { service, nodes: announcements.nodes, extra_ports: announcements.extra_ports })
     }
 
     /// The nodes in the order of their names.
     pub fn nodes(&self) -> &[AnnouncedNode] {
         &self.nodes
+    }
+
+    /// The part of the page's link that names the nodes' additional ports. Empty if there are none.
+    pub fn extra_ports_link_param(&self) -> String {
+        self.extra_ports.iter().map(|list| format!("&extra_ports={list}")).collect()
     }
 
     /// Waits up to `timeout` for the next line of the cluster's log. Returns `false` if the cluster
@@ -83,6 +89,7 @@ impl ClusterProcess {
 struct StartupAnnouncements {
     nodes: Vec<AnnouncedNode>,
     pids: BTreeMap<String, u32>,
+    extra_ports: Option<String>,
 }
 
 impl StartupAnnouncements {
@@ -101,6 +108,8 @@ impl StartupAnnouncements {
         } else if let Some(rest) = line.strip_prefix("pid: ") {
             let [name, pid] = split_exact_words(rest)?;
             self.pids.insert(name.to_owned(), pid.parse().context("this is no process id")?);
+        } else if let Some(list) = line.strip_prefix("extra ports: ") {
+            self.extra_ports = Some(list.to_owned());
         } else if line == "ready" && self.nodes.is_empty() {
             bail!("it announced no node");
         }

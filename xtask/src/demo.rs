@@ -64,7 +64,7 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
     })?;
 
     let has_slow_leader = !options.cluster_flags.iter().any(is_latency_flag);
-    let mut page = page_url(server.origin(), cluster.nodes());
+    let mut page = page_url(server.origin(), cluster.nodes()) + &cluster.extra_ports_link_param();
     if has_slow_leader {
         page += &format!("&demo_rtt={LEADER_RTT_MS}");
     }

@@ -19,7 +19,6 @@ mod guard;
 mod output;
 mod process_faults;
 mod readiness;
-pub mod summary;
 mod variant_build;
 mod worktree;
 
@@ -30,18 +29,20 @@ use anyhow::{Result, bail, ensure};
 use fwit_analysis::experiment::analyze_experiment;
 use fwit_plan::json;
 use fwit_view_model::library::run_file_name;
-use fwit_webdriver::BrowserStopHandle;
 
 use self::ab_run::{AbRun, PeriodDesign};
 use self::process_faults::SignalFaultInjector;
 use self::variant_build::VariantBuild;
 use self::worktree::Worktree;
+use crate::browsers::BrowserStopHandle;
 use crate::exit::ExitOutcome;
+use crate::experiment_summary;
 use crate::flags::{AbFlags, ComparedBuildsFlags, NativeLoadFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
+use crate::unavailable::missing_feature_error;
 use crate::{browsers, gate, run, show};
 
 pub use self::bisect::run_bisect;
@@ -62,6 +63,14 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let plan = ab_run::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
     // Validate the arguments before building, which may take an hour.
     let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
+    if in_browsers && !cfg!(feature = "webdriver") {
+        let alternative = "Or leave out --browsers and --webdriver.";
+        return Err(missing_feature_error(
+            "support for runs in a browser",
+            "webdriver",
+            alternative,
+        ));
+    }
     ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
     ensure!(
         !(in_browsers && plan.as_ref().is_some_and(ab_run::has_process_faults)),
@@ -93,10 +102,10 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     )?;
     ab_run.ensure_builds_running(0)?;
     let (file, mut view) = if in_browsers {
-        let outcome =
+        let (file, _) =
             browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
-        let view = analyze_experiment(&outcome.file)?;
-        (outcome.file, view)
+        let view = analyze_experiment(&file)?;
+        (file, view)
     } else {
         ab_run.run_remaining_periods(&file)?
     };
@@ -114,7 +123,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
     let saved = run::print_result(&flags.save, flags.json, sheet, saved);
-    let summary = summary::summary_line(&view);
+    let summary = experiment_summary::summary_line(&view);
     print_summary_line(
         &summary,
         flags.json || flags.save.output.as_deref() == Some(Path::new("-")),
@@ -123,7 +132,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let saved = saved?;
     if flags.json {
         gate::print_json_result(
-            summary::result_json(&view, &summary, saved.as_deref()),
+            experiment_summary::result_json(&view, &summary, saved.as_deref()),
             &view.checks,
             exit,
         )?;

@@ -125,6 +125,9 @@ impl ShellFaultInjector {
                 "--fault {name}: the plan does not use it. Add a line to its `chaos`, such as \
                  “at 10s: {name} any”"
             );
+            if !cfg!(unix) {
+                return Err(crate::unavailable::posix_shell_error("--fault"));
+            }
             for text in std::iter::once(&fault.inject).chain(&fault.undo) {
                 command::check_shell_syntax(text)
                     .map_err(|error| anyhow!("the command of {name}: {error}"))?;

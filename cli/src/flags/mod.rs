@@ -52,10 +52,8 @@ pub enum CliCommand {
     Experiment(ExperimentFlags),
     /// Compare two builds of a cluster: start both, alternate the load between them, and report
     /// which is faster
-    #[cfg(unix)]
     Ab(AbFlags),
     /// Find the commit that made a cluster slower
-    #[cfg(unix)]
     Bisect(BisectFlags),
     /// Show result files from fwit or other tools in the terminal
     Show(ShowFlags),
@@ -76,10 +74,10 @@ pub enum CliCommand {
         shell: Shell,
     },
     /// Runs a build for `ab`, and ends it when `ab` ends.
-    #[cfg(unix)]
     #[command(hide = true)]
     Guard(ProcessGuardFlags),
     /// A node of `demo`.
+    #[cfg(feature = "cluster")]
     #[command(hide = true)]
     Node(Box<fwit_cluster::flags::NodeFlags>),
 }

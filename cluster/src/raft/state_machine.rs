@@ -189,7 +189,8 @@ fn write_snapshot_atomically(folder: &Path, bytes: &[u8]) -> io::Result<()> {
     file.write_all(bytes)?;
     file.as_file().sync_all()?;
     file.persist(folder.join(SNAPSHOT_FILE_NAME)).map_err(|e| e.error)?;
-    std::fs::File::open(folder)?.sync_all()
+    // Makes the rename durable. Windows can't open a folder as a file.
+    if cfg!(unix) { std::fs::File::open(folder)?.sync_all() } else { Ok(()) }
 }
 
 fn snapshot_meta(applied: &AppliedState) -> SnapshotMeta<NodeId, BasicNode> {

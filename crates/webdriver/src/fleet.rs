@@ -43,7 +43,13 @@ impl BrowserFleet {
         let WebDriverServers { drivers, urls, requested } =
             WebDriverServers::start_or_locate(settings)?;
         let each = urls.iter().cycle().take(settings.browsers as usize);
-        let opened = join_all(each.map(|url| BrowserSession::start_browser(url, &requested))).await;
+        let opened = crate::sandbox::start_browsers(
+            each,
+            &requested,
+            fwit_process::is_root(),
+            &settings.warn,
+        )
+        .await;
         let count = opened.len();
         let (mut sessions, mut first_failure) = (Vec::new(), None);
         for (number, session) in opened.into_iter().enumerate() {
@@ -130,6 +136,7 @@ impl WebDriverServers {
                     firefox: settings.firefox || name.is_some_and(|name| name.contains("gecko")),
                     binary: browser.as_ref().map(|path| path.display().to_string()),
                     local: true,
+                    sandbox: true,
                 };
                 // geckodriver supports one browser at a time.
                 let count = if requested.firefox { settings.browsers } else { 1 };
@@ -146,8 +153,12 @@ impl WebDriverServers {
                 // Commands are resolved relative to this URL: without the final slash, the last
                 // part of its path would be lost.
                 let url = format!("{}/", url.trim_end_matches('/'));
-                let requested =
-                    RequestedBrowser { firefox: settings.firefox, binary: None, local: false };
+                let requested = RequestedBrowser {
+                    firefox: settings.firefox,
+                    binary: None,
+                    local: false,
+                    sandbox: true,
+                };
                 Ok(WebDriverServers { drivers: Vec::new(), urls: vec![url], requested })
             }
         }

@@ -37,6 +37,7 @@ mod experiment;
 mod fleet;
 mod outcome;
 mod plan;
+mod sandbox;
 mod session;
 mod settings;
 mod states;

@@ -21,11 +21,10 @@ const BROWSER_CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Number of requests for a browser's time.
 const CLOCK_SAMPLES: usize = 9;
 
-/// Headless, able to run as root in a container, and not throttled in the background. The other
-/// arguments prevent requests to the browser's vendor.
-const CHROMIUM_ARGS: [&str; 13] = [
+/// Headless, able to run in a container, and not throttled in the background. The other arguments
+/// prevent requests to the browser's vendor.
+const CHROMIUM_ARGS: [&str; 12] = [
     "--headless",
-    "--no-sandbox",
     "--disable-gpu",
     "--disable-dev-shm-usage",
     "--disable-background-timer-throttling",
@@ -49,6 +48,8 @@ pub(crate) struct RequestedBrowser {
     pub(crate) binary: Option<String>,
     /// Whether its driver runs on this machine, and ends with this process.
     pub(crate) local: bool,
+    /// Whether Chromium runs with its sandbox.
+    pub(crate) sandbox: bool,
 }
 
 impl RequestedBrowser {
@@ -70,7 +71,8 @@ impl RequestedBrowser {
             json!({ "args": ["-headless"] })
         } else {
             let pipe = self.local.then_some(DEBUGGING_PIPE_ARG);
-            json!({ "args": CHROMIUM_ARGS.into_iter().chain(pipe).collect::<Vec<_>>() })
+            let no_sandbox = (!self.sandbox).then_some("--no-sandbox");
+            json!({ "args": CHROMIUM_ARGS.into_iter().chain(pipe).chain(no_sandbox).collect::<Vec<_>>() })
         };
         if let Some(program) = &self.binary {
             options["binary"] = json!(program);

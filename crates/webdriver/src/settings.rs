@@ -18,7 +18,7 @@ pub enum BrowserSource {
 }
 
 /// How to run a plan or an experiment.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone)]
 pub struct BrowserSettings {
     /// Where to get the browsers from.
     pub source: BrowserSource,
@@ -34,6 +34,8 @@ pub struct BrowserSettings {
     pub trusted_origins: Vec<String>,
     /// The plan's data files. Every browser gets a copy.
     pub data_files: Vec<fwit_plan::data::SuppliedFile>,
+    /// Shows a warning to the user.
+    pub warn: fn(&str),
 }
 
 impl BrowserSettings {
@@ -47,6 +49,7 @@ impl BrowserSettings {
             api_key: None,
             trusted_origins: Vec::new(),
             data_files: Vec::new(),
+            warn: |_| {},
         }
     }
 }

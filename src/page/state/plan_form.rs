@@ -205,10 +205,14 @@ impl PlanFormState {
                 self.restore_own_cluster();
             }
             self.address_cache.update(AddressSearchOutcomes::clear);
-            self.replace_draft_and_reset_rows(draft_with_nodes(
-                self.draft.get_untracked(),
-                &prefill.nodes,
-            ));
+            let mut draft = draft_with_nodes(self.draft.get_untracked(), &prefill.nodes);
+            for (index, node) in draft.nodes.iter_mut().enumerate() {
+                if let Some(addresses) = prefill.addresses_with_extra_ports(index) {
+                    let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+                    node.extra_addresses = lines.join("\n");
+                }
+            }
+            self.replace_draft_and_reset_rows(draft);
         }
         if let Some(name) = &prefill.protocol {
             if built_in_protocol(name).is_some_and(|d| d.name() != SIMULATED_PROTOCOL) {

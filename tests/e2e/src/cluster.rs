@@ -57,7 +57,7 @@ impl TestCluster {
     pub fn nodes_link_param(&self) -> String {
         let nodes: Vec<String> =
             self.nodes().iter().map(|node| format!("{}={}", node.name, node.url)).collect();
-        nodes.join(",")
+        nodes.join(",") + &self.running.extra_ports_link_param()
     }
 
     /// The nodes in the format of a plan's JSON.

@@ -129,6 +129,11 @@ impl BaseUrl {
         BaseUrl { host: host.to_ascii_lowercase(), ..self.clone() }
     }
 
+    /// The same URL with another port.
+    pub fn with_port(&self, port: u16) -> BaseUrl {
+        BaseUrl { port, ..self.clone() }
+    }
+
     /// The URL with the scheme `ws` or `wss`.
     pub fn to_websocket_url(&self) -> String {
         self.to_string().replacen("http", "ws", 1)

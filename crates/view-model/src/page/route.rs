@@ -65,6 +65,8 @@ pub struct PlanPrefill {
     /// `nodes=n1=http://127.0.0.1:7101,n2=…`: name (may be empty) and address. Commas, equals
     /// signs and percent signs in them are percent-encoded.
     pub nodes: Vec<(String, String)>,
+    /// `extra_ports=17101-17108,17109-17116`: a range of additional ports for each node.
+    pub extra_ports: String,
     /// `dialect=etcd`: the protocol.
     pub protocol: Option<String>,
     /// `demo_rtt=400`: the nodes are those of the demo, which delays the first one by this
@@ -73,6 +75,17 @@ pub struct PlanPrefill {
 }
 
 impl PlanPrefill {
+    /// The address of the node at this index, followed by those at its extra ports. `None` if the
+    /// link has no valid range for it.
+    pub fn addresses_with_extra_ports(&self, index: usize) -> Option<Vec<BaseUrl>> {
+        // A browser has 256 connections, and opens six per port.
+        const MAX_EXTRA_PORTS: usize = 41;
+        let url = BaseUrl::parse(&self.nodes.get(index)?.1).ok()?;
+        let (first, last) = self.extra_ports.split(',').nth(index)?.split_once('-')?;
+        let ports = (first.parse::<u16>().ok()?..=last.parse().ok()?).take(MAX_EXTRA_PORTS);
+        Some([url.port()].into_iter().chain(ports).map(|port| url.with_port(port)).collect())
+    }
+
     pub fn is_empty(&self) -> bool {
         *self == PlanPrefill::default()
     }
@@ -230,6 +243,7 @@ fn parse_prefill(query: &str) -> PlanPrefill {
             "preset" => prefill.preset = Some(percent_decode(value)),
             "plan" => prefill.plan = Some(percent_decode(value)),
             "nodes" => prefill.nodes = parse_node_list(value),
+            "extra_ports" => prefill.extra_ports = percent_decode(value),
             "demo_rtt" => prefill.demo_rtt_ms = value.parse().ok(),
             "dialect" => prefill.protocol = Some(percent_decode(value)),
             _ => {}
@@ -269,6 +283,9 @@ fn format_prefill_query(prefill: &PlanPrefill) -> String {
             .map(|(name, url)| format!("{}={}", encode_query_value(name), encode_query_value(url)))
             .collect();
         pairs.push(format!("nodes={}", list.join(",")));
+    }
+    if !prefill.extra_ports.is_empty() {
+        pairs.push(format!("extra_ports={}", encode_query_value(&prefill.extra_ports)));
     }
     pairs.extend(prefill.demo_rtt_ms.map(|ms| format!("demo_rtt={ms}")));
     if let Some(protocol) = &prefill.protocol {
@@ -310,6 +327,7 @@ mod tests {
     fn routes_round_trip_through_url() {
         let prefill = PlanPrefill {
             demo_rtt_ms: Some(400),
+            extra_ports: "1-2,3-4".into(),
             preset: Some("quick".into()),
             plan: Some("a-b_c".into()),
             nodes: vec![
@@ -444,5 +462,21 @@ mod tests {
         ];
         assert!(runs.runs().iter().map(|run| &run.source).eq(&expected));
         assert_eq!(Route::Compare(runs).to_string(), hash);
+    }
+
+    #[test]
+    fn extra_ports_become_addresses_of_their_node() {
+        let link = "#/?nodes=a=http://h:1,b=http://h:2,c=http://h:3&extra_ports=7-8,1-65535,x";
+        let Route::Plan(prefill) = Route::parse(link) else { panic!() };
+        let ports = |node| {
+            Some(
+                prefill
+                    .addresses_with_extra_ports(node)?
+                    .iter()
+                    .map(BaseUrl::port)
+                    .collect::<Vec<_>>(),
+            )
+        };
+        assert_eq!((ports(0), ports(1).unwrap().len(), ports(2)), (Some(vec![1, 7, 8]), 42, None));
     }
 }

@@ -1,4 +1,4 @@
-//! Opens and serves loopback ports, and waits for the signal to stop.
+//! Opens and serves ports.
 
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -76,37 +76,14 @@ async fn serve_with_header_timeout(
     loop {
         // axum's `accept` continues after an error.
         let (stream, _) = Listener::accept(&mut listener).await;
-        if let Err(error) = stream.set_nodelay(true) {
-            tracing::warn!("TCP_NODELAY: {error}");
-        }
+        // Without TCP_NODELAY, a small response can be delayed.
+        let _ = stream.set_nodelay(true);
         let connection = server.serve_connection(TokioIo::new(stream), service.clone());
         tokio::spawn(async move {
             // Ignore connections that break or time out.
             let _ = connection.with_upgrades().await;
         });
     }
-}
-
-/// Waits for SIGINT, SIGTERM or, with `on_stdin_eof`, the end of standard input. Signals are caught
-/// from this call on, not only once the future is awaited. Call it before anything is printed.
-pub fn shutdown_signal(on_stdin_eof: bool) -> anyhow::Result<impl Future<Output = ()>> {
-    use tokio::signal::unix::{SignalKind, signal};
-    let (mut interrupt, mut terminate) =
-        (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
-    let (sender, eof) = tokio::sync::oneshot::channel();
-    if on_stdin_eof {
-        std::thread::spawn(move || {
-            let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
-            let _ = sender.send(());
-        });
-    }
-    Ok(async move {
-        tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-            Ok(()) = eof, if on_stdin_eof => {}
-        }
-    })
 }
 
 #[cfg(test)]

@@ -12,24 +12,33 @@ use axum::http::header;
 use axum::routing::get;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
-use fwit_cluster::page as page_server;
+use fwit_http_server::page as page_server;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
+use fwit_run_file::format::RunFile;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::watch;
 use fwit_webdriver::{
-    BrowserCompletion, BrowserExperimentOutcome, BrowserRunError, BrowserRunOutcome,
-    BrowserSessionResult, BrowserSource,
+    BrowserCompletion, BrowserRunError, BrowserSessionResult, BrowserSettings, BrowserSource,
+    RemoteBrowserState, RemoteProgressSnapshot,
 };
-use fwit_webdriver::{
-    BrowserSettings, BrowserStopHandle, RemoteBrowserState, RemoteProgressSnapshot,
-};
+
+pub use fwit_webdriver::BrowserStopHandle;
 
 use crate::flags::BrowserFlags;
 use crate::progress::ProgressReporter;
 use crate::status_line::StatusLine;
 use crate::terminal::{TerminalTextBuilder, TerminalTone};
 use crate::{page, serve};
+
+/// How each browser of a run ended. Empty for a run without browsers.
+#[derive(Debug, Default)]
+pub struct BrowserOutcomes(Vec<BrowserSessionResult>);
+
+/// Whether Ctrl-C ended a run before its browsers had started.
+pub fn is_stopped_before_start(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(BrowserRunError::Stopped))
+}
 
 /// Runs a plan in browsers.
 ///
@@ -40,7 +49,7 @@ pub fn run_plan_in_browsers(
     flags: &BrowserFlags,
     stop: &BrowserStopHandle,
     progress: &ProgressReporter,
-) -> Result<BrowserRunOutcome> {
+) -> Result<(RunFile, BrowserOutcomes)> {
     serve::block_on_multi_thread(async {
         let (mut plan, supplied) = (plan.clone(), inputs::read_supplied_inputs(flags)?);
         inputs::load_plan_inputs(&mut plan, supplied.clone())?;
@@ -51,7 +60,8 @@ pub fn run_plan_in_browsers(
             |status: &RemoteProgressSnapshot| show_progress(status, progress, &watch);
         let outcome =
             fwit_webdriver::run_plan_in_browsers(&plan, &settings, stop, &mut on_progress).await;
-        outcome.map_err(|error| with_page_url_hint(error, flags))
+        let outcome = outcome.map_err(|error| with_page_url_hint(error, flags))?;
+        Ok((outcome.file, BrowserOutcomes(outcome.browsers)))
     })
 }
 
@@ -60,7 +70,7 @@ pub fn run_experiment_in_browsers(
     flags: &BrowserFlags,
     stop: &BrowserStopHandle,
     progress: &ProgressReporter,
-) -> Result<BrowserExperimentOutcome> {
+) -> Result<(ExperimentFile, BrowserOutcomes)> {
     serve::block_on_multi_thread(async {
         let supplied = inputs::read_supplied_inputs(flags)?;
         if let Ok(plan) = fwit_plan::plan::validate_plan(&file.base) {
@@ -73,7 +83,8 @@ pub fn run_experiment_in_browsers(
         let outcome =
             fwit_webdriver::run_experiment_in_browsers(file, &settings, stop, &mut on_progress)
                 .await;
-        outcome.map_err(|error| with_page_url_hint(error, flags))
+        let outcome = outcome.map_err(|error| with_page_url_hint(error, flags))?;
+        Ok((outcome.file, BrowserOutcomes(outcome.browsers)))
     })
 }
 
@@ -113,7 +124,7 @@ async fn serve_page_for_browsers(
         progress.line_printer()(&format!("Watch it at {address}{}", Route::Watch));
     }
     let page = flags.page_url.clone().or(address).unwrap_or_default();
-    let api_key = read_api_key_from_env(flags)?;
+    let api_key = inputs::read_api_key_from_env(flags)?;
     let place = match &flags.webdriver {
         Some(url) => BrowserSource::Server(url.clone()),
         None => {
@@ -128,19 +139,9 @@ async fn serve_page_for_browsers(
         api_key,
         trusted_origins: flags.trust.clone(),
         data_files: supplied.files,
+        warn: crate::terminal::print_stderr_line,
     };
     Ok((settings, watch))
-}
-
-/// The nodes' API key.
-pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
-    let Some(name) = &flags.key_env else { return Ok(None) };
-    let key = std::env::var(name).map_err(|_| {
-        anyhow!(
-            "--key-env: no such environment variable is set. Pass the variable's name, not the key"
-        )
-    });
-    key.map(Some)
 }
 
 /// The state of a run for the page, which reads it from `watch.json`. Clones share it.
@@ -228,7 +229,8 @@ impl From<&RemoteProgressSnapshot> for StatusLine {
 }
 
 /// Reports how the browsers ended, if there were several or one did not run to the end.
-pub fn write_browser_outcomes(sheet: &mut TerminalTextBuilder, browsers: &[BrowserSessionResult]) {
+pub fn write_browser_outcomes(sheet: &mut TerminalTextBuilder, outcomes: &BrowserOutcomes) {
+    let BrowserOutcomes(browsers) = outcomes;
     if browsers.len() > 1 {
         let completed = browsers
             .iter()

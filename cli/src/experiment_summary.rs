@@ -1,4 +1,4 @@
-//! Summarizes the comparison of two builds in one line, and as JSON.
+//! Summarizes an experiment or a comparison of two builds in one line, and as JSON.
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::experiment::view::{
