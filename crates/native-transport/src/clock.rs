@@ -25,7 +25,8 @@ impl Clock for NativeClock {
     }
 
     fn now(&self) -> Micros {
-        Micros(self.0.elapsed().as_micros() as u64)
+        let elapsed = self.0.elapsed();
+        Micros(elapsed.as_secs() * 1_000_000 + u64::from(elapsed.subsec_micros()))
     }
 
     async fn sleep_until(&self, at: Micros) {

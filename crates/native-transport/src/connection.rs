@@ -29,7 +29,7 @@ use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::Micros;
 use hyper::header::{HeaderMap, HeaderValue};
 use std::cell::{Cell, RefCell};
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// Time after which the next address of a name is tried, too.
@@ -188,10 +188,7 @@ impl HttpConnection {
         path: &str,
     ) -> Result<(), TransportError> {
         let uri = match self {
-            HttpConnection::Http1(_) => {
-                request.headers_mut().entry(HOST).or_insert_with(|| origin.authority.clone());
-                Uri::try_from(path)
-            }
+            HttpConnection::Http1(_) => Uri::try_from(path),
             HttpConnection::Http2(_) => {
                 request.headers_mut().remove(HOST);
                 Uri::try_from(format!("{}{path}", origin.root))
@@ -252,7 +249,7 @@ pub(crate) struct OriginEndpoint {
     /// Prefix of all paths.
     pub(crate) path: String,
     /// Cache of the headers of a protocol's sets, with and without the API key.
-    pub(crate) headers: RefCell<HashMap<(u16, bool), HeaderMap>>,
+    pub(crate) headers: RefCell<BTreeMap<(u16, bool), HeaderMap>>,
     /// Idle connections. The one that was used last is taken first.
     pub(crate) idle: RefCell<Vec<IdleConnection>>,
     /// Whether a connection was opened before.

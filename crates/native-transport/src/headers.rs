@@ -55,18 +55,52 @@ pub(crate) fn parse_retry_after(headers: &HeaderMap) -> Option<Micros> {
     })
 }
 
-/// How long a node keeps an idle connection open (`Keep-Alive: timeout=5`).
-pub(crate) fn parse_keep_alive_timeout(headers: &HeaderMap) -> Option<Micros> {
-    let mut parts = headers.get("keep-alive")?.to_str().ok()?.split(',');
-    parts
+/// The headers that are read from every response. One pass over a response's few headers costs less
+/// than looking up each name.
+#[derive(Debug, Default)]
+pub(crate) struct ResponseHeaders<'a> {
+    /// How long the node keeps an idle connection open (`Keep-Alive: timeout=5`).
+    pub(crate) keep_alive_timeout: Option<Micros>,
+    /// The longest duration in `Server-Timing`, which is that of the whole handler.
+    pub(crate) server_time: Option<Micros>,
+    pub(crate) served_by: Option<&'a str>,
+    pub(crate) request_id: Option<&'a str>,
+}
+
+impl<'a> ResponseHeaders<'a> {
+    pub(crate) fn read(headers: &'a HeaderMap, request_id_header: &str) -> ResponseHeaders<'a> {
+        let mut found = ResponseHeaders::default();
+        for (name, value) in headers {
+            let text = || value.to_str().ok();
+            match name.as_str() {
+                "keep-alive" => {
+                    found.keep_alive_timeout =
+                        found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?))
+                }
+                "server-timing" => {
+                    found.server_time =
+                        found.server_time.max(text().and_then(longest_server_timing))
+                }
+                "x-served-by" => found.served_by = found.served_by.or_else(text),
+                _ => {}
+            }
+            if name.as_str().eq_ignore_ascii_case(request_id_header) {
+                found.request_id = found.request_id.or_else(text);
+            }
+        }
+        found
+    }
+}
+
+fn parse_keep_alive_timeout(value: &str) -> Option<Micros> {
+    value
+        .split(',')
         .find_map(|part| parse_decimal(part.trim().strip_prefix("timeout=")?))
         .map(Micros::from_secs)
 }
 
-/// The longest duration of `Server-Timing`: that of the whole handler.
-pub(crate) fn longest_server_timing(headers: &HeaderMap) -> Option<Micros> {
-    let entries = headers.get_all("server-timing").iter().filter_map(|value| value.to_str().ok());
-    let parts = entries.flat_map(|entry| entry.split([',', ';']));
+fn longest_server_timing(value: &str) -> Option<Micros> {
+    let parts = value.split([',', ';']);
     let ms =
         parts.filter_map(|part| parse_decimal(part.trim().strip_prefix("dur=")?.trim_matches('"')));
     ms.filter(|ms| *ms > 0.0).reduce(f64::max).map(Micros::from_millis)
@@ -89,13 +123,19 @@ mod tests {
         let past = single_header("retry-after", "Wed, 21 Oct 2015 07:28:00 GMT");
         assert_eq!(parse_retry_after(&past), Some(Micros::ZERO));
         assert_eq!(parse_retry_after(&single_header("retry-after", "soon")), None);
+        let keep_alive = |value| {
+            ResponseHeaders::read(&single_header("keep-alive", value), "id").keep_alive_timeout
+        };
         assert_eq!(
-            parse_keep_alive_timeout(&single_header("keep-alive", "max=9, timeout=5")),
-            Some(Micros(5_000_000))
+            (keep_alive("max=9, timeout=5"), keep_alive("max=9")),
+            (Some(Micros(5_000_000)), None)
         );
-        assert_eq!(parse_keep_alive_timeout(&single_header("keep-alive", "max=9")), None);
-        let timing = single_header("server-timing", "db;dur=2.5, app;desc=\"all\";dur=7, cache");
-        assert_eq!(longest_server_timing(&timing), Some(Micros(7_000)));
-        assert_eq!(longest_server_timing(&HeaderMap::new()), None);
+        let mut headers =
+            single_header("server-timing", "db;dur=2.5, app;desc=\"all\";dur=7, cache");
+        headers.append("server-timing", HeaderValue::from_static("disk;dur=1"));
+        headers.append("x-request-id", HeaderValue::from_static("r1"));
+        let found = ResponseHeaders::read(&headers, "X-Request-Id");
+        assert_eq!((found.server_time, found.request_id), (Some(Micros(7_000)), Some("r1")));
+        assert_eq!(ResponseHeaders::read(&HeaderMap::new(), "id").server_time, None);
     }
 }

@@ -5,6 +5,7 @@ use crate::clock::NativeClock;
 use crate::connection::IdleConnection;
 use crate::connection::OriginEndpoint;
 use crate::connection::{HttpConnection, format_error_chain};
+use crate::headers::ResponseHeaders;
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::transport::CertificateAdvice;
 use crate::{headers, trace};
@@ -23,8 +24,9 @@ use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::{Request, Response};
 use rustls::ClientConfig;
+use std::borrow::Cow;
 use std::cell::RefCell;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -65,14 +67,14 @@ pub(crate) struct HttpClientSettings {
 #[derive(Debug)]
 pub(crate) struct ThreadHttpClient {
     pub(crate) settings: HttpClientSettings,
-    origins: RefCell<HashMap<String, Rc<OriginEndpoint>>>,
+    origins: RefCell<BTreeMap<String, Rc<OriginEndpoint>>>,
 }
 
 /// One request, and where it goes.
 struct OutgoingRequest<'a> {
     origin: &'a OriginEndpoint,
     /// Path and query, with the base's own path.
-    path: String,
+    path: &'a str,
     request: &'a protocol::ProtocolRequest<'a>,
     with_key: bool,
     /// The header `traceparent`.
@@ -251,12 +253,14 @@ impl ThreadHttpClient {
                 Some(idle) => (idle, None),
                 None => {
                     let began = self.settings.clock.now();
-                    let new = self.open_connection(outgoing.origin).await.map_err(explain)?;
+                    // Boxed, because the state of a TLS handshake would be copied for every request.
+                    let new =
+                        Box::pin(self.open_connection(outgoing.origin)).await.map_err(explain)?;
                     (new, Some(self.settings.clock.now().since(began)))
                 }
             };
             let mut request = self.build_http_request(outgoing)?;
-            connection.set_request_target(&mut request, outgoing.origin, &outgoing.path)?;
+            connection.set_request_target(&mut request, outgoing.origin, outgoing.path)?;
             let sent_at = self.settings.clock.now();
             match connection.send(request).await {
                 Ok(response) => {
@@ -310,6 +314,7 @@ impl ThreadHttpClient {
             }
         }
         let is_whole = bytes <= MAX_BODY_BYTES;
+        let found = ResponseHeaders::read(&head.headers, &self.settings.request_id_header);
         let timing = NetworkTiming {
             request_start: sent,
             response_start: Some(first_byte_at),
@@ -317,15 +322,14 @@ impl ThreadHttpClient {
             connect: connect.unwrap_or_default(),
             new_connection: connect.is_some(),
             from_cache: false,
-            server: headers::longest_server_timing(&head.headers),
+            server: found.server_time,
             http_version: connection.http_version(),
         };
         if is_whole {
             let since = timing.response_end;
-            let until = headers::parse_keep_alive_timeout(&head.headers)
-                .map_or(Micros::MAX, |open| {
-                    since + open - KEEP_ALIVE_MARGIN.min(Micros(open.0 / 2))
-                });
+            let until = found.keep_alive_timeout.map_or(Micros::MAX, |open| {
+                since + open - KEEP_ALIVE_MARGIN.min(Micros(open.0 / 2))
+            });
             origin.idle.borrow_mut().push(IdleConnection { connection, since, expires_at: until });
         }
         let (mut decoded, mut exceeded_limit) = (None, None);
@@ -356,8 +360,8 @@ impl ThreadHttpClient {
             } else {
                 None
             },
-            served_by: header_text("x-served-by"),
-            id: header_text(&self.settings.request_id_header),
+            served_by: found.served_by.map(str::to_owned).map(clean),
+            id: found.request_id.map(str::to_owned).map(clean),
             network_timing: TimingAvailability::Known(timing),
             ..TransportResponse::default()
         };
@@ -372,7 +376,7 @@ impl ThreadHttpClient {
     async fn send_single_hop(
         &self,
         origin: &OriginEndpoint,
-        path: String,
+        path: &str,
         call: &TransportRequest<'_>,
     ) -> Result<(CompletedResponse, Option<String>), TransportError> {
         let trace = self.settings.traceparent.then(trace::new_trace_context);
@@ -386,9 +390,11 @@ impl ThreadHttpClient {
         };
         let unread = self.send_until_first_byte(&outgoing).await?;
         let status = unread.response.status().as_u16();
-        let to = unread.response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok());
-        let to = to.filter(|_| matches!(status, 301 | 302 | 303 | 307 | 308));
-        let to = to.map(|to| resolve_redirect_url(to, origin, &outgoing.path));
+        let is_redirect = matches!(status, 301 | 302 | 303 | 307 | 308);
+        let to = is_redirect
+            .then(|| unread.response.headers().get(header::LOCATION)?.to_str().ok())
+            .flatten();
+        let to = to.map(|to| resolve_redirect_url(to, origin, outgoing.path));
         let captured = call.request.headers.captured.iter().filter_map(|name| {
             let value = headers::header_as_string(unread.response.headers(), name)?;
             Some((name.clone(), self.settings.redactor.redact_owned(value)))
@@ -403,14 +409,31 @@ impl ThreadHttpClient {
         Ok((completed, to))
     }
 
-    /// Sends a request, and reads the answer to its last byte.
+    /// Sends a request, and reads the response to its last byte.
     pub(crate) async fn send_and_handle_redirects(
         &self,
         call: &TransportRequest<'_>,
     ) -> Result<CompletedResponse, TransportError> {
-        let mut origin = self.get_allowed_origin(call.base)?;
-        let path = format!("{}{}", origin.path, call.request.path);
-        let (mut completed, mut to) = self.send_single_hop(&origin, path, call).await?;
+        let origin = self.get_allowed_origin(call.base)?;
+        let path: Cow<str> = match origin.path.as_str() {
+            "" => Cow::Borrowed(&call.request.path),
+            prefix => Cow::Owned([prefix, &call.request.path].concat()),
+        };
+        match self.send_single_hop(&origin, &path, call).await? {
+            (completed, None) => Ok(completed),
+            // Boxed to keep the future of an ordinary request small.
+            (completed, to) => Box::pin(self.handle_redirects(call, origin, completed, to)).await,
+        }
+    }
+
+    /// Follows a response's redirect to `to`, or reports its target as the leader.
+    async fn handle_redirects(
+        &self,
+        call: &TransportRequest<'_>,
+        mut origin: Rc<OriginEndpoint>,
+        mut completed: CompletedResponse,
+        mut to: Option<String>,
+    ) -> Result<CompletedResponse, TransportError> {
         for _ in 0..MAX_REDIRECTS {
             let Some(next) = &to else { return Ok(completed) };
             let (root, path) = split_origin_and_path(next)
@@ -419,10 +442,10 @@ impl ThreadHttpClient {
             if call.follow_redirects {
                 let next = next.clone();
                 origin = self.get_allowed_origin(root)?;
-                (completed, to) = self.send_single_hop(&origin, path, call).await?;
+                (completed, to) = self.send_single_hop(&origin, &path, call).await?;
                 completed.reply.final_url = Some(next);
             } else if is_same_node_redirect(next, completed.reply.status, &origin, call.request) {
-                (completed, to) = self.send_single_hop(&origin, path, call).await?;
+                (completed, to) = self.send_single_hop(&origin, &path, call).await?;
             } else {
                 break;
             }

@@ -102,7 +102,7 @@ impl Transport for NativeTransport {
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let completed = match &self.threads {
-            Some(threads) => threads.send_on_pool_thread(call).await,
+            Some(threads) => Box::pin(threads.send_on_pool_thread(call)).await,
             None => self.inner.send_and_handle_redirects(call).await,
         };
         if completed.is_err() {

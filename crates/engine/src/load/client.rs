@@ -317,7 +317,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         // for it too.
         if let Some(lost_at) = self.leader_lost_at.get() {
             let search_start = shared.clock.now();
-            self.rediscover_leader(lost_at).await;
+            // Rare paths are boxed, so that their state is not copied for every request.
+            Box::pin(self.rediscover_leader(lost_at)).await;
             pending.sample.redirect = shared.clock.now().since(search_start);
         }
         let mut node = self.target_node();
@@ -394,7 +395,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             // for the next node.
             pending.record_hop_end();
             drop(permit);
-            match self.find_next_hop_node(node, hop, &pending.sample, &reply).await {
+            match Box::pin(self.find_next_hop_node(node, hop, &pending.sample, &reply)).await {
                 Ok(leader) if shared.clock.now() < deadline => node = leader,
                 Ok(_) => {
                     hop_result.outcome = RequestOutcome::Timeout;

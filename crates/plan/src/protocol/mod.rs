@@ -21,6 +21,7 @@ pub mod file;
 mod generated;
 mod headers;
 pub mod import;
+mod json_lookup;
 mod login;
 mod operation;
 mod placeholder;

@@ -5,20 +5,28 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
 use super::file::{BodyConditionSpec, ResponseRuleSpec, ValueEncoding, ValueExtractorSpec};
+use super::json_lookup::{find_in_text, pointer_steps};
 use fwit_quantities::sample::RequestOutcome;
 
 /// A JSON pointer (RFC 6901), as `serde_json` follows it. A step `*` matches all items of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct JsonPointer(String);
+pub struct JsonPointer {
+    text: String,
+    steps: Vec<String>,
+}
 
 impl JsonPointer {
+    fn new(text: String) -> JsonPointer {
+        JsonPointer { steps: pointer_steps(&text), text }
+    }
+
     /// Parses a pointer, which is empty (the whole document) or begins with `/`.
     ///
     /// # Errors
     /// The pointer is invalid. The error is a full sentence.
     pub fn parse(text: &str) -> Result<JsonPointer, String> {
         if text.is_empty() || text.starts_with('/') {
-            Ok(JsonPointer(text.to_string()))
+            Ok(JsonPointer::new(text.to_string()))
         } else {
             Err(format!("“{text}” is not a JSON pointer: write /a/b/0"))
         }
@@ -26,12 +34,12 @@ impl JsonPointer {
 
     /// The value at the pointer; `None` if there is none, or if it is null.
     pub fn find<'a>(&self, json: &'a Value) -> Option<&'a Value> {
-        json.pointer(&self.0).filter(|value| !value.is_null())
+        json.pointer(&self.text).filter(|value| !value.is_null())
     }
 
     /// All values at the pointer, which may contain steps `*`.
     pub fn find_all<'a>(&self, json: &'a Value) -> Vec<&'a Value> {
-        let mut parts = self.0.split("/*");
+        let mut parts = self.text.split("/*");
         let mut found: Vec<&Value> =
             parts.next().and_then(|first| json.pointer(first)).into_iter().collect();
         for part in parts {
@@ -266,7 +274,7 @@ impl ValueExtractor {
     /// or a string in its JSON, plain or in Base64.
     pub fn infer_from_example(value: &str, body_text: &str) -> Option<ValueExtractor> {
         let extractor = |pointer: String, decode| {
-            Some(ValueExtractor { pointer: JsonPointer(pointer), decode })
+            Some(ValueExtractor { pointer: JsonPointer::new(pointer), decode })
         };
         let encoded = STANDARD.encode(value);
         if body_text == value {
@@ -305,22 +313,27 @@ impl ValueExtractor {
 
     /// Whether the value is the unchanged body, in which case every response has one.
     pub fn is_whole_body(&self) -> bool {
-        self.pointer.0.is_empty() && self.decode == ValueEncoding::Plain
+        self.pointer.text.is_empty() && self.decode == ValueEncoding::Plain
     }
 
     /// The decoded text of the value. With an empty pointer, that of the whole body.
     pub fn extract(&self, body: &mut ResponseBody) -> Option<String> {
-        if self.pointer.0.is_empty() {
+        if self.pointer.text.is_empty() {
             return self.decode_text(body.text?);
         }
-        let found = body.json()?;
-        let found = self.pointer.find(found)?;
-        self.decode_json_value(found)
+        if let Some(parsed) = &body.json {
+            return self.decode_json_value(self.pointer.find(parsed.as_ref()?)?);
+        }
+        match find_in_text(&self.pointer.steps, body.text?)? {
+            Value::Null => None,
+            Value::String(text) if self.decode == ValueEncoding::Plain => Some(text),
+            found => self.decode_json_value(&found),
+        }
     }
 
     /// The decoded texts of all values at the pointer.
     pub fn extract_all(&self, body: &mut ResponseBody) -> Vec<String> {
-        if self.pointer.0.is_empty() {
+        if self.pointer.text.is_empty() {
             return self.extract(body).into_iter().collect();
         }
         let Some(json) = body.json() else { return Vec::new() };
