@@ -6,6 +6,7 @@
 //! reach this machine or the local network, and can get it only if it was loaded over https (or
 //! from this machine).
 
+use fwit_engine::diagnostics::preflights::is_webkit;
 use fwit_plan::plan::BaseUrl;
 
 /// The address space of a host.
@@ -97,6 +98,22 @@ pub struct ReachabilityReport {
 fn has_host_name(address: &&BaseUrl) -> bool {
     let host = address.host();
     !host.starts_with('[') && host.bytes().any(|b| b != b'.' && !b.is_ascii_digit())
+}
+
+/// Safari treats requests from an https page to this machine as mixed content, unlike Chromium and
+/// Firefox. This is a warning and not an error, because newer versions may allow them.
+pub fn safari_loopback_warning(
+    page: &BaseUrl,
+    addresses: &[BaseUrl],
+    user_agent: &str,
+) -> Option<String> {
+    let blocked = addresses.iter().find(|address| address.is_loopback() && !address.is_secure())?;
+    (page.is_secure() && is_webkit(user_agent)).then(|| {
+        format!(
+            "Safari blocks requests from an https page to {blocked}, even though it is on this \
+             machine. Open this page in Chrome or Firefox, or serve it locally with `fwit serve`."
+        )
+    })
 }
 
 /// Which of these addresses the browser allows a page to reach. `is_secure_context`: whether the
@@ -300,6 +317,20 @@ mod tests {
         ] {
             let to_probe = check_from_page(page, &nodes[..2], permission).probe_before_start;
             assert!(to_probe.is_empty(), "{page} {permission:?}: {to_probe:?}");
+        }
+    }
+
+    #[test]
+    fn only_safari_is_warned_about_local_http_nodes_on_an_https_page() {
+        let safari = "AppleWebKit/605.1.15 Version/26.0 Safari/605.1.15";
+        for (page, node, browser, warns) in [
+            ("https://team.example", "http://127.0.0.1:7101", safari, true),
+            ("https://team.example", "https://localhost:7101", safari, false),
+            ("http://127.0.0.1:8080", "http://127.0.0.1:7101", safari, false),
+            ("https://team.example", "http://127.0.0.1:7101", "Chrome/148.0 Safari/537.36", false),
+        ] {
+            let warning = safari_loopback_warning(&parse_url(page), &[parse_url(node)], browser);
+            assert_eq!(warning.is_some(), warns, "{page} {node} {browser}");
         }
     }
 }

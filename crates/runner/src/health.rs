@@ -307,10 +307,18 @@ fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
 fn page_clock_warning(input: &HealthInput) -> Option<String> {
     let sources = input.recorder.measurements().time_sources;
     let all = sources.page_clock + sources.wire;
+    let mut nodes = input.recorder.node_tallies().iter();
+    let advice = match nodes.any(|node| node.sources.page_clock > 0 && !node.timing_header) {
+        true => "Let every node send “Timing-Allow-Origin: *”.",
+        false => {
+            "Safari and other WebKit browsers don't time concurrent requests to one URL \
+                  separately; Chromium and Firefox do."
+        }
+    };
     (sources.page_clock as f64 > MAX_PAGE_CLOCK_FRACTION * all as f64).then(|| {
         format!(
             "{} of {all} service times use JavaScript timing, so they include browser overhead. \
-             Let every node send “Timing-Allow-Origin: *”.",
+             {advice}",
             sources.page_clock,
         )
     })
@@ -428,7 +436,8 @@ fn new_connections_warning(input: &HealthInput) -> Option<String> {
     (closed > TOLERATED_NEW_CONNECTIONS && closed as f64 > MAX_NEW_CONNECTION_FRACTION * timed as f64).then(|| {
         format!(
             "{new} of {timed} requests opened a new connection: something closes them (keep-alive \
-             off or short, a proxy). Each one costs a round trip or more."
+             off or short, a proxy, or WebKit on Linux, which opens one for every POST). Each one \
+             costs a round trip or more."
         )
     })
 }

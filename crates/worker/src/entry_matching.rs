@@ -5,9 +5,11 @@
 //! `#1`), which is not sent, or by a query parameter that the nodes ignore. So only one request
 //! with a given name is in flight, and an entry that starts between two requests of that name
 //! belongs to the first. Fragments are added only when necessary, because Chromium's preflight
-//! cache treats them as part of the URL. WebKit omits them from an entry's name. Then only the
-//! start time decides, among requests with the same URL, which are requests of the same operation
-//! to the same node.
+//! cache treats them as part of the URL.
+//!
+//! WebKit omits fragments from an entry's name, and its entries start up to 40 ms after the call to
+//! `fetch`. Concurrent requests with the same URL can't be told apart there, so they get no entry
+//! and are timed with the page's clock.
 //!
 //! This module makes no calls to the browser. It is outside `browser/`, so that it can be tested
 //! natively.
@@ -27,18 +29,9 @@ const WEBKIT_START_TOLERANCE_MS: f64 = 1.0;
 #[derive(Debug, Default)]
 pub struct TimingEntryMatcher {
     urls: HashMap<String, RequestsForUrl>,
-    fragments: UrlFragmentHandling,
+    is_webkit: bool,
     /// The query parameter in the names of requests, if any.
     parameter: String,
-}
-
-/// Whether the names of entries have fragments.
-#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-enum UrlFragmentHandling {
-    #[default]
-    Unknown,
-    Preserved,
-    Stripped,
 }
 
 #[derive(Debug, Default)]
@@ -65,9 +58,13 @@ pub struct EntryMatch {
 }
 
 impl TimingEntryMatcher {
+    pub fn new(is_webkit: bool) -> TimingEntryMatcher {
+        TimingEntryMatcher { is_webkit, ..TimingEntryMatcher::default() }
+    }
+
     /// Returns the name for a request to `url` that is sent at `now_ms`. Pass it to
-    /// [`end_request`](Self::end_request) when the request has ended. Also returns the ticket of an
-    /// earlier request that no longer needs to wait for its entry. If a request to the URL is in
+    /// [`end_request`](Self::end_request) when the request has ended. Also returns the tickets of
+    /// requests that will get no entry. If a request to the URL is in
     /// flight, the name has a fragment, or the query parameter `query_parameter`.
     pub fn register_request_under_unique_url(
         &mut self,
@@ -75,13 +72,17 @@ impl TimingEntryMatcher {
         query_parameter: Option<&str>,
         ticket: u64,
         now_ms: f64,
-    ) -> (String, Option<u64>) {
+    ) -> (String, Vec<u64>) {
         let requests = self.urls.entry(url.clone()).or_default();
+        let is_ambiguous =
+            self.is_webkit && query_parameter.is_none() && !requests.in_flight.is_empty();
         let fragment = (0..).find(|turn| !requests.in_flight.contains(turn)).unwrap_or(0);
         requests.in_flight.push(fragment);
         requests.waiting.push_back(RequestAwaitingEntry { ticket, fragment, issued_ms: now_ms });
         let is_over_limit = requests.waiting.len() > MAX_PENDING_PER_URL + requests.in_flight.len();
-        let lost = if is_over_limit { requests.waiting.pop_front() } else { None };
+        let lost_count =
+            if is_ambiguous { requests.waiting.len() } else { usize::from(is_over_limit) };
+        let lost = requests.waiting.drain(..lost_count).map(|lost| lost.ticket).collect();
         let name = match query_parameter {
             _ if fragment == 0 => url,
             None => format!("{url}#{fragment}"),
@@ -91,7 +92,7 @@ impl TimingEntryMatcher {
                 format!("{url}{mark}{query_parameter}={fragment}")
             }
         };
-        (name, lost.map(|lost| lost.ticket))
+        (name, lost)
     }
 
     /// Ends the request with this name. Its entry may still come.
@@ -106,35 +107,26 @@ impl TimingEntryMatcher {
     /// Finds the request of an entry by the entry's name and its start (ms).
     pub fn match_entry(&mut self, name: &str, start_ms: f64) -> EntryMatch {
         let (url, fragment) = self.split_entry_name(name);
-        let by_parameter = fragment > 0 && !name.contains('#');
         let Some(requests) = self.urls.get_mut(url) else { return EntryMatch::default() };
-        if fragment > 0 && !by_parameter {
-            self.fragments = UrlFragmentHandling::Preserved;
-        }
         let mut found = EntryMatch::default();
-        if self.fragments != UrlFragmentHandling::Stripped || by_parameter {
-            // The entry belongs to the last request before its start. Earlier requests never got an
-            // entry.
-            requests.waiting.retain(|waiting| {
-                let earlier = waiting.fragment == fragment
-                    && waiting.issued_ms <= start_ms + START_TOLERANCE_MS;
-                if earlier {
-                    found.lost.extend(found.ticket.replace(waiting.ticket));
-                }
-                !earlier
-            });
-        }
-        if found.ticket.is_none() && self.fragments != UrlFragmentHandling::Preserved {
-            // The entry belongs to none of these requests, unless its name lacks the fragment.
-            let before =
-                |by: f64| move |waiting: &RequestAwaitingEntry| waiting.issued_ms <= start_ms + by;
-            let index = requests.waiting.iter().rposition(before(START_TOLERANCE_MS));
-            let index = index
-                .or_else(|| requests.waiting.iter().position(before(WEBKIT_START_TOLERANCE_MS)));
-            if let Some(waiting) = index.and_then(|index| requests.waiting.remove(index)) {
-                self.fragments = UrlFragmentHandling::Stripped;
-                found.ticket = Some(waiting.ticket);
+        // The entry belongs to the last request before its start. Earlier requests never got an
+        // entry.
+        requests.waiting.retain(|waiting| {
+            let earlier =
+                waiting.fragment == fragment && waiting.issued_ms <= start_ms + START_TOLERANCE_MS;
+            if earlier {
+                found.lost.extend(found.ticket.replace(waiting.ticket));
             }
+            !earlier
+        });
+        if found.ticket.is_none() && self.is_webkit {
+            let index = requests.waiting.iter().position(|waiting| {
+                waiting.fragment == fragment
+                    && waiting.issued_ms <= start_ms + WEBKIT_START_TOLERANCE_MS
+            });
+            found.ticket = index
+                .and_then(|index| requests.waiting.remove(index))
+                .map(|waiting| waiting.ticket);
         }
         self.remove_url_if_unused(url);
         found
@@ -232,44 +224,26 @@ mod tests {
         assert_eq!(matched_ticket(&mut matcher, &first, 5.0), Some(1));
     }
 
-    /// Names as in WebKit: three requests at once, then one after the other with a clock of whole
-    /// milliseconds.
     #[test]
-    fn matches_by_start_time_when_fragments_are_stripped() {
-        let mut matcher = TimingEntryMatcher::default();
-        let names = [(1, 21.0), (2, 22.0), (3, 23.0)]
-            .map(|(ticket, now)| register_test_request(&mut matcher, ticket, now));
-        let found = [23.0, 22.0, 24.0].map(|start| matched_ticket(&mut matcher, URL, start));
-        assert_eq!(found.iter().flatten().count(), 3, "{found:?}");
-        names.iter().for_each(|name| matcher.end_request(name));
-        for ticket in 4..=9 {
-            let now = 30.0 + ticket as f64;
-            let name = register_test_request(&mut matcher, ticket, now);
-            matcher.end_request(&name);
-            // WebKit's clock rounds down to a lower value than the page's clock.
-            assert_eq!(matched_ticket(&mut matcher, URL, now - 1.0), Some(ticket));
+    fn concurrent_requests_to_one_url_get_no_entry_in_webkit() {
+        let mut matcher = TimingEntryMatcher::new(true);
+        let [first, second] = [(1, 21.0), (2, 22.0)].map(|(ticket, now)| {
+            matcher.register_request_under_unique_url(URL.into(), None, ticket, now)
+        });
+        assert_eq!((first.1, second.1), (vec![], vec![1, 2]));
+        // The second request is still in flight, although its name is the only one in use.
+        matcher.end_request(&first.0);
+        let third = matcher.register_request_under_unique_url(URL.into(), None, 3, 400.0);
+        assert_eq!(third.1, [3]);
+        [second.0, third.0].iter().for_each(|name| matcher.end_request(name));
+        let name = register_test_request(&mut matcher, 4, 900.0);
+        for late_entry_start in [23.0, 25.0, 402.0] {
+            assert_eq!(matcher.match_entry(URL, late_entry_start), EntryMatch::default());
         }
+        // WebKit's clock may round down to a lower value than the page's clock.
+        assert_eq!(matched_ticket(&mut matcher, URL, 899.0), Some(4));
+        matcher.end_request(&name);
         assert!(matcher.urls.is_empty());
-        // Several requests at once, each found by its start.
-        let names = [(10, 50.0), (11, 53.0), (12, 57.0)]
-            .map(|(ticket, now)| register_test_request(&mut matcher, ticket, now));
-        assert_eq!(
-            [54.0, 58.0, 50.0].map(|start| matched_ticket(&mut matcher, URL, start)),
-            [Some(11), Some(12), Some(10)]
-        );
-        names.iter().for_each(|name| matcher.end_request(name));
-        assert!(matcher.urls.is_empty());
-        // Two requests a millisecond apart. If each starts immediately, each gets its own entry. If
-        // the first starts together with the second, the entries are exchanged.
-        for (starts, found) in [([60.0, 61.0], [13, 14]), ([61.0, 61.0], [14, 13])] {
-            let names = [(13, 60.0), (14, 61.0)]
-                .map(|(ticket, now)| register_test_request(&mut matcher, ticket, now));
-            assert_eq!(
-                starts.map(|start| matched_ticket(&mut matcher, URL, start)),
-                found.map(Some)
-            );
-            names.iter().for_each(|name| matcher.end_request(name));
-        }
     }
 
     /// A server that was paused responds to a hundred requests at once (HTTP/2). A hundred more are
@@ -289,7 +263,7 @@ mod tests {
                     )
                 })
                 .collect();
-            assert!(names.iter().all(|(_, lost)| lost.is_none()));
+            assert!(names.iter().all(|(_, lost)| lost.is_empty()));
             names.iter().for_each(|(name, _)| matcher.end_request(name));
         }
         for i in (0..100).rev() {
@@ -307,7 +281,7 @@ mod tests {
                 matcher.register_request_under_unique_url(URL.into(), None, ticket, ticket as f64);
             matcher.end_request(&name);
             let limit = MAX_PENDING_PER_URL as u64 + 1;
-            assert_eq!(lost, ticket.checked_sub(limit), "{ticket}");
+            assert_eq!(lost, Vec::from_iter(ticket.checked_sub(limit)), "{ticket}");
         }
     }
 }

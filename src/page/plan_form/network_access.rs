@@ -11,6 +11,7 @@ use crate::browser::{document, fetch, permissions};
 use crate::page::state::{NoticeQueue, PlanFormState};
 use fwit_page_forms::reachability::{
     BrowserPermissionState, IpAddressSpace, ReachabilityReport, predict_browser_reachability,
+    safari_loopback_warning,
 };
 use fwit_plan::plan::{BaseUrl, PlanDraft};
 
@@ -47,13 +48,17 @@ fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> 
         std::iter::once(node.url.as_str()).chain(node.extra_addresses.split_whitespace())
     });
     let addresses: Vec<BaseUrl> = addresses.filter_map(|a| BaseUrl::parse(a).ok()).collect();
-    predict_browser_reachability(&page, document::is_secure_context(), &addresses, |space| {
-        match space {
-            IpAddressSpace::Loopback => permissions.loopback,
-            IpAddressSpace::Local => permissions.local,
-            IpAddressSpace::Public => None,
-        }
-    })
+    let mut report =
+        predict_browser_reachability(&page, document::is_secure_context(), &addresses, |space| {
+            match space {
+                IpAddressSpace::Loopback => permissions.loopback,
+                IpAddressSpace::Local => permissions.local,
+                IpAddressSpace::Public => None,
+            }
+        });
+    let user_agent = crate::browser::environment::user_agent();
+    report.notes.extend(safari_loopback_warning(&page, &addresses, &user_agent));
+    report
 }
 
 /// Shows which requests the browser will allow.

@@ -128,7 +128,7 @@ impl Browser {
         let mut args: Vec<&str> =
             CHROMIUM_ARGS.into_iter().chain(extra_args.iter().map(String::as_str)).collect();
         // Chromium's sandbox does not start for root.
-        args.extend(xtask::browser::is_root().then_some("--no-sandbox"));
+        args.extend(fwit_process::is_root().then_some("--no-sandbox"));
         capabilities
             .insert("goog:chromeOptions".to_owned(), json!({ "binary": chrome, "args": args }));
         capabilities.insert("goog:loggingPrefs".to_owned(), json!({ "browser": "ALL" }));
@@ -160,6 +160,18 @@ impl Browser {
         let mut browser = Self::start_session(&firefox, &driver, capabilities)?;
         browser.has_console = false;
         Ok(Some(browser))
+    }
+
+    /// Starts WebKitGTK, which has Safari's engine, on a virtual display. Like Firefox, it has no
+    /// DevTools and no log.
+    pub fn start_webkit() -> Result<Self> {
+        let driver =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../studies/scripts/webkit-driver.sh");
+        let mut capabilities = Capabilities::new();
+        capabilities.insert("acceptInsecureCerts".to_owned(), json!(true));
+        let mut browser = Self::start_session("WebKitGTK".as_ref(), &driver, capabilities)?;
+        browser.has_console = false;
+        Ok(browser)
     }
 
     /// The path of a program, which may be missing outside CI.

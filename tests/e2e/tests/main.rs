@@ -54,4 +54,5 @@ mod streams;
 mod systems;
 mod tabs;
 mod vitals;
+mod webkit;
 mod workers;

@@ -38,6 +38,11 @@ pub struct PreflightCacheLimits {
     pub max_age: Micros,
 }
 
+/// Whether a `navigator.userAgent` is that of Safari, or of another browser with its engine.
+pub fn is_webkit(user_agent: &str) -> bool {
+    user_agent.contains("Safari/") && !user_agent.contains("Chrom")
+}
+
 impl PreflightCacheLimits {
     /// Chromium and browsers based on it.
     pub const CHROMIUM: PreflightCacheLimits = PreflightCacheLimits {
@@ -58,7 +63,7 @@ impl PreflightCacheLimits {
     pub fn from_user_agent(user_agent: &str) -> PreflightCacheLimits {
         if user_agent.contains("Firefox/") {
             PreflightCacheLimits::FIREFOX
-        } else if user_agent.contains("Safari/") && !user_agent.contains("Chrom") {
+        } else if is_webkit(user_agent) {
             PreflightCacheLimits::SAFARI
         } else {
             PreflightCacheLimits::CHROMIUM

@@ -39,6 +39,8 @@ struct ResourceTimingState {
     entries_since_clear: u32,
     /// Whether the browser may serve some requests from its cache.
     may_be_cached: bool,
+    /// WebKit reports a size of 0 for all responses from other origins.
+    reports_transfer_size: bool,
     /// The last protocol of a connection to each origin.
     http_versions: HashMap<String, HttpVersion>,
 }
@@ -66,8 +68,15 @@ impl ResourceTimingCollector {
     ///
     /// # Errors
     /// When the browser has no Resource Timing in workers.
-    pub fn observe(performance: &Performance) -> Result<ResourceTimingCollector, JsValue> {
-        let state = Rc::new(RefCell::new(ResourceTimingState::default()));
+    pub fn observe(
+        performance: &Performance,
+        is_webkit: bool,
+    ) -> Result<ResourceTimingCollector, JsValue> {
+        let state = Rc::new(RefCell::new(ResourceTimingState {
+            matcher: TimingEntryMatcher::new(is_webkit),
+            reports_transfer_size: !is_webkit,
+            ..ResourceTimingState::default()
+        }));
         let (shared_state, list) = (state.clone(), performance.clone());
         let callback = Closure::<dyn FnMut(PerformanceObserverEntryList)>::new(
             move |entries: PerformanceObserverEntryList| {
@@ -102,7 +111,7 @@ impl ResourceTimingCollector {
         let ticket = state.next_ticket;
         let (name, lost) =
             state.matcher.register_request_under_unique_url(url, query_parameter, ticket, now_ms);
-        state.finished.extend(lost.map(|lost| (lost, None)));
+        state.finished.extend(lost.into_iter().map(|lost| (lost, None)));
         state.in_flight.insert(ticket);
         TrackedRequest { state: self.state.clone(), name, ticket }
     }
@@ -172,7 +181,9 @@ impl ResourceTimingState {
             response_end: Micros::from_millis(entry.response_end()),
             connect,
             new_connection,
-            from_cache: self.may_be_cached && entry.transfer_size() == 0.0,
+            from_cache: self.may_be_cached
+                && self.reports_transfer_size
+                && entry.transfer_size() == 0.0,
             server: longest_server_timing(entry),
             http_version,
         })

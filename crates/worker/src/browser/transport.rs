@@ -12,7 +12,7 @@ use super::event_stream::{BrowserEventStream, WebSocketEventStream};
 use super::fetch_bridge::{FetchBridge, FetchRequest};
 use super::resource_timing::ResourceTimingCollector;
 use fwit_engine::diagnostics::preflights::{
-    DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits,
+    DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits, is_webkit,
 };
 use fwit_engine::environment::{
     TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
@@ -72,11 +72,11 @@ impl FetchTransport {
         let auth = api_key.and_then(|key| protocol.auth_header(key));
         let auth = auth.map(|(name, value)| (name.to_string(), value));
         let parameter = protocol.cache_busting_parameter().map(ToString::to_string);
-        let timings = ResourceTimingCollector::observe(&performance).ok();
         let (headers, bases) = (RefCell::default(), RefCell::default());
         let navigator = js_sys::Reflect::get(&js_sys::global(), &"navigator".into());
         let browser = navigator.and_then(|n| js_sys::Reflect::get(&n, &"userAgent".into()));
         let browser = browser.ok().and_then(|name| name.as_string()).unwrap_or_default();
+        let timings = ResourceTimingCollector::observe(&performance, is_webkit(&browser)).ok();
         let cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(&browser));
         let preflights = RefCell::new(PreflightModel { cache, max_ages: HashMap::new() });
         let location = js_sys::Reflect::get(&js_sys::global(), &"origin".into());
