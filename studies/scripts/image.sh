@@ -11,6 +11,11 @@ umoci unpack --image layout:fwit bundle
 root=bundle/rootfs
 user=$(skopeo inspect --config --format '{{.Config.User}}' oci:layout:fwit)
 test "$user" = 65532:65532 -a ! -e $root/bin/sh -a -s $root/etc/ssl/certs/ca-certificates.crt
+skopeo inspect "docker-archive:$archive:localhost/fwit:$(skopeo list-tags "docker-archive:$archive" | grep -oE '[0-9]+\.[0-9]+\.[0-9]+')" >/dev/null
+# Only Mozilla's roots, and none of this machine's own.
+diff <(grep . /usr/share/ca-certificates/mozilla/*.crt -h | sort) <(sort $root/etc/ssl/certs/ca-certificates.crt)
+test -s $root/usr/share/doc/libc6/copyright -a -s $root/usr/share/doc/ca-certificates/copyright
+grep -c -e '^==== hyper-' -e '^==== leptos-' $root/usr/share/doc/fwit/THIRD-PARTY-LICENSES >/dev/null
 # A container engine writes this file.
 echo '127.0.0.1 store' >$root/etc/hosts
 fwit=(chroot "--userspec=$user" "$root" /usr/bin/fwit)

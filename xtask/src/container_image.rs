@@ -1,5 +1,6 @@
-//! Builds the container image: an OCI archive with the `fwit` binary, its shared libraries and the
-//! CA certificates. It has no shell, and runs as an unprivileged user.
+//! Builds the container image: the `fwit` binary, its shared libraries, Mozilla's root
+//! certificates, and their licences. It has no shell, and runs as an unprivileged user. The archive
+//! is both an OCI layout and a Docker archive.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,13 +8,16 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-use crate::{process, workspace};
+use crate::{licences, process, workspace};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Where Debian and Fedora keep their certificates. The image has them at the first path.
-const CA_BUNDLE_PATHS: [&str; 2] =
-    ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"];
+const IMAGE_NAME: &str = "localhost/fwit";
+
+/// Mozilla's root certificates, as Debian and Ubuntu ship them. The system's bundle is not used,
+/// because it also contains the build machine's private authorities.
+const MOZILLA_ROOTS_FOLDER: &str = "/usr/share/ca-certificates/mozilla";
+const CA_BUNDLE_PATH: &str = "etc/ssl/certs/ca-certificates.crt";
 
 /// Before version 2.34, glibc loads these to resolve host names. `ldd` does not list them.
 const RESOLVER_LIBRARIES: [&str; 3] = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
@@ -30,18 +34,19 @@ pub fn write_oci_image(program: &Path, folder: &Path) -> Result<PathBuf> {
     let (root, layout, file) = (work.join("root"), work.join("layout"), work.join("blob"));
     populate_rootfs(&root, program)?;
     fs::create_dir_all(layout.join("blobs/sha256"))?;
-    // Moves a file into the layout, and returns the fields that refer to it.
+    // Moves a file into the layout, and returns the fields that refer to it, and its path.
     let blob = |file: &Path, kind: &str| {
         let (digest, size) = (file_sha256(file)?, fs::metadata(file)?.len());
         fs::rename(file, layout.join("blobs/sha256").join(&digest))?;
-        anyhow::Ok(format!(
+        let fields = format!(
             r#""mediaType":"application/vnd.oci.image.{kind}","digest":"sha256:{digest}","size":{size}"#
-        ))
+        );
+        anyhow::Ok((fields, format!("blobs/sha256/{digest}")))
     };
     write_reproducible_tar(&root, &file, &["."])?;
     let unpacked = file_sha256(&file)?;
     process::run_checked(Command::new("gzip").arg("-n").arg(&file))?;
-    let layer = blob(&file.with_extension("gz"), "layer.v1.tar+gzip")?;
+    let (layer, layer_path) = blob(&file.with_extension("gz"), "layer.v1.tar+gzip")?;
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
@@ -53,21 +58,33 @@ pub fn write_oci_image(program: &Path, folder: &Path) -> Result<PathBuf> {
 "rootfs":{{"type":"layers","diff_ids":["sha256:{unpacked}"]}}}}"#
     );
     fs::write(&file, config)?;
-    let config = blob(&file, "config.v1+json")?;
+    let (config, config_path) = blob(&file, "config.v1+json")?;
     let kind = r#""mediaType":"application/vnd.oci.image.manifest.v1+json""#;
     fs::write(
         &file,
         format!(r#"{{"schemaVersion":2,{kind},"config":{{{config}}},"layers":[{{{layer}}}]}}"#),
     )?;
-    let manifest = blob(&file, "manifest.v1+json")?;
-    let name = format!(r#""annotations":{{"org.opencontainers.image.ref.name":"{VERSION}"}}"#);
+    let (manifest, _) = blob(&file, "manifest.v1+json")?;
+    let name = format!(
+        r#""annotations":{{"io.containerd.image.name":"{IMAGE_NAME}:{VERSION}","org.opencontainers.image.ref.name":"{VERSION}"}}"#
+    );
     fs::write(
         layout.join("index.json"),
         format!(r#"{{"schemaVersion":2,"manifests":[{{{manifest},{name}}}]}}"#),
     )?;
+    fs::write(
+        layout.join("manifest.json"),
+        format!(
+            r#"[{{"Config":"{config_path}","RepoTags":["{IMAGE_NAME}:{VERSION}"],"Layers":["{layer_path}"]}}]"#
+        ),
+    )?;
     fs::write(layout.join("oci-layout"), r#"{"imageLayoutVersion":"1.0.0"}"#)?;
     let archive = folder.join(format!("fwit-{VERSION}-{architecture}.oci.tar"));
-    write_reproducible_tar(&layout, &archive, &["oci-layout", "index.json", "blobs"])?;
+    write_reproducible_tar(
+        &layout,
+        &archive,
+        &["oci-layout", "index.json", "manifest.json", "blobs"],
+    )?;
     fs::remove_dir_all(work)?;
     Ok(archive)
 }
@@ -81,8 +98,10 @@ fn populate_rootfs(rootfs: &Path, program: &Path) -> Result<()> {
     copy(program, "/usr/bin/fwit".as_ref())?;
     let libraries =
         process::capture_stdout(Command::new("ldd").arg(program)).context("cannot run ldd")?;
+    let mut system_files = vec![PathBuf::from(MOZILLA_ROOTS_FOLDER)];
     for library in libraries.split_whitespace().map(Path::new).filter(|word| word.is_absolute()) {
         copy(library, library)?;
+        system_files.push(library.to_owned());
         for resolver in RESOLVER_LIBRARIES
             .map(|name| library.with_file_name(name))
             .iter()
@@ -91,22 +110,32 @@ fn populate_rootfs(rootfs: &Path, program: &Path) -> Result<()> {
             copy(resolver, resolver)?;
         }
     }
-    let certificates = CA_BUNDLE_PATHS.iter().map(Path::new).find(|path| path.exists());
-    copy(
-        certificates.context("there are no certificates: install ca-certificates")?,
-        CA_BUNDLE_PATHS[0].as_ref(),
-    )?;
+    fs::create_dir_all(rootfs.join("etc/ssl/certs"))?;
+    fs::write(rootfs.join(CA_BUNDLE_PATH), read_mozilla_roots()?)?;
+    for licence in licences::system_licence_files(&system_files)? {
+        copy(&licence, &licence)?;
+    }
     for licence in ["LICENSE-MIT", "LICENSE-APACHE"] {
         copy(
             &workspace::root_dir()?.join(licence),
             &Path::new("/usr/share/doc/fwit").join(licence),
         )?;
     }
+    licences::write_crate_licences(&rootfs.join("usr/share/doc/fwit"))?;
     for (path, text) in ETC_FILES {
         fs::write(rootfs.join(path), text)?;
     }
     process::run_checked(Command::new("mkdir").args(["-m", "1777"]).arg(rootfs.join("tmp")))
         .map(drop)
+}
+
+fn read_mozilla_roots() -> Result<String> {
+    let entries = fs::read_dir(MOZILLA_ROOTS_FOLDER).with_context(|| {
+        format!("cannot read {MOZILLA_ROOTS_FOLDER}: the image needs Debian's ca-certificates")
+    })?;
+    let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
+    paths.sort();
+    paths.iter().map(|path| Ok(fs::read_to_string(path)?.trim_end().to_owned() + "\n")).collect()
 }
 
 /// Creates a tar archive. The same files always give the same bytes.

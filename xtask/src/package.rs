@@ -43,14 +43,22 @@ pub fn build_packages() -> Result<PathBuf> {
             &folder,
         )?;
     }
-    let (maturin, deb) = (find_or_install_maturin()?, find_or_install_cargo_deb()?);
+    let maturin = find_or_install_maturin()?;
     let root = workspace::root_dir()?;
     let mut wheel = Command::new(maturin);
     wheel.current_dir(&root).args(["build", "--release", "--locked", "--manifest-path"]);
     process::echo_and_run(wheel.args(["cli/Cargo.toml", "--out"]).arg(&folder))?;
-    let mut package = Command::new(deb);
-    package.current_dir(&root).args(["--package", "fwit", "--no-build", "--locked", "--output"]);
-    process::echo_and_run(package.arg(&folder))?;
+    if cfg!(target_os = "linux") {
+        let mut package = Command::new(find_or_install_cargo_deb()?);
+        package.current_dir(&root).args([
+            "--package",
+            "fwit",
+            "--no-build",
+            "--locked",
+            "--output",
+        ]);
+        process::echo_and_run(package.arg(&folder))?;
+    }
     Ok(folder)
 }
 
@@ -70,14 +78,15 @@ fn write_release_archive(folder: &Path) -> Result<()> {
         let to = staging_dir.join(file.file_name().context("a file has a name")?);
         fs::copy(&file, to).with_context(|| format!("cannot copy {}", file.display()))?;
     }
+    crate::licences::write_crate_licences(&staging_dir)?;
     let mut tar = Command::new("tar");
-    tar.current_dir(folder).args([
-        "--owner=0",
-        "--group=0",
-        "-czf",
-        &format!("{name}.tar.gz"),
-        &name,
-    ]);
+    // Apple's tar has other names for these options.
+    tar.args(if cfg!(target_os = "linux") {
+        ["--owner=0", "--group=0"]
+    } else {
+        ["--uid=0", "--gid=0"]
+    });
+    tar.current_dir(folder).args(["-czf", &format!("{name}.tar.gz"), &name]);
     process::echo_and_run(&mut tar)?;
     fs::remove_dir_all(staging_dir).context("cannot remove the archive's folder")
 }
