@@ -8,12 +8,12 @@ permissions:
   contents: write
 jobs:
   packages:
-    # The oldest system that the packages run on is the one that builds them.
-    runs-on: ubuntu-22.04
+    runs-on: ubuntu-24.04
+    # The packages need at least the glibc of the system that builds them.
+    container: rust:1-bookworm
     steps:
       - uses: actions/checkout@v7
-      - uses: actions/setup-python@v5
-        with: { python-version: "3.12" }
+      - run: apt-get update && apt-get install -y gh python3-venv
       - run: cargo xtask package
-      - run: gh release create "$GITHUB_REF_NAME" --generate-notes target/package/*
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes target/package/*
         env: { GH_TOKEN: "${{ github.token }}" }

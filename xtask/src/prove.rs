@@ -45,6 +45,8 @@ enum ProofMethod {
     Sequence(&'static [ProofMethod]),
     /// The end-to-end tests with the page that Trunk builds.
     Trunk,
+    /// The smoke test under Wine.
+    Windows,
     /// Installs the packages in a new system.
     Packages,
     /// A script in `studies/scripts/`, which receives the path of the built `fwit` binary.
@@ -54,7 +56,23 @@ enum ProofMethod {
 /// A study's name and its arguments.
 type StudyInvocation = (&'static str, &'static [&'static str]);
 
-pub const ALL_PROOFS: [ValidationProof; 29] = [
+pub const ALL_PROOFS: [ValidationProof; 31] = [
+    ValidationProof {
+        name: "windows",
+        description: "that the CLI for Windows passes the smoke test under Wine; needs wine and \
+                gcc-mingw-w64-x86-64",
+        duration: "10 min",
+        method: ProofMethod::Windows,
+        ci_method: None,
+    },
+    ValidationProof {
+        name: "webkit",
+        description: "that a run, a shared link, a comparison and zooming work in Safari's engine; \
+                needs webkit2gtk-driver and xvfb",
+        duration: "2 min",
+        method: ProofMethod::EndToEnd("webkit::", ("WEBKIT_DISABLE_COMPOSITING_MODE", "1")),
+        ci_method: None,
+    },
     ValidationProof {
         name: "packages",
         description: "that each package of `cargo xtask package` serves the page in a new Debian 12 without a \
@@ -398,6 +416,7 @@ fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
             run_tests_requiring_match(&mut command)
         }
         ProofMethod::Sequence(list) => list.iter().try_for_each(|method| run_proof(name, method)),
+        ProofMethod::Windows => crate::windows::run_smoke_test_under_wine(),
         ProofMethod::Trunk => test_trunk_build(),
         ProofMethod::Packages => {
             let folder = package::build_packages()?;

@@ -82,10 +82,12 @@ fn lint_shell_scripts() -> Result<()> {
         return Ok(());
     };
     let mut command = Command::new(shellcheck);
-    for entry in std::fs::read_dir(workspace::root_dir()?.join("studies/scripts/systems"))? {
-        let path = entry?.path();
-        if std::fs::read_to_string(&path)?.contains("# shellcheck ") {
-            command.arg(path);
+    for folder in ["studies/scripts", "studies/scripts/systems"] {
+        for entry in std::fs::read_dir(workspace::root_dir()?.join(folder))? {
+            let path = entry?.path();
+            if path.is_file() && std::fs::read_to_string(&path)?.contains("# shellcheck ") {
+                command.arg(path);
+            }
         }
     }
     process::echo_and_run(&mut command)
