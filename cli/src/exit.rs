@@ -1,4 +1,4 @@
-//! The CLI's exit codes, documented in docs/ci.md.
+//! The CLI's exit codes, documented in docs/flags.md.
 
 use std::process::ExitCode;
 

@@ -88,7 +88,7 @@ fn the_manual_has_every_metric() {
     };
     let rows = fwit_export::openmetrics::METRIC_FAMILIES.map(row).concat();
     assert_docs_table_current(
-        "metrics.md",
+        "export.md",
         &format!("\n| name | type | labels | meaning |\n| --- | --- | --- | --- |\n{rows}"),
     );
 }

@@ -1,5 +1,5 @@
-//! The `fwit` binary: serves the page, and runs load tests in the terminal and in CI. docs/cli.md
-//! is the manual.
+//! The `fwit` binary: serves the page, and runs load tests in the terminal and in CI. docs/flags.md
+//! lists its commands.
 //!
 //! This crate is responsible for the command line, terminal output, the embedded page and exit
 //! codes. Statistics, result texts and comparisons are in the library crates. The tests in

@@ -247,7 +247,7 @@ const MANUAL_LINKS: [(&str, &str); 6] = [
     ("your-cluster.html", "Test your own cluster"),
     ("your-api.html", "Test your own API"),
     ("troubleshooting.html", "Messages, and what to do"),
-    ("glossary.html", "Glossary"),
+    ("concepts.html", "Concepts"),
     ("index.html", "All pages of the manual"),
 ];
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use fwit_builder::PageBuildProfile;
+use fwit_builder::{PageBuildProfile, write_hosted_page};
 
 use crate::tools::{cargo_command, find_on_path};
 use crate::{build, process, workspace};
@@ -25,8 +25,9 @@ pub fn run_smoke_test_under_wine() -> Result<()> {
         "Wine or MinGW is missing (Debian: `apt install wine wine64 gcc-mingw-w64-x86-64`)"
     );
     process::echo_and_run(Command::new("rustup").args(["target", "add", TARGET]))?;
-    let page = build::build_page(PageBuildProfile::Page)?;
     let target_dir = workspace::target_dir()?.join("windows");
+    let page = target_dir.join("page");
+    write_hosted_page(&build::build_page(PageBuildProfile::Page)?, &page, "fwit")?;
     let mut compile = cargo_command();
     compile.args(["build", "--locked", "--package", "fwit", "--target", TARGET]);
     compile.args(["--config", "profile.dev.incremental = false", "--target-dir"]).arg(&target_dir);

@@ -97,8 +97,7 @@ fn exit_code_follows_relevant_benchmark_metrics() {
         ("echo duration: 10 s", "echo duration: 10 s", 4, "--number"),
     ];
     for (a, b, code, named) in cases {
-        // The order of the builds is random, so repetitions cover both first periods.
-        for _ in 0..4 {
+        let compare = || {
             let (exit_code, json, text) = run_ab_benchmark(
                 &TempDir::new().unwrap(),
                 &load_command_per_build(a, b),
@@ -106,7 +105,10 @@ fn exit_code_follows_relevant_benchmark_metrics() {
             );
             assert_eq!(exit_code, *code, "{a} | {b}: {text}");
             assert!(json["answer"].as_str().unwrap().contains(named), "{a} | {b}: {json}");
-        }
+        };
+        // The order of the builds is random, so repetitions cover both first periods. They mostly
+        // wait, so they run concurrently.
+        std::thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(compare))));
     }
 }
 

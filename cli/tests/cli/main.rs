@@ -13,6 +13,7 @@ mod checks;
 mod client_certificates;
 mod contract;
 mod faults;
+mod manual_examples;
 mod native;
 mod own_api;
 mod shell;

@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn page_headers_match_trunk_config() {
-        let settings = include_str!("../../Trunk.toml");
+        let settings = include_str!("../../../Trunk.toml");
         let (_, headers) = settings.split_once("[serve.headers]\n").unwrap();
         let lines: Vec<&str> = headers.lines().take_while(|line| line.starts_with('"')).collect();
         let ours = PAGE_HEADERS.map(|(name, value)| format!("\"{name}\" = \"{value}\""));

@@ -75,11 +75,11 @@ impl<'a> ResponseHeaders<'a> {
             match name.as_str() {
                 "keep-alive" => {
                     found.keep_alive_timeout =
-                        found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?))
+                        found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?));
                 }
                 "server-timing" => {
                     found.server_time =
-                        found.server_time.max(text().and_then(longest_server_timing))
+                        found.server_time.max(text().and_then(longest_server_timing));
                 }
                 "x-served-by" => found.served_by = found.served_by.or_else(text),
                 _ => {}

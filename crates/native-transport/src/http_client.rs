@@ -253,7 +253,8 @@ impl ThreadHttpClient {
                 Some(idle) => (idle, None),
                 None => {
                     let began = self.settings.clock.now();
-                    // Boxed, because the state of a TLS handshake would be copied for every request.
+                    // Boxed, because the state of a TLS handshake would be copied for every
+                    // request.
                     let new =
                         Box::pin(self.open_connection(outgoing.origin)).await.map_err(explain)?;
                     (new, Some(self.settings.clock.now().since(began)))

@@ -1,4 +1,5 @@
 //! This process's limit of open files, which limits its connections.
+#![cfg_attr(not(unix), allow(unused, reason = "only Unix limits the number of open files"))]
 
 /// File descriptors that are reserved for events, results, name lookups and the machine's CPU
 /// usage, and those reserved per thread.

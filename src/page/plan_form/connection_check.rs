@@ -97,7 +97,7 @@ fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> i
             .then(|| {
                 view! {
                     <p>
-                        <ManualLink page="cors.html" text="CORS in five minutes" />
+                        <ManualLink page="browser-access.html" text="How to allow CORS" />
                         " · "
                         <ManualLink page="troubleshooting.html" text="Other messages" />
                     </p>

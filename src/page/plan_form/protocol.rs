@@ -99,7 +99,7 @@ pub fn ProtocolJsonEditor(form: PlanFormState) -> impl IntoView {
                 hint="Operations as requests, and rules for their responses."
             />
             <p class="hint">
-                <ManualLink page="dialects.html" text="How to describe a protocol" />
+                <ManualLink page="protocols.html" text="How to describe a protocol" />
             </p>
         </details>
     }

@@ -88,7 +88,7 @@ fn render_warning_remedies(run: &RunView) -> AnyView {
         .ok()
         .filter(|_| is_limited && run.is_browser_run() && run.file.browsers.is_empty());
     view! {
-        <ManualLink page="warnings.html" text="What each warning means, and what to do" />
+        <ManualLink page="troubleshooting.html#warnings-about-a-run" text="What each warning means, and what to do" />
         {plan.map(|plan| view! { <AdjustAndRerunButtons plan /> })}
     }
     .into_any()

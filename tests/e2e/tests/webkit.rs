@@ -1,4 +1,5 @@
-//! The demo in WebKitGTK, which has Safari's engine: a run, zooming, a shared link and a comparison.
+//! The demo in WebKitGTK, which has Safari's engine: a run, zooming, a shared link and a
+//! comparison.
 
 use fantoccini::Locator;
 use fantoccini::actions::{InputSource as _, MOUSE_BUTTON_LEFT, MouseActions, PointerAction};

@@ -15,6 +15,17 @@ pub const MANUAL_DIR: &str = "docs";
 /// Pages that are not in `docs/`.
 const EXTRA_PAGES: [(&str, &str); 2] =
     [("gateway/README.md", "gateway.html"), ("cluster/README.md", "cluster.html")];
+/// Former pages, which released versions of the page link to, and their content's new place.
+const MOVED_PAGES: [(&str, &str); 8] = [
+    ("cli.html", "install.html"),
+    ("cors.html", "browser-access.html"),
+    ("dialects.html", "protocols.html"),
+    ("glossary.html", "concepts.html"),
+    ("metrics.html", "export.html#live-metrics-for-prometheus"),
+    ("proxies.html", "browser-access.html#proxies"),
+    ("reliability.html", "results.html#recover-an-interrupted-run"),
+    ("warnings.html", "troubleshooting.html#warnings-about-a-run"),
+];
 const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
 /// Returns the manual's pages, images and stylesheet, by their path in the built page.
@@ -46,6 +57,14 @@ pub fn render_manual(root: &Path) -> Result<FileMap> {
             let name = picture.file_name().unwrap_or_default().to_string_lossy().into_owned();
             files.insert(name, read(&picture)?);
         }
+    }
+    for (name, target) in MOVED_PAGES {
+        let html = format!(
+            "<!DOCTYPE html><html lang=\"en\"><meta charset=\"utf-8\" /><title>Moved</title>\
+             <meta http-equiv=\"refresh\" content=\"0; url={target}\" />\
+             <a href=\"{target}\">This page has moved.</a></html>\n"
+        );
+        files.insert(name.into(), html.into_bytes());
     }
     Ok(files.into_iter().map(|(name, bytes)| (format!("{MANUAL_DIR}/{name}"), bytes)).collect())
 }
@@ -241,6 +260,7 @@ mod tests {
                 links += 1;
             }
         }
+        assert!(text("docs/cors.html").unwrap().contains("url=browser-access.html"));
         assert!(links > 100, "{links}");
     }
 }

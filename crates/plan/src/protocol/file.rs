@@ -1,4 +1,4 @@
-//! The protocol file format: JSON, described in docs/dialects.md.
+//! The protocol file format: JSON, described in docs/protocols.md.
 
 use std::collections::BTreeMap;
 
