@@ -5,7 +5,10 @@
 //! codes. Statistics, result texts and comparisons are in the library crates. The tests in
 //! tests/cli/ run the binary.
 
-#![cfg_attr(not(unix), allow(dead_code, reason = "`ab` and `bisect` exist only on Unix"))]
+#![cfg_attr(
+    not(unix),
+    allow(dead_code, unused_imports, reason = "`ab` and `bisect` exist only on Unix")
+)]
 
 #[cfg(unix)]
 mod ab;

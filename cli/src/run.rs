@@ -284,7 +284,10 @@ pub fn print_result(
 ) -> Result<Option<PathBuf>> {
     if let Ok(Some(path)) = &saved {
         sheet.add_blank_line();
-        let text = format!("Saved as {0}. In the page: fwit open {0}", path.display());
+        let text = match cfg!(feature = "page") {
+            true => format!("Saved as {0}. In the page: fwit open {0}", path.display()),
+            false => format!("Saved as {}. For charts, drop it on fwit's page.", path.display()),
+        };
         sheet.add_paragraph(TerminalTone::Faint, &text);
     }
     if json || save_flags.output.as_deref() == Some(Path::new("-")) {

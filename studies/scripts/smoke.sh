@@ -62,7 +62,7 @@ plan plan.json 9461 '"thresholds": ["errors < 1%"]'
 expect 0 'Saved as a.json' run plan.json --native -o a.json
 expect 0 '"status": *"passed"' run plan.json --native -o b.json --json
 expect 0 p99 show a.json
-expect 0 p99 compare a.json b.json
+expect 0 throughput compare a.json b.json
 plan impossible.json 9461 '"thresholds": ["cluster.p50 < 1ms"]'
 expect 99 'cluster.p50' run impossible.json --native --no-save
 plan absent.json 9471 '"subscribers": 0'
@@ -80,5 +80,5 @@ echo "passed: fwit gateway"
 if [[ $1 == wine || $OSTYPE == msys || $OSTYPE == cygwin ]]; then
   expect 1 WSL ab plan.json --a true --b true
   plan fault.json 9461 '"chaos": ["at 1s: reboot any"]'
-  expect 1 WSL run fault.json --native --no-save --fault reboot=true
+  expect 1 WSL run fault.json --native --no-save --fault "reboot=echo \${node}"
 fi

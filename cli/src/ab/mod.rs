@@ -28,6 +28,7 @@ use std::path::Path;
 use anyhow::{Result, bail, ensure};
 use fwit_analysis::experiment::analyze_experiment;
 use fwit_plan::json;
+use fwit_plan::protocol::LoginCredentials;
 use fwit_view_model::library::run_file_name;
 
 use self::ab_run::{AbRun, PeriodDesign};
@@ -75,6 +76,14 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     ensure!(
         !(in_browsers && plan.as_ref().is_some_and(ab_run::has_process_faults)),
         "a page can't pause or kill a build: leave --browsers out"
+    );
+    let needs_key = plan
+        .as_ref()
+        .and_then(|plan| plan.cluster.protocol.login_for_key(None))
+        .is_some_and(|login| login.credentials() != LoginCredentials::None);
+    ensure!(
+        !needs_key || flags.browsers.key_env.is_some(),
+        "the plan logs in: put its credentials in an environment variable, and add --key-env NAME"
     );
     let client_config = NativeClientConfig::new(&NativeLoadFlags::default(), &flags.browsers)?
         .with_faults(SignalFaultInjector);
@@ -181,7 +190,7 @@ fn prepare_builds(flags: &ComparedBuildsFlags, progress: &ProgressReporter) -> R
         None => [Worktree::check_out_temporary(revisions, 'a')?, Worktree::working_copy()?],
     };
     let build_label = |letter: char, tree: &Worktree| {
-        let commit = tree.commit.as_deref().unwrap_or("as it is");
+        let commit = tree.commit.as_deref().unwrap_or("working tree");
         (letter, format!("{} ({commit})", letter.to_ascii_uppercase()))
     };
     let [first, second] = &trees;

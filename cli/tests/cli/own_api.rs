@@ -62,6 +62,18 @@ fn rejected_credentials_prevent_the_load() {
     assert!(api.state().requests_to("POST", "/items").is_empty());
 }
 
+#[cfg(unix)]
+#[test]
+fn ab_asks_for_credentials_before_it_starts_a_build() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    fs::write(folder.path().join("plan.json"), import_items_example(&folder, &api).to_string())
+        .unwrap();
+    let args = ["ab", "plan.json", "--a", "touch started", "--b", "touch started"];
+    let output = fwit_command(&folder, &args).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("--key-env"), "{output:?}");
+    assert!(!folder.path().join("started").exists());
+}
+
 #[test]
 fn vectors_are_sent_between_setup_and_teardown() {
     let (folder, api) = (TempDir::new().unwrap(), RestApi::default());

@@ -4,6 +4,9 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 
+const NO_NODE_MESSAGE: &str = "No node responds as this protocol expects. If you have no cluster \
+    yet, start fwit's local one: run “cargo run -p fwit-cluster -- up” in fwit's repository.";
+
 /// The nodes that cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnavailableNodes {
@@ -73,7 +76,7 @@ pub fn UnavailableNodesPrompt(
                         StartPromptChoice::EnterKey,
                     ),
                     UnavailableNodes::All => (
-                            "No node responds as this protocol expects.".to_string(),
+                            NO_NODE_MESSAGE.to_string(),
                             "Check connections",
                             StartPromptChoice::CheckConnections,
                         ),
