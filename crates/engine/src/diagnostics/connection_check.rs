@@ -251,18 +251,11 @@ impl AddressProbeResult {
              it running, and does the browser trust its certificate? Open the address in a tab of \
              its own and accept the certificate there."
                 .into()
-        } else if self.url == LOCAL_CLUSTER_URL {
-            "No response. To start fwit's local cluster at this address, run `cargo run -p \
-             fwit-cluster -- up` in fwit's repository. Or enter the addresses of your own nodes."
-                .into()
         } else {
             "No response. Is the node running, and are host and port right?".into()
         }
     }
 }
-
-/// The first node of the local cluster, which the form has by default.
-const LOCAL_CLUSTER_URL: &str = "http://127.0.0.1:7101";
 
 fn is_loopback(url: &str) -> bool {
     BaseUrl::parse(url).is_ok_and(|u| u.is_loopback())
