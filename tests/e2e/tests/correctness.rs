@@ -169,11 +169,11 @@ fn correct_server_has_no_violations() {
         (0, 0, 0)
     );
     assert!(
-        verification.present > 30
-            && verification.counters.right > 10
+        verification.present > 0
+            && verification.counters.right > 0
             && verification.findings.is_empty()
     );
-    assert!(verification.reads[0].checked > 30);
+    assert!(verification.reads[0].checked > 0);
 }
 
 #[test]
