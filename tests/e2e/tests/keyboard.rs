@@ -27,6 +27,9 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     // Fill in a plan, start it, and stop it.
     keys.tab_to("Clients").unwrap();
     keys.replace_text("4").unwrap();
+    // The run must still be in progress when it is stopped, even on a slow machine.
+    keys.tab_to("Duration").unwrap();
+    keys.replace_text("600").unwrap();
     keys.tab_to("Name").unwrap();
     keys.replace_text("by keyboard").unwrap();
     keys.tab_to("More settings").unwrap();
