@@ -10,8 +10,7 @@ use std::{fs, thread};
 
 use anyhow::{Context as _, Result};
 use rustix::process::{
-    Pid, Signal, WaitOptions, getpid, kill_process, kill_process_group, test_kill_process_group,
-    wait,
+    Pid, Signal, WaitOptions, kill_process, kill_process_group, test_kill_process_group, wait,
 };
 
 use crate::flags::ProcessGuardFlags;
@@ -37,7 +36,8 @@ pub fn wrap_in_guard_process(command: &str, data_folder: &std::path::Path) -> Re
 /// When the folder can't be created, or there is no shell.
 pub fn run_guard(flags: &ProcessGuardFlags) -> Result<i32> {
     #[cfg(target_os = "linux")]
-    rustix::process::set_child_subreaper(Some(getpid())).context("cannot watch processes")?;
+    rustix::process::set_child_subreaper(Some(rustix::process::getpid()))
+        .context("cannot watch processes")?;
     let _ = fs::remove_dir_all(&flags.data);
     fs::create_dir_all(&flags.data).context("cannot make the folder for data")?;
     let mut command = shell_command(&flags.command);
