@@ -130,11 +130,8 @@ fn populate_rootfs(rootfs: &Path, program: &Path) -> Result<()> {
 }
 
 fn read_mozilla_roots() -> Result<String> {
-    let entries = fs::read_dir(MOZILLA_ROOTS_FOLDER).with_context(|| {
-        format!("cannot read {MOZILLA_ROOTS_FOLDER}: the image needs Debian's ca-certificates")
-    })?;
-    let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
-    paths.sort();
+    let paths = licences::sorted_entries(MOZILLA_ROOTS_FOLDER.as_ref())
+        .context("the image needs Debian's ca-certificates")?;
     paths.iter().map(|path| Ok(fs::read_to_string(path)?.trim_end().to_owned() + "\n")).collect()
 }
 

@@ -83,7 +83,7 @@ pub fn system_licence_files(files: &[PathBuf]) -> Result<BTreeSet<PathBuf>> {
     Ok(licences)
 }
 
-fn sorted_entries(folder: &Path) -> Result<Vec<PathBuf>> {
+pub fn sorted_entries(folder: &Path) -> Result<Vec<PathBuf>> {
     let entries =
         fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
     let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
