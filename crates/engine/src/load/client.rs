@@ -117,10 +117,14 @@ impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
         shared.recorder.borrow_mut().record_next_hop(node, now);
     }
 
-    fn record_outcome(&mut self, outcome: RequestOutcome, network_timing: TimingAvailability) {
+    fn record_outcome(
+        &mut self,
+        outcome: RequestOutcome,
+        network_timing: TimingAvailability,
+        now: Micros,
+    ) {
         self.is_pending = false;
-        self.sample.outcome = outcome;
-        self.sample.done = self.client.shared.clock.now();
+        (self.sample.outcome, self.sample.done) = (outcome, now);
         let (known, pending_ticket) = match network_timing {
             TimingAvailability::Known(timing) => (Some(timing), None),
             TimingAvailability::Pending(ticket) => (None, Some(ticket)),
@@ -146,7 +150,8 @@ impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
         match (self.is_pending, self.issued) {
             (false, _) => {}
             (true, true) => {
-                self.record_outcome(RequestOutcome::Aborted, TimingAvailability::Absent);
+                let now = self.client.shared.clock.now();
+                self.record_outcome(RequestOutcome::Aborted, TimingAvailability::Absent, now);
             }
             (true, false) => self.record_never_issued(),
         }
@@ -652,8 +657,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let outcome = hop_result.outcome;
         let response = reply.as_ref().ok().and_then(Option::as_ref);
         pending.sample.responding_node = response.map(|_| hop_result.node);
+        let now = shared.clock.now();
         if response.is_some() {
-            let now = shared.clock.now();
             let latency = now.since(pending.sample.issued);
             shared.leadership.borrow_mut().record_response(hop_result.node, latency, now);
             shared.topology.borrow_mut().mark_responded(hop_result.node);
@@ -665,6 +670,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pending.record_outcome(
             outcome,
             response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
+            now,
         );
         let is_write = shared.protocol.operations()[chosen.op].kind != OperationKind::Read;
         shared.observe_request_end(is_write, &pending.sample);
@@ -737,7 +743,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 .forget_version_after_conflict(shared.protocol.operations(), chosen);
         }
         if let Ok(Some(TransportResponse { retry_after: Some(pause), .. })) = reply {
-            let now = shared.clock.now();
             self.not_before
                 .set((now + (*pause).min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
         }

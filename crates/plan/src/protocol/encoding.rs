@@ -54,14 +54,14 @@ pub(super) fn parse_encoding(name: &str) -> Result<PlaceholderEncoding, String> 
 pub(super) fn append_encoded(text: &str, encoding: PlaceholderEncoding, out: &mut String) {
     match encoding {
         PlaceholderEncoding::Raw => out.push_str(text),
-        PlaceholderEncoding::Url => append_percent_encoded(text, b"-._~", out),
-        PlaceholderEncoding::UrlStrict => append_percent_encoded(text, b"-_", out),
+        PlaceholderEncoding::Url => append_percent_encoded(text, b".~", out),
+        PlaceholderEncoding::UrlStrict => append_percent_encoded(text, b"", out),
         PlaceholderEncoding::Form => {
             for (i, word) in text.split(' ').enumerate() {
                 if i > 0 {
                     out.push('+');
                 }
-                append_percent_encoded(word, b"-._*", out);
+                append_percent_encoded(word, b".*", out);
             }
         }
         PlaceholderEncoding::Json => {
@@ -104,10 +104,16 @@ pub(super) fn append_encoded(text: &str, encoding: PlaceholderEncoding, out: &mu
     }
 }
 
-/// Percent-encodes all bytes except letters, digits and those in `unescaped_bytes`.
-fn append_percent_encoded(text: &str, unescaped_bytes: &[u8], out: &mut String) {
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || unescaped_bytes.contains(&byte) {
+/// Percent-encodes all bytes except letters, digits, `-`, `_` and those in `also_unescaped`.
+fn append_percent_encoded(text: &str, also_unescaped: &[u8], out: &mut String) {
+    let is_plain =
+        |byte: &u8| matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_');
+    // Generated keys need no escapes.
+    let plain_length = text.as_bytes().iter().position(|byte| !is_plain(byte));
+    let (plain, rest) = text.split_at(plain_length.unwrap_or(text.len()));
+    out.push_str(plain);
+    for byte in rest.bytes() {
+        if is_plain(&byte) || also_unescaped.contains(&byte) {
             out.push(char::from(byte));
         } else {
             out.push('%');
@@ -125,7 +131,7 @@ pub fn is_url_safe_char(c: char) -> bool {
 /// Percent-encodes a query value (RFC 3986: all but the unreserved characters).
 pub fn encode_query_value(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    append_percent_encoded(text, b"-._~", &mut out);
+    append_percent_encoded(text, b".~", &mut out);
     out
 }
 
