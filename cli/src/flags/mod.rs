@@ -230,11 +230,11 @@ pub struct BrowserFlags {
     pub page_url: Option<String>,
     /// The environment variable that contains the nodes' API key, or the credentials for the
     /// protocol's login
-    #[arg(long, value_name = "VARIABLE")]
+    #[arg(long, value_name = "VARIABLE", help_heading = None)]
     pub key_env: Option<String>,
     /// Another origin that the key may be sent to, besides the plan's nodes: a leader's, or a login
     /// server's
-    #[arg(long, value_name = "ORIGIN")]
+    #[arg(long, value_name = "ORIGIN", help_heading = None)]
     pub trust: Vec<String>,
     #[command(flatten)]
     pub data: DataFlags,
@@ -365,11 +365,11 @@ pub struct CapacityFlags {
 pub struct ApiKeyAndTlsFlags {
     /// The environment variable that contains the nodes' API key, or the credentials for the
     /// protocol's login
-    #[arg(long, value_name = "VARIABLE")]
+    #[arg(long, value_name = "VARIABLE", help_heading = None)]
     pub key_env: Option<String>,
     /// Another origin that the key may be sent to, besides the plan's nodes: a leader's, or a login
     /// server's
-    #[arg(long, value_name = "ORIGIN")]
+    #[arg(long, value_name = "ORIGIN", help_heading = None)]
     pub trust: Vec<String>,
     #[command(flatten)]
     pub data: DataFlags,

@@ -165,7 +165,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         if let Some(needed) = needed {
             return Err(RunStartError::Preparation(format!(
-                "The login needs {needed}. Use the form's key field, or --key-env."
+                "The login needs {needed}. Use the form's Credentials field, or --key-env."
             )));
         }
         let Some(origin) = login.origin().and_then(|origin| BaseUrl::parse(origin).ok()) else {

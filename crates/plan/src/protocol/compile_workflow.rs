@@ -215,7 +215,7 @@ impl ProtocolCompiler {
         }
         if let Some(name) = find_literal_secret(spec) {
             let text = format!(
-                "“{name}” would be saved with the plan: write ${{password}} or ${{api_key}} in its place, and enter the secret as the key"
+                "“{name}” would be saved with the plan: write ${{password}} or ${{api_key}} in its place, and pass the secret in the Credentials field or with --key-env"
             );
             self.add_problem("login.request", text);
         }

@@ -23,7 +23,7 @@ pub struct Login {
     pub(super) request: RequestTemplate,
 }
 
-/// What a login needs in the key field.
+/// What a login needs in the Credentials field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LoginCredentials {
     None,

@@ -105,11 +105,13 @@ pub(super) fn add_login(
     let Some(login) = &mut file.login else { return };
     if login.request.contains("${password}") || secret_header.is_some_and(|auth| auth.basic) {
         added.push(
-            "Its credentials were removed. Enter them as the key, in the form user:password."
+            "Its credentials were removed. Pass user:password in the Credentials field, or with --key-env."
                 .into(),
         );
     } else if login.request.contains("${api_key") {
-        added.push("Its secret was removed. Enter it as the key.".into());
+        added.push(
+            "Its secret was removed. Pass it in the Credentials field, or with --key-env.".into(),
+        );
     }
     added.extend(emptied.map(|name| format!("The value of {name} in the login was left out.")));
     let server = |origin: &str| origin.replace("//localhost", "//127.0.0.1");
