@@ -22,7 +22,7 @@ use super::trend::TrendView;
 use super::watch::WatchView;
 use crate::browser::focus_keeper::FocusKeeper;
 use crate::browser::listener::EventListener;
-use crate::browser::{document, prefs};
+use crate::browser::{document, prefs, worker_module};
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::page::route::{PlanPrefill, Route, TrendQuery};
 
@@ -55,7 +55,7 @@ fn App() -> impl IntoView {
     // Kept as long as the page exists.
     StoredValue::new_local((hash_listener, key_listener));
     library.listen_to_other_tabs();
-    leptos::task::spawn_local(crate::browser::worker_module::load_when_idle());
+    prepare_workers_when_idle(route, engine);
     leptos::task::spawn_local(async move { library.refresh_cards().await });
     expect_context::<PageActions>().start_interrupted_run_recovery();
     let view_title = current_view_title();
@@ -115,6 +115,22 @@ fn App() -> impl IntoView {
         <ImportProgressBar />
         <NoticeList />
     }
+}
+
+/// Loads the workers' module when the page is idle. From then on, the engine's worker is ready
+/// while a form is shown from which a load can be started.
+fn prepare_workers_when_idle(route: CurrentRoute, engine: EngineClient) {
+    let is_loaded = RwSignal::new(false);
+    leptos::task::spawn_local(async move {
+        worker_module::load_when_idle().await;
+        is_loaded.set(worker_module::is_loaded());
+    });
+    Effect::new(move |_| {
+        let shows_form = matches!(route.get(), Route::Plan(_) | Route::Experiment(None));
+        if is_loaded.get() && shows_form && !engine.status.with(EngineStatus::is_busy) {
+            engine.prestart_worker();
+        }
+    });
 }
 
 /// The title of the current view.

@@ -164,7 +164,7 @@ struct EngineClientInner {
 }
 
 impl EngineClient {
-    /// Does not start the worker; the first run or check does.
+    /// Does not start the worker; [`EngineClient::prestart_worker`] or the first request does.
     pub fn new() -> EngineClient {
         let (live, history) = (RwSignal::new(LiveSnapshot::default()), RwSignal::new(Vec::new()));
         let inbox = Rc::new(RefCell::new(SnapshotBuffer::default()));
@@ -430,6 +430,12 @@ impl EngineClient {
         self.inner.update_value(|inner| inner.unload_guard = None);
         self.status.set(EngineStatus::Failed(messages));
         self.unlock_and_terminate_idle_worker();
+    }
+
+    /// Starts the worker in advance, so that a load does not wait for it.
+    pub fn prestart_worker(self) {
+        // If it can't be started, the next request tries again and reports the error.
+        let _ = self.ensure_worker_started();
     }
 
     fn ensure_worker_started(self) -> Result<(), WorkerLinkError> {

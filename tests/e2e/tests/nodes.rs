@@ -30,13 +30,25 @@ fn form_requires_api_key_and_validates_it() {
 #[test]
 fn simulated_examples_run_without_contacting_a_node() {
     let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
-    browser.open(&page.url("#/")).unwrap();
+    browser.open(&page.url("#/runs")).unwrap();
+    let count_messages = "window.messages = 0;
+        const post = Worker.prototype.postMessage;
+        Worker.prototype.postMessage = function (message, ...more) {
+            if (message instanceof ArrayBuffer) messages += 1;
+            post.call(this, message, ...more);
+        };
+        location.hash = '#/';";
+    browser.eval(count_messages, &[]).unwrap();
     wait_for_text(&browser, ".examples", "Try a simulated cluster");
+    // The worker is started in advance, but gets no request.
+    let has_worker =
+        "performance.getEntriesByType('resource').some(({ name }) => /worker_loader/.test(name))";
+    browser.wait_for(has_worker, RUN_TIMEOUT).unwrap();
     // Timers fire in order, and the form's is shorter.
     let contacted_script = "await new Promise((done) => setTimeout(done, 600));
-        return [document.querySelector('.node-states').textContent,
-            performance.getEntriesByType('resource').some(({ name }) => /:7101\\/|worker_loader/.test(name))];";
-    assert_eq!(browser.eval(contacted_script, &[]).unwrap(), json!(["", false]));
+        return [document.querySelector('.node-states').textContent, messages,
+            performance.getEntriesByType('resource').some(({ name }) => /:7101\\//.test(name))];";
+    assert_eq!(browser.eval(contacted_script, &[]).unwrap(), json!(["", 0, false]));
     browser.eval("document.querySelectorAll('[name=cluster]')[2].click();", &[]).unwrap();
     wait_for_text(&browser, ".actions", "for 10");
     click_button(&browser, "Undo");
