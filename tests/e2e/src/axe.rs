@@ -36,8 +36,11 @@ pub struct AxeAuditor {
     script: String,
 }
 
-/// Colour schemes and window widths to check. By default, only the first two are used.
-const AUDITED_LAYOUTS: [(ColourScheme, u32); 4] = [
+/// A colour scheme, and a window width in pixels.
+pub type PageLayout = (ColourScheme, u32);
+
+/// The layouts to check. The first two have both schemes and both widths.
+pub const AUDITED_LAYOUTS: [PageLayout; 4] = [
     (ColourScheme::Light, 1280),
     (ColourScheme::Dark, 400),
     (ColourScheme::Dark, 1280),
@@ -77,19 +80,18 @@ impl AxeAuditor {
         Ok(violations)
     }
 
-    /// Runs [`AxeAuditor::find_serious_violations`] with a wide light and a narrow dark page, and
-    /// with `all_layouts` also with the other two combinations. Afterwards the page is wide and
-    /// light.
+    /// Runs [`AxeAuditor::find_serious_violations`] in each layout, and checks that the page fits
+    /// into the window. Afterwards the page is wide and light.
     ///
     /// # Errors
     /// As [`AxeAuditor::find_serious_violations`], or when the browser can't be resized.
     pub fn find_serious_violations_across_layouts(
         &self,
         browser: &Browser,
-        all_layouts: bool,
+        layouts: &[PageLayout],
     ) -> Result<Vec<String>> {
         let mut violations = Vec::new();
-        for (scheme, width) in AUDITED_LAYOUTS.into_iter().take(if all_layouts { 4 } else { 2 }) {
+        for &(scheme, width) in layouts {
             browser.set_colour_scheme(scheme)?;
             browser.resize_viewport(width, 800)?;
             let found = self.find_serious_violations(browser)?;

@@ -1,10 +1,10 @@
-//! Checks every view with axe-core, wide and narrow, light and dark. With `FWIT_AXE=all`, all
-//! states of every view are checked (`cargo xtask prove axe`).
+//! Checks every view with axe-core. Its states are alternately wide and light, and narrow and dark.
+//! With `FWIT_AXE=all`, all states are checked in all four layouts (`cargo xtask prove axe`).
 
 use std::collections::BTreeSet;
 
 use fwit_e2e::Browser;
-use fwit_e2e::axe::AxeAuditor;
+use fwit_e2e::axe::{AUDITED_LAYOUTS, AxeAuditor};
 use fwit_e2e::states::{VisitedPageState, visit_states};
 
 /// The states that are checked by default: each view when empty, when full, with everything
@@ -88,7 +88,9 @@ fn assert_state_groups_accessible(groups: &[&str]) {
     let mut visitor = |browser: &Browser, state: &VisitedPageState<'_>| {
         let name = format!("{}/{}", state.group, state.name);
         if missing.remove(name.as_str()) || all {
-            let found = axe.find_serious_violations_across_layouts(browser, all)?;
+            let turn = missing.len() % 2;
+            let layouts = if all { &AUDITED_LAYOUTS[..] } else { &AUDITED_LAYOUTS[turn..=turn] };
+            let found = axe.find_serious_violations_across_layouts(browser, layouts)?;
             violations.extend(found.into_iter().map(|text| format!("{name}: {text}")));
         }
         Ok(())

@@ -5,7 +5,7 @@ use std::fs;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_analysis::run::summary;
-use fwit_e2e::axe::AxeAuditor;
+use fwit_e2e::axe::{AUDITED_LAYOUTS, AxeAuditor};
 use fwit_e2e::{Browser, PageServer};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use serde_json::{Value, json};
@@ -65,7 +65,8 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
     assert_report_matches(&browser);
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     if let Some(axe) = AxeAuditor::install().unwrap() {
-        let violations = axe.find_serious_violations_across_layouts(&browser, false).unwrap();
+        let violations =
+            axe.find_serious_violations_across_layouts(&browser, &AUDITED_LAYOUTS[..2]).unwrap();
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     }
     if let Some(firefox) = Browser::start_firefox().unwrap() {
