@@ -192,6 +192,14 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         &self,
         on_snapshot: impl Fn(&Self),
     ) -> Result<RunEndReason, RunStartError> {
+        self.execute_with_background_tasks(&on_snapshot).await
+    }
+
+    /// The callback is `dyn`, so that this is compiled once per transport instead of per caller.
+    async fn execute_with_background_tasks(
+        &self,
+        on_snapshot: &dyn Fn(&Self),
+    ) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
         let ticks = async {
             for number in 0_u64.. {

@@ -1,6 +1,7 @@
 //! Histograms in files: HdrHistogram V2, deflated, base64. The size of a histogram from a file is
 //! checked before it is decoded.
 
+use fwit_stats::histogram::add_histogram;
 use fwit_stats::sparse::SparseHistogram;
 use std::io::Read;
 
@@ -16,12 +17,6 @@ const COOKIE_PLAIN: u32 = 0x1c84_9313;
 /// Size limit of a decompressed histogram. One with three digits for times up to ten minutes takes
 /// 40 kB at most.
 const MAX_DECOMPRESSED_BYTES: u64 = 4 * 1024 * 1024;
-
-/// Adds the counts of another histogram.
-pub fn add_histogram(sum: &mut Histogram<u64>, other: &Histogram<u64>) {
-    // Adding fails only for a histogram that may not grow; this one may.
-    sum.add(other).ok();
-}
 
 /// The same counts in a form that does not depend on the order in which they were recorded, so that
 /// equal counts give equal text. The header of a histogram that grew depends on the steps of its

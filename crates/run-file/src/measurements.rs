@@ -18,7 +18,7 @@ use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::latency_histograms::LatencyHistograms;
 use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
-use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::histogram::{add_histogram, new_latency_histogram};
 
 /// The name of a node that stands for all nodes, for sums that are not known by node.
 pub const ALL_NODES: &str = "";
@@ -292,7 +292,7 @@ impl Measurements {
         let Some(first) = list.next() else { return Cow::Owned(new_latency_histogram()) };
         // A single histogram is not copied.
         let mut sum = Cow::Borrowed(first);
-        list.for_each(|more| histogram_codec::add_histogram(sum.to_mut(), more));
+        list.for_each(|more| add_histogram(sum.to_mut(), more));
         sum
     }
 

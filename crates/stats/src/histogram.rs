@@ -19,3 +19,18 @@ pub fn new_latency_histogram() -> Histogram<u64> {
 pub fn record_latency(histogram: &mut Histogram<u64>, latency_us: u64) {
     histogram.record(latency_us.min(MAX_LATENCY_US)).ok();
 }
+
+/// Adds the counts of another histogram.
+pub fn add_histogram(sum: &mut Histogram<u64>, other: &Histogram<u64>) {
+    // Adding fails only for a histogram that may not grow; this one may.
+    sum.add(other).ok();
+}
+
+/// Quantiles (0 to 1) with their values, five for each halving of the distance to the maximum.
+pub fn quantile_curve(histogram: &Histogram<u64>) -> Vec<(f64, u64)> {
+    if histogram.is_empty() {
+        return Vec::new();
+    }
+    let steps = histogram.iter_quantiles(5);
+    steps.map(|step| (step.quantile_iterated_to().min(1.0), step.value_iterated_to())).collect()
+}

@@ -19,7 +19,7 @@ use fwit_run_file::histogram_codec;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::import_source::ReportedSummary;
 use fwit_run_file::measurements::{Measurements, RunPhase};
-use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::histogram::{new_latency_histogram, quantile_curve};
 use fwit_stats::sparse::SparseHistogram;
 use fwit_stats::survival::{self, CensoredEstimate};
 
@@ -319,19 +319,16 @@ fn percentile_curves(
         let h = measured.success_latency_histogram(measure, &|o, n| {
             op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n)
         });
-        let points =
-            h.iter_quantiles(5).map(|v| (v.quantile_iterated_to().min(1.0), v.value_iterated_to()));
         if let Some(reported) = find_reported_summary(file, op, node)
             .filter(|_| h.is_empty() && measure == Measure::Cluster)
         {
             return curve_from_reported_summary(reported);
         }
-        let points = if h.is_empty() { Vec::new() } else { points.collect() };
         LatencyPercentileCurve {
             op: op.map(Into::into),
             node: node.map(Into::into),
             count: h.len(),
-            points,
+            points: quantile_curve(&h),
         }
     };
     std::iter::once(curve(None, None))

@@ -123,7 +123,7 @@ fn labelled_operation_latencies(
         let mut sum = new_latency_histogram();
         for ((o, node, redirected), h) in histograms {
             if o == op && requested(node, *redirected) {
-                fwit_run_file::histogram_codec::add_histogram(&mut sum, h);
+                fwit_stats::histogram::add_histogram(&mut sum, h);
             }
         }
         BucketedSample::from_histogram(&sum)
