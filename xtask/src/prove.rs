@@ -56,7 +56,7 @@ enum ProofMethod {
 /// A study's name and its arguments.
 type StudyInvocation = (&'static str, &'static [&'static str]);
 
-pub const ALL_PROOFS: [ValidationProof; 31] = [
+pub const ALL_PROOFS: [ValidationProof; 32] = [
     ValidationProof {
         name: "windows",
         description: "that the CLI for Windows passes the smoke test under Wine; needs wine and \
@@ -159,6 +159,13 @@ pub const ALL_PROOFS: [ValidationProof; 31] = [
                 (docs/performance.md)",
         duration: "5 min",
         method: ProofMethod::BrowserStudy("load_time", "7"),
+        ci_method: None,
+    },
+    ValidationProof {
+        name: "load-start",
+        description: "how soon after the start a load sends its first request (docs/performance.md)",
+        duration: "1 min",
+        method: ProofMethod::BrowserStudy("load_start", "7"),
         ci_method: None,
     },
     ValidationProof {
@@ -390,7 +397,10 @@ pub fn run_ci_subset() -> Result<()> {
         let ProofMethod::Studies(list) = method else { return run_proof(name, method) };
         eprintln!("\n== proof {name}, short ==");
         list.iter().try_for_each(|(study, arguments)| {
-            process::run_checked(workspace_cargo_command("build").args(["--bin", study]))?;
+            // With a test among the targets, dependencies have the features of the tests' build,
+            // and are not compiled again.
+            let targets = ["--bin", study, "--test", "tidy"];
+            process::run_checked(workspace_cargo_command("build").args(targets))?;
             let program = built.join(format!("{study}{}", std::env::consts::EXE_SUFFIX));
             process::run_checked(Command::new(program).args(*arguments)).map(drop)
         })

@@ -35,7 +35,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// `--ignore-certificate-errors` is for the self-signed certificate of the tests' server. The
 /// others keep the browser from sending requests of its own, make screenshots reproducible, and let
 /// it run in a container.
-const CHROMIUM_ARGS: [&str; 14] = [
+const CHROMIUM_ARGS: [&str; 16] = [
     "--headless",
     "--hide-scrollbars",
     "--disable-gpu",
@@ -48,6 +48,9 @@ const CHROMIUM_ARGS: [&str; 14] = [
     "--disable-default-apps",
     // Processes that Chromium starts in advance. They take longer than many tests do.
     "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
+    // Without a GPU, the browser's toolbar and the page's animations are drawn by the CPU.
+    "--kiosk",
+    "--force-prefers-reduced-motion",
     "--remote-debugging-pipe",
     "--force-color-profile=srgb",
     "--ignore-certificate-errors",

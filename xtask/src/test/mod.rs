@@ -15,11 +15,15 @@ use fwit_builder::PageBuildProfile;
 
 use crate::browser::{self, ChromeInstallation, FirefoxInstallation};
 use crate::tools::{
-    self, CLIPPY_WRAPPER_ARGS, cargo_command, with_low_priority, workspace_cargo_command,
+    self, CLIPPY_WRAPPER_ARGS, cargo_command, with_low_priority, with_niceness,
+    workspace_cargo_command,
 };
 use crate::{build, e2e, optional_tools, process, prove, workspace};
 
 use summary_table::{StepOutcome, StepResult};
+
+/// The lowest priority, for work that runs beside tests.
+const IDLE_NICENESS: u8 = 19;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TestStep {
@@ -38,14 +42,14 @@ pub enum TestStep {
 }
 
 impl TestStep {
-    /// All steps in their order. The builds come first, so that no test shares the cores with one.
+    /// All steps in their order. What the tests need is built first.
     pub const ALL: [Self; 7] = [
         Self::Fmt,
         Self::Clippy,
-        Self::ClippyWasm,
         Self::Page,
         Self::Native,
         Self::E2e,
+        Self::ClippyWasm,
         Self::Proofs,
     ];
 
@@ -98,8 +102,9 @@ pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
     process::install_signal_handler()?;
     let started = Instant::now();
     let needs_page = steps.iter().any(|step| matches!(step, TestStep::Page | TestStep::E2e));
-    let mut page =
-        needs_page.then(|| BackgroundPageBuild::spawn(steps.contains(&TestStep::ClippyWasm)));
+    let lints_during_tests =
+        [TestStep::E2e, TestStep::ClippyWasm].iter().all(|s| steps.contains(s));
+    let mut page = needs_page.then(|| BackgroundPageBuild::spawn(lints_during_tests));
     let mut programs =
         steps.contains(&TestStep::E2e).then(|| thread::spawn(install_e2e_dependencies));
     let mut results: Vec<StepResult> = Vec::new();
@@ -169,8 +174,8 @@ enum BackgroundPageBuild {
 }
 
 impl BackgroundPageBuild {
-    /// Starts the build. With `also_run_clippy`, it also runs Clippy, so that the lint step only
-    /// prints cached results.
+    /// Starts the build. With `also_run_clippy`, Clippy follows in the time that the tests leave
+    /// idle. The lint step waits for its lock, and then only prints cached results.
     fn spawn(also_run_clippy: bool) -> Self {
         Self::Running(thread::spawn(move || {
             let step_started = Instant::now();
@@ -186,11 +191,11 @@ impl BackgroundPageBuild {
                 bail!("the page does not build: {}\n{tail}", ended.failure_reason());
             }
             build::assemble_compiled_page(PageBuildProfile::Page)?;
-            let took = step_started.elapsed();
             if also_run_clippy {
-                process::run_command(&mut build::page_lint_command()?, |_| ())?;
+                let mut lint = with_niceness(IDLE_NICENESS, build::page_lint_command()?);
+                thread::spawn(move || process::run_command(&mut lint, |_| ()));
             }
-            Ok(took)
+            Ok(step_started.elapsed())
         }))
     }
 
