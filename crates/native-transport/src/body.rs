@@ -186,14 +186,9 @@ pub(crate) struct BodyTextReader {
 impl BodyTextReader {
     /// The text of a response with these headers.
     pub(crate) fn new(headers: &HeaderMap, memory: &BodyMemoryBudget) -> BodyTextReader {
-        let mut encoding = String::new();
-        for value in headers.get_all(header::CONTENT_ENCODING) {
-            if !encoding.is_empty() {
-                encoding.push(',');
-            }
-            encoding.push_str(value.to_str().unwrap_or_default().trim());
-        }
-        encoding.make_ascii_lowercase();
+        let encodings = headers.get_all(header::CONTENT_ENCODING).iter();
+        let encodings: Vec<&str> = encodings.filter_map(|value| value.to_str().ok()).collect();
+        let encoding = encodings.join(",").trim().to_ascii_lowercase();
         BodyTextReader { memory: memory.clone(), encoding, decoder: None, exceeded_limit: None }
     }
 

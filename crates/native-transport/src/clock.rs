@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use fwit_engine::environment::Clock;
 use fwit_quantities::units::Micros;
-use tokio::task::coop::unconstrained;
 
 /// A wait that is longer than any run.
 const MAX_SLEEP: Duration = Duration::from_secs(400 * 86_400);
@@ -34,8 +33,7 @@ impl Clock for NativeClock {
         // A timer takes at least a millisecond, so a client without a pause must not use one.
         if at > self.now() {
             let after = Duration::from_micros(at.0).min(MAX_SLEEP);
-            // A run is one task. Clients must not use up the budget that its own timers need.
-            unconstrained(tokio::time::sleep_until((self.0 + after).into())).await;
+            tokio::time::sleep_until((self.0 + after).into()).await;
         }
     }
 }

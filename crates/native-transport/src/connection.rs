@@ -2,7 +2,6 @@
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,8 +10,8 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use fwit_engine::environment::TransportError;
 use fwit_quantities::sample::HttpVersion;
-use http_body_util::{BodyExt as _, Full};
-use hyper::body::{Body as _, Frame, Incoming};
+use http_body_util::Full;
+use hyper::body::Incoming;
 use hyper::client::conn::{http1, http2};
 use hyper::header::HOST;
 use hyper::{Request, Response, Uri};
@@ -25,7 +24,6 @@ use tokio::task::spawn_local;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-use crate::http1_driver::Http1Driver;
 use crate::resource_exhaustion::ExhaustedResource;
 use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::Micros;
@@ -46,7 +44,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> SocketStream for T {}
 /// An HTTP/1.1 or HTTP/2 connection.
 #[derive(Debug)]
 pub(crate) enum HttpConnection {
-    Http1(http1::SendRequest<Full<Bytes>>, Http1Driver),
+    Http1(http1::SendRequest<Full<Bytes>>),
     Http2(http2::SendRequest<Full<Bytes>>),
 }
 
@@ -163,12 +161,13 @@ impl HttpConnection {
         let mut settings = http1::Builder::new();
         settings.max_buf_size(MAX_HTTP1_BUFFER_BYTES);
         let (sender, task) = settings.handshake(socket).await.map_err(failed)?;
-        Ok(HttpConnection::Http1(sender, Http1Driver::new(task)))
+        spawn_local(async { drop(task.await) });
+        Ok(HttpConnection::Http1(sender))
     }
 
     pub(crate) fn http_version(&self) -> HttpVersion {
         match self {
-            HttpConnection::Http1(..) => HttpVersion::Http1,
+            HttpConnection::Http1(_) => HttpVersion::Http1,
             HttpConnection::Http2(_) => HttpVersion::Http2,
         }
     }
@@ -176,9 +175,7 @@ impl HttpConnection {
     /// Whether it can send a request; `false` after the node has closed it.
     pub(crate) async fn is_ready(&mut self) -> bool {
         match self {
-            HttpConnection::Http1(sender, driver) => {
-                sender.is_ready() || driver.wait_for(pin!(sender.ready())).await.is_ok()
-            }
+            HttpConnection::Http1(sender) => sender.ready().await.is_ok(),
             HttpConnection::Http2(sender) => sender.ready().await.is_ok(),
         }
     }
@@ -191,7 +188,7 @@ impl HttpConnection {
         path: &str,
     ) -> Result<(), TransportError> {
         let uri = match self {
-            HttpConnection::Http1(..) => Uri::try_from(path),
+            HttpConnection::Http1(_) => Uri::try_from(path),
             HttpConnection::Http2(_) => {
                 request.headers_mut().remove(HOST);
                 Uri::try_from(format!("{}{path}", origin.root))
@@ -206,9 +203,7 @@ impl HttpConnection {
         request: Request<Full<Bytes>>,
     ) -> Result<Response<Incoming>, SendFailure> {
         let sent = match self {
-            HttpConnection::Http1(sender, driver) => {
-                driver.write_and_wait(pin!(sender.try_send_request(request))).await
-            }
+            HttpConnection::Http1(sender) => sender.try_send_request(request).await,
             HttpConnection::Http2(sender) => sender.try_send_request(request).await,
         };
         sent.map_err(|mut failed| {
@@ -218,19 +213,6 @@ impl HttpConnection {
                 was_sent,
             }
         })
-    }
-
-    /// The next frame of the body of this connection's response.
-    pub(crate) async fn next_frame(
-        &mut self,
-        body: &mut Incoming,
-    ) -> Option<hyper::Result<Frame<Bytes>>> {
-        match self {
-            // Hyper has finished the response when it has read the announced length.
-            HttpConnection::Http1(..) if body.is_end_stream() => None,
-            HttpConnection::Http1(_, driver) => driver.wait_for(pin!(body.frame())).await,
-            HttpConnection::Http2(_) => body.frame().await,
-        }
     }
 }
 

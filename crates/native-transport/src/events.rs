@@ -9,11 +9,10 @@ use futures_util::{SinkExt as _, StreamExt as _};
 use fwit_engine::environment::{Clock as _, EventStream, EventStreamItem, TransportError};
 use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
-use http_body_util::Full;
+use http_body_util::{BodyExt as _, Full};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{Method, Request, StatusCode};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
-use tokio::task::coop::consume_budget;
 use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
 
@@ -126,9 +125,7 @@ impl EventStreamReader {
         let mut text = BodyTextReader::new(response.headers(), &inner.settings.memory);
         let (mut body, mut splitter) = (response.into_body(), StreamSplitter::new(stream.kind));
         let mut rest = Vec::new();
-        while let Some(frame) = channel.next_frame(&mut body).await {
-            // A stream that is always ready must not keep the thread.
-            consume_budget().await;
+        while let Some(frame) = body.frame().await {
             let frame = frame.map_err(|error| {
                 TransportError(format!("the event stream ended: {}", format_error_chain(&error)))
             })?;

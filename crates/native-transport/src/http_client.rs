@@ -19,7 +19,7 @@ use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
 use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
-use http_body_util::Full;
+use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::{Request, Response};
@@ -294,7 +294,7 @@ impl ThreadHttpClient {
     ) -> Result<CompletedResponse, TransportError> {
         let UnreadResponse {
             response,
-            mut connection,
+            connection,
             connect_time: connect,
             sent_at: sent,
             first_byte_at,
@@ -303,7 +303,7 @@ impl ThreadHttpClient {
         let mut text =
             wants_text.then(|| BodyTextReader::new(&head.headers, &self.settings.memory));
         let mut bytes = 0_u64;
-        while let Some(frame) = connection.next_frame(&mut body).await {
+        while let Some(frame) = body.frame().await {
             let frame = frame.map_err(|error| TransportError(format_error_chain(&error)))?;
             let Ok(data) = frame.into_data() else { continue };
             bytes += data.len() as u64;

@@ -16,7 +16,6 @@ mod connection;
 pub mod cpu_usage;
 pub mod events;
 mod headers;
-mod http1_driver;
 pub mod http_client;
 pub mod open_file_limit;
 mod resource_exhaustion;

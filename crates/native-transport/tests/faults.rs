@@ -4,20 +4,12 @@
 mod common;
 use fwit_test_support::faulty_server;
 
-use std::future::poll_fn;
-use std::io::{Read as _, Write as _};
-use std::pin::pin;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-use fwit_engine::environment::{Clock as _, TransportError, TransportResponse};
-use fwit_native_transport::clock::NativeClock;
+use fwit_engine::environment::{TransportError, TransportResponse};
 use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest};
-use fwit_quantities::units::Micros;
 use tokio::task::LocalSet;
-use tokio::task::coop::has_budget_remaining;
-use tokio::time::timeout;
 
 use common::single_node_transport;
 use faulty_server::{FaultyServerState, ServerFault, start_faulty_server};
@@ -219,53 +211,4 @@ async fn immediate_failure_yields_to_other_tasks() {
             }
         })
         .await;
-}
-
-#[tokio::test]
-async fn clients_and_their_timers_leave_the_tasks_budget_to_the_rest_of_the_run() {
-    // More than the 128 operations that tokio allows a task in one poll.
-    const CLIENTS: u32 = 200;
-    let (node, seen) = start_faulty_server(ServerFault::None).await;
-    let (transport, clock) = (single_node_transport(&node, None, 0), NativeClock::start());
-    // Open the connections first, because connecting does use the budget.
-    join_all((0..CLIENTS).map(|_| put_test_item(&transport, &node, "a"))).await;
-    let start = clock.now() + Micros(20_000);
-    let client = async || {
-        clock.sleep_until(start).await;
-        for _ in 0..3 {
-            assert_eq!(put_test_item(&transport, &node, "a").await.unwrap().status, 200);
-        }
-    };
-    let mut all = pin!(join_all((0..CLIENTS).map(|_| client())));
-    let load = poll_fn(|cx| {
-        let polled = all.as_mut().poll(cx);
-        assert!(has_budget_remaining());
-        polled
-    });
-    timeout(Duration::from_secs(60), load).await.expect("a client was never woken");
-    assert_eq!(FaultyServerState::read_counter(&seen.requests), 4 * CLIENTS);
-}
-
-#[tokio::test]
-async fn endless_informational_responses_do_not_block_the_timeout() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let node = format!("http://{}", listener.local_addr().unwrap());
-    let (flood_started, on_flood) = tokio::sync::oneshot::channel();
-    // Returns whether it could write everything, which is far more than the socket buffers.
-    let server = std::thread::spawn(move || {
-        let (mut socket, _) = listener.accept().unwrap();
-        assert!(socket.read(&mut [0; 1024]).unwrap() > 0);
-        let flood = "HTTP/1.1 103 Early Hints\r\n\r\n".repeat(10_000);
-        flood_started.send(()).unwrap();
-        (0..200).all(|_| socket.write_all(flood.as_bytes()).is_ok())
-    });
-    let transport = single_node_transport(&node, None, 0);
-    tokio::select! {
-        response = get_test_item(&transport, &node) => panic!("it ended: {response:?}"),
-        () = async {
-            on_flood.await.unwrap();
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        } => {}
-    }
-    assert!(!server.join().unwrap(), "the client read the whole flood");
 }
