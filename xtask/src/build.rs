@@ -9,7 +9,7 @@ use fwit_builder::{
     is_wasm_target_installed, page_cargo_command,
 };
 
-use crate::tools::{cargo_command, find_on_path};
+use crate::tools::{CLIPPY_WRAPPER_ARGS, cargo_command, find_on_path};
 use crate::{process, workspace};
 
 /// The target folder of the page's WebAssembly build. It differs from the native one, so that both
@@ -21,27 +21,21 @@ fn page_target_dir() -> Result<PathBuf> {
 /// Returns the command that compiles the page's WebAssembly module. Installs the Rust target first
 /// if it is missing and rustup is available.
 pub fn page_compile_command(profile: PageBuildProfile) -> Result<Command> {
-    page_command_with_target_installed("build", profile)
-}
-
-/// Returns the command that lints the page and the workers.
-pub fn page_lint_command() -> Result<Command> {
-    let mut command = page_command_with_target_installed("clippy", PageBuildProfile::Page)?;
-    command.args(["--package", "fwit-worker"]);
-    Ok(command)
-}
-
-fn page_command_with_target_installed(
-    subcommand: &str,
-    profile: PageBuildProfile,
-) -> Result<Command> {
     let root = workspace::root_dir()?;
     if !is_wasm_target_installed(&root)? && find_on_path("rustup").is_some() {
         eprintln!("Adding the Rust target {WASM_TARGET} (a download of some 20 MB)");
         let mut add = Command::new("rustup");
         process::run_checked(add.args(["target", "add", WASM_TARGET]).current_dir(&root))?;
     }
-    page_cargo_command(subcommand, &root, &page_target_dir()?, profile)
+    page_cargo_command(&root, &page_target_dir()?, profile)
+}
+
+/// Returns the command that compiles the page for the tests: with the hosted page's profile, and
+/// with Clippy as the compiler. A separate lint run would check all dependencies again.
+pub fn test_page_compile_command() -> Result<Command> {
+    let mut command = page_compile_command(PageBuildProfile::Page)?;
+    command.args(CLIPPY_WRAPPER_ARGS);
+    Ok(command)
 }
 
 /// Assembles the page in `dist` from the compiled module. Returns that folder.
@@ -60,6 +54,12 @@ pub fn build_page(profile: PageBuildProfile) -> Result<PathBuf> {
     assemble_compiled_page(profile)
 }
 
+/// Like [`build_page`], with [`test_page_compile_command`].
+pub fn build_test_page() -> Result<PathBuf> {
+    process::run_checked(&mut test_page_compile_command()?)?;
+    assemble_compiled_page(PageBuildProfile::Page)
+}
+
 /// Returns the command that builds `fwit-cluster`.
 pub fn cluster_build_command() -> Command {
     let mut command = cargo_command();
@@ -67,11 +67,7 @@ pub fn cluster_build_command() -> Command {
     command
 }
 
-/// Returns the commands that build the page's module and `fwit-bindgen`, which converts it for the
-/// web.
-pub fn page_and_bindgen_build_commands(profile: PageBuildProfile) -> Result<[Command; 2]> {
-    Ok([
-        page_compile_command(profile)?,
-        compile_bindgen_tool_command(&workspace::root_dir()?, &page_target_dir()?, profile),
-    ])
+/// Returns the command that builds `fwit-bindgen`, which converts the page's module for the web.
+pub fn bindgen_build_command(profile: PageBuildProfile) -> Result<Command> {
+    Ok(compile_bindgen_tool_command(&workspace::root_dir()?, &page_target_dir()?, profile))
 }

@@ -25,10 +25,9 @@ Usage: cargo xtask TASK
       Run everything that a change must pass, or only the steps named, in this order:
         fmt          formatting
         clippy       lints, native, whole workspace
-        page         the page's release build and its size
+        page         the page's release build, its lints and its size
         native       native tests, whole workspace
         e2e          page, browser and cluster together
-        clippy-wasm  lints of the page and its worker
         proofs       short forms of the proofs: in CI (CI=true), elsewhere only when it is named
       CHROME and CHROMEDRIVER name the browser and its driver; else they are looked for on PATH, and
       on Debian, as root or with password-less sudo, installed.

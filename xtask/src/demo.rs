@@ -44,7 +44,8 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
         ensure_port_free(port).context("a node's port: choose others with --cluster-port")?;
     }
     run_timed_step("build", || {
-        let [mut page, bindgen] = build::page_and_bindgen_build_commands(PageBuildProfile::Dev)?;
+        let mut page = build::page_compile_command(PageBuildProfile::Dev)?;
+        let bindgen = build::bindgen_build_command(PageBuildProfile::Dev)?;
         let mut cluster = build::cluster_build_command();
         page.args(DISABLE_INCREMENTAL_ARGS)
             .args(["--config", "profile.dev.package.fwit-page.incremental = true"]);

@@ -59,14 +59,14 @@ pub fn example_command(name: &str) -> Command {
 /// # Errors
 /// When something does not build, there is no browser, or a test fails.
 pub fn run_long_tests_with_env(name_filter: &str, (variable, value): (&str, &str)) -> Result<()> {
-    build::build_page(PageBuildProfile::Page)?;
+    build::build_test_page()?;
     compile_and_run_tests(name_filter, |command| command.env(variable, value))
 }
 
 /// Like [`run_long_tests_with_env`], as a standalone task and without a variable.
 pub fn run_e2e_tests_matching(name_filter: &str) -> Result<()> {
     process::install_signal_handler()?;
-    build::build_page(PageBuildProfile::Page)?;
+    build::build_test_page()?;
     compile_and_run_tests(name_filter, |command| command)
 }
 

@@ -37,14 +37,9 @@ pub fn workspace_cargo_command(subcommand: &str) -> Command {
 /// Returns the command with a lower CPU priority. The page's build ends with a minute on one core.
 /// Other builds yield to it until then, and use the idle core afterwards.
 pub fn with_low_priority(command: Command) -> Command {
-    with_niceness(4, command)
-}
-
-/// Returns the command with its CPU priority lowered by `niceness`, if the system has `nice`.
-pub fn with_niceness(niceness: u8, command: Command) -> Command {
     let Some(nice) = find_on_path("nice") else { return command };
     let mut niced = Command::new(nice);
-    niced.args(["-n", &niceness.to_string()]).arg(command.get_program()).args(command.get_args());
+    niced.args(["-n", "4"]).arg(command.get_program()).args(command.get_args());
     for (name, value) in command.get_envs() {
         match value {
             Some(value) => niced.env(name, value),

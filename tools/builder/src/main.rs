@@ -23,7 +23,7 @@ fn main() -> Result<()> {
     let mut paths = env::args_os().skip(1).map(PathBuf::from);
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));
     let (root, target, out) = (next("ROOT")?, next("TARGET")?, next("OUT")?);
-    let mut page = page_cargo_command("build", &root, &target, PageBuildProfile::Page)?
+    let mut page = page_cargo_command(&root, &target, PageBuildProfile::Page)?
         .spawn()
         .context("cannot run cargo")?;
     // Build it concurrently, because linking the page uses only one core. `bundle_compiled_page`

@@ -37,14 +37,12 @@ impl PageBuildProfile {
     }
 }
 
-/// Returns the cargo command that compiles the page into the folder `target`. `subcommand` is
-/// `build` or `clippy`.
+/// Returns the cargo command that compiles the page into the folder `target`.
 ///
 /// # Errors
 /// If the toolchain cannot compile for WebAssembly. The error includes the command that adds the
 /// target.
 pub fn page_cargo_command(
-    subcommand: &str,
     root: &Path,
     target: &Path,
     profile: PageBuildProfile,
@@ -57,7 +55,7 @@ pub fn page_cargo_command(
     }
     let mut command = cargo_command(root);
     command
-        .args([subcommand, "--locked", "--package", "fwit-page"])
+        .args(["build", "--locked", "--package", "fwit-page"])
         .args([
             "--profile",
             profile.cargo_name_and_dir()[0],

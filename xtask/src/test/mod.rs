@@ -15,24 +15,18 @@ use fwit_builder::PageBuildProfile;
 
 use crate::browser::{self, ChromeInstallation, FirefoxInstallation};
 use crate::tools::{
-    self, CLIPPY_WRAPPER_ARGS, cargo_command, with_low_priority, with_niceness,
-    workspace_cargo_command,
+    self, CLIPPY_WRAPPER_ARGS, cargo_command, with_low_priority, workspace_cargo_command,
 };
 use crate::{build, e2e, optional_tools, process, prove, workspace};
 
 use summary_table::{StepOutcome, StepResult};
-
-/// The lowest priority, for work that runs beside tests.
-const IDLE_NICENESS: u8 = 19;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TestStep {
     Fmt,
     /// Compiles all native code and its tests, with lints.
     Clippy,
-    /// Lints of the page and its worker.
-    ClippyWasm,
-    /// The page's build and size.
+    /// The page's build, lints and size.
     Page,
     Native,
     /// Page, browser and cluster together.
@@ -43,22 +37,14 @@ pub enum TestStep {
 
 impl TestStep {
     /// All steps in their order. What the tests need is built first.
-    pub const ALL: [Self; 7] = [
-        Self::Fmt,
-        Self::Clippy,
-        Self::Page,
-        Self::Native,
-        Self::E2e,
-        Self::ClippyWasm,
-        Self::Proofs,
-    ];
+    pub const ALL: [Self; 6] =
+        [Self::Fmt, Self::Clippy, Self::Page, Self::Native, Self::E2e, Self::Proofs];
 
     /// The step's name on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Self::Fmt => "fmt",
             Self::Clippy => "clippy",
-            Self::ClippyWasm => "clippy-wasm",
             Self::Native => "native",
             Self::Page => "page",
             Self::E2e => "e2e",
@@ -68,7 +54,7 @@ impl TestStep {
 
     /// Whether the step is a build, which takes only seconds when nothing has changed.
     fn is_build(self) -> bool {
-        matches!(self, Self::Clippy | Self::ClippyWasm | Self::Page)
+        matches!(self, Self::Clippy | Self::Page)
     }
 
     /// All step names, separated by commas.
@@ -102,9 +88,7 @@ pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
     process::install_signal_handler()?;
     let started = Instant::now();
     let needs_page = steps.iter().any(|step| matches!(step, TestStep::Page | TestStep::E2e));
-    let lints_during_tests =
-        [TestStep::E2e, TestStep::ClippyWasm].iter().all(|s| steps.contains(s));
-    let mut page = needs_page.then(|| BackgroundPageBuild::spawn(lints_during_tests));
+    let mut page = needs_page.then(BackgroundPageBuild::spawn);
     let mut programs =
         steps.contains(&TestStep::E2e).then(|| thread::spawn(install_e2e_dependencies));
     let mut results: Vec<StepResult> = Vec::new();
@@ -117,23 +101,14 @@ pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
                     .and_then(|()| lint_shell_scripts())
             }
             TestStep::Clippy => lint_native(),
-            TestStep::ClippyWasm => {
-                // The page's build uses the same folders, so wait for it. The `page` step reports
-                // its failure.
-                if page.is_some() {
-                    BackgroundPageBuild::wait_until_built(&mut page)
-                        .inspect_err(|error| eprintln!("{error:#}"))
-                        .ok();
-                }
-                lint_wasm()
-            }
             // More threads than cores, because the longest tests mostly wait for real servers.
             TestStep::Native => process::echo_and_run(workspace_cargo_command("test").args([
                 "--no-fail-fast",
                 "--",
                 "--test-threads=6",
             ])),
-            TestStep::Page => BackgroundPageBuild::check_size_budget(&mut page),
+            TestStep::Page => BackgroundPageBuild::wait_until_built(&mut page)
+                .and_then(|()| check_page_size().and(lint_page())),
             TestStep::E2e => run_e2e_step(programs.take(), &mut page),
             TestStep::Proofs => prove::run_ci_subset(),
         };
@@ -174,13 +149,11 @@ enum BackgroundPageBuild {
 }
 
 impl BackgroundPageBuild {
-    /// Starts the build. With `also_run_clippy`, Clippy follows in the time that the tests leave
-    /// idle. The lint step waits for its lock, and then only prints cached results.
-    fn spawn(also_run_clippy: bool) -> Self {
+    fn spawn() -> Self {
         Self::Running(thread::spawn(move || {
             let step_started = Instant::now();
-            let [mut page, bindgen] =
-                build::page_and_bindgen_build_commands(PageBuildProfile::Page)?;
+            let mut page = build::test_page_compile_command()?;
+            let bindgen = build::bindgen_build_command(PageBuildProfile::Page)?;
             let ended = thread::scope(|scope| {
                 // `assemble_compiled_page` reports a failure of this build.
                 scope.spawn(|| process::run_command(&mut with_low_priority(bindgen), |_| ()));
@@ -191,10 +164,6 @@ impl BackgroundPageBuild {
                 bail!("the page does not build: {}\n{tail}", ended.failure_reason());
             }
             build::assemble_compiled_page(PageBuildProfile::Page)?;
-            if also_run_clippy {
-                let mut lint = with_niceness(IDLE_NICENESS, build::page_lint_command()?);
-                thread::spawn(move || process::run_command(&mut lint, |_| ()));
-            }
             Ok(step_started.elapsed())
         }))
     }
@@ -212,13 +181,11 @@ impl BackgroundPageBuild {
         *page = Some(Self::Built);
         Ok(())
     }
+}
 
-    fn check_size_budget(page: &mut Option<Self>) -> Result<()> {
-        Self::wait_until_built(page)?;
-        let measure =
-            ["run", "--quiet", "--locked", "--package", "xtask", "--example", "page-size"];
-        process::echo_and_run(cargo_command().args(measure).arg("--").arg(workspace::dist_dir()?))
-    }
+fn check_page_size() -> Result<()> {
+    let measure = ["run", "--quiet", "--locked", "--package", "xtask", "--example", "page-size"];
+    process::echo_and_run(cargo_command().args(measure).arg("--").arg(workspace::dist_dir()?))
 }
 
 fn lint_native() -> Result<()> {
@@ -230,11 +197,11 @@ fn lint_native() -> Result<()> {
         .try_for_each(|build| build_and_fail_on_warnings(&mut with_low_priority(build)))
 }
 
-/// Uses the folders and settings of the page's build, which has already compiled the macros.
-fn lint_wasm() -> Result<()> {
-    let [_, mut bindgen] = build::page_and_bindgen_build_commands(PageBuildProfile::Page)?;
+/// The page is already built, so Cargo only repeats the warnings of that build.
+fn lint_page() -> Result<()> {
+    let mut bindgen = build::bindgen_build_command(PageBuildProfile::Page)?;
     build_and_fail_on_warnings(bindgen.args(CLIPPY_WRAPPER_ARGS))?;
-    build_and_fail_on_warnings(&mut build::page_lint_command()?)
+    build_and_fail_on_warnings(&mut build::test_page_compile_command()?)
 }
 
 /// Runs a build, and fails if it warns. `-D warnings` would stop the build that the tests need.
