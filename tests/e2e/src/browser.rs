@@ -28,8 +28,10 @@ pub const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);
 /// Maximum time for the browser to start.
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Interval between checks of a condition in the page.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Bounds of the interval between checks of a condition in the page. It grows with the time waited,
+/// because each check takes CPU time from the page and from the other tests.
+const MIN_POLL_INTERVAL: Duration = Duration::from_millis(50);
+const MAX_POLL_INTERVAL: Duration = Duration::from_millis(400);
 
 /// `--remote-debugging-pipe` makes the browser end whenever its driver ends.
 /// `--ignore-certificate-errors` is for the self-signed certificate of the tests' server. The
@@ -110,7 +112,6 @@ impl Browser {
             Some(browser) => browser,
             None => Self::start()?,
         };
-        browser.open("about:blank")?;
         browser.take_console_errors()?;
         Ok(PooledBrowser(Some(browser)))
     }
@@ -253,14 +254,14 @@ impl Browser {
     /// When the expression throws, or is not truthy within `timeout`. The error includes its last
     /// value and the console's errors.
     pub fn wait_for(&self, expression: &str, timeout: Duration) -> Result<Value> {
-        let deadline = Instant::now() + timeout;
+        let started = Instant::now();
         let body = format!("const value = await ({expression}); return [!!value, value];");
         loop {
             let mut last = self.eval(&body, &[])?;
             if last[0] == json!(true) {
                 return Ok(last[1].take());
             }
-            if Instant::now() >= deadline {
+            if started.elapsed() >= timeout {
                 bail!(
                     "`{expression}` was {} after {} s; errors of the console: {:#?}",
                     last[1],
@@ -268,7 +269,8 @@ impl Browser {
                     self.take_console_errors().unwrap_or_default()
                 );
             }
-            self.runtime.block_on(async { tokio::time::sleep(POLL_INTERVAL).await });
+            let interval = (started.elapsed() / 3).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL);
+            self.runtime.block_on(async { tokio::time::sleep(interval).await });
         }
     }
 
@@ -378,8 +380,8 @@ impl Browser {
     }
 }
 
-/// A browser from [`Browser::from_pool`]. When dropped, it returns to the pool, unless the test
-/// panicked.
+/// A browser from [`Browser::from_pool`]. When dropped, it leaves its page and returns to the pool,
+/// unless the test panicked or the browser no longer responds.
 #[derive(Debug)]
 pub struct PooledBrowser(Option<Browser>);
 
@@ -394,7 +396,7 @@ impl Deref for PooledBrowser {
 
 impl Drop for PooledBrowser {
     fn drop(&mut self) {
-        if !std::thread::panicking() {
+        if !std::thread::panicking() && self.open("about:blank").is_ok() {
             IDLE_BROWSERS.lock().unwrap_or_else(PoisonError::into_inner).extend(self.0.take());
         }
     }

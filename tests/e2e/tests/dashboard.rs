@@ -179,7 +179,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     content_with(&browser, "at=0-3");
     let link = shared_link(&browser);
 
-    let other = Browser::start().unwrap();
+    let other = Browser::from_pool().unwrap();
     other.open(&link).unwrap();
     let content = content_with(&other, "kind=reads");
     let own = content_with(&browser, "kind=reads");
@@ -220,7 +220,7 @@ fn long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
     wait(&browser, "window.saved");
     let report = browser.eval("return await saved.text();", &[]).unwrap();
 
-    let other = Browser::start().unwrap();
+    let other = Browser::from_pool().unwrap();
     other.open(&page.url("#/")).unwrap();
     wait(&other, "window.fwit");
     let drop = "const dataTransfer = new DataTransfer();

@@ -229,7 +229,7 @@ fn visitor_without_a_cluster_can_open_sample_runs() {
             browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
         let link = link.as_str().unwrap();
         assert!(link.len() < 400 && link.ends_with("not-sticky.json.gz"), "{link}");
-        let other = Browser::start().unwrap();
+        let other = Browser::from_pool().unwrap();
         other.open(link).unwrap();
         other
             .wait_for(

@@ -74,7 +74,7 @@ fn shared_link_reproduces_result_and_selection() {
     let table = browser.wait_for(&selected, RUN_TIMEOUT).unwrap();
 
     // Another user's browser.
-    let other = Browser::start().unwrap();
+    let other = Browser::from_pool().unwrap();
     other.open(&link).unwrap();
     other.wait_for("document.querySelector('.from-link')", RUN_TIMEOUT).unwrap();
     assert_eq!(other.wait_for(&selected, RUN_TIMEOUT).unwrap(), table);
@@ -99,7 +99,7 @@ fn shared_link_reproduces_result_and_selection() {
             format!("document.querySelector('[role=alert]')?.innerText.includes('{reason}')");
         other.wait_for(&shows_error, RUN_TIMEOUT).unwrap();
     }
-    for browser in [&*browser, &other] {
+    for browser in [&browser, &other] {
         assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     }
 }
