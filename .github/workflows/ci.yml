@@ -18,6 +18,8 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: .ci/run
+      - run: CARGO_INCREMENTAL=0 cargo xtask prove slow
+        if: github.event_name == 'push'
   smoke:
     strategy:
       fail-fast: false

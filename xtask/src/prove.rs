@@ -56,7 +56,15 @@ enum ProofMethod {
 /// A study's name and its arguments.
 type StudyInvocation = (&'static str, &'static [&'static str]);
 
-pub const ALL_PROOFS: [ValidationProof; 32] = [
+pub const ALL_PROOFS: [ValidationProof; 33] = [
+    ValidationProof {
+        name: "slow",
+        description: "the end-to-end tests whose name starts with `slow_`: long runs, and variants with \
+                Firefox, k6, Redis and etcd",
+        duration: "6 min",
+        method: ProofMethod::EndToEnd("::slow_", ("CI", "true")),
+        ci_method: None,
+    },
     ValidationProof {
         name: "windows",
         description: "that the CLI for Windows passes the smoke test under Wine; needs wine and \

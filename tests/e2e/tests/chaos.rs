@@ -96,7 +96,8 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
 }
 
 #[test]
-fn etcds_leader_is_moved_by_the_plan() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_etcds_leader_is_moved_by_the_plan() {
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
     let page = PageServer::serve().unwrap();
     let before = etcd.leader_index().unwrap();

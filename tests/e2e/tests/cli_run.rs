@@ -118,7 +118,8 @@ fn browser_crash_fails_the_command_and_saves_partial_run() {
 }
 
 #[test]
-fn two_firefoxes_share_a_plan() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_two_firefoxes_share_a_plan() {
     let (Some(driver), Some(firefox)) =
         (std::env::var_os("GECKODRIVER"), std::env::var_os("FIREFOX"))
     else {

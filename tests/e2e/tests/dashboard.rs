@@ -195,7 +195,8 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
 }
 
 #[test]
-fn long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
     let page = PageServer::serve().unwrap();
     let browser = open_library(&page);
     let script = "const plan = fwit.preset('three regions');

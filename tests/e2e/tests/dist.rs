@@ -199,60 +199,65 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     ready();
 }
 
-/// In Chromium with isolation and in Firefox without: simulated examples are offered, and sample
-/// runs can be opened with one click.
 #[test]
 fn visitor_without_a_cluster_can_open_sample_runs() {
+    assert_sample_runs_open(&Browser::from_pool().unwrap(), true);
+}
+
+#[test]
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_sample_runs_open_in_firefox_without_isolation() {
+    if let Some(firefox) = Browser::start_firefox().unwrap() {
+        assert_sample_runs_open(&firefox, false);
+    }
+}
+
+/// Simulated examples are offered, and sample runs can be opened with one click.
+fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
-    for isolated in [true, false] {
-        let browser = if isolated { Browser::start().map(Some) } else { Browser::start_firefox() };
-        let Some(browser) = browser.unwrap() else { continue };
-        let host =
-            StaticHost::serve(StaticSite { isolated, ..strict_csp_site(&folder, &build) }, 0)
-                .unwrap();
-        browser.open(&host.url("/tools/fwit/")).unwrap();
-        let ready = "window.fwit && document.querySelector('.examples button')";
-        browser.wait_for(ready, RUN_TIMEOUT).unwrap();
-        assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
-        let link = "document.querySelector('.published .cards a')";
-        browser.wait_for(link, RUN_TIMEOUT).unwrap();
-        browser.eval(&format!("({link}).click();"), &[]).unwrap();
-        browser.wait_for("location.hash.startsWith('#/compare/')", RUN_TIMEOUT).unwrap();
-        browser
-            .wait_for("document.querySelectorAll('main table').length > 1", RUN_TIMEOUT)
-            .unwrap();
-        let warnings = "return document.querySelectorAll('.verdict-warn, .verdict-bad, [data-tone=bad]').length;";
-        assert_eq!(browser.eval(warnings, &[]).unwrap(), 0, "the samples must have no warnings");
-        // The address names the published files, so it works in a browser without the runs.
-        crate::clicks::click_button(&browser, "Share");
-        let link =
-            browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
-        let link = link.as_str().unwrap();
-        assert!(link.len() < 400 && link.ends_with("not-sticky.json.gz"), "{link}");
-        let other = Browser::from_pool().unwrap();
-        other.open(link).unwrap();
-        other
-            .wait_for(
-                "document.querySelector('.answer')?.innerText.startsWith('Not sticky:')",
-                RUN_TIMEOUT,
-            )
-            .unwrap();
-        // The published results stay on the start screen, and the experiment can be opened too.
-        browser.eval("location.hash = '#/';", &[]).unwrap();
-        let experiment = "[...document.querySelectorAll('.published .cards a')]
+    let host =
+        StaticHost::serve(StaticSite { isolated, ..strict_csp_site(&folder, &build) }, 0).unwrap();
+    browser.open(&host.url("/tools/fwit/")).unwrap();
+    let ready = "window.fwit && document.querySelector('.examples button')";
+    browser.wait_for(ready, RUN_TIMEOUT).unwrap();
+    assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
+    let link = "document.querySelector('.published .cards a')";
+    browser.wait_for(link, RUN_TIMEOUT).unwrap();
+    browser.eval(&format!("({link}).click();"), &[]).unwrap();
+    browser.wait_for("location.hash.startsWith('#/compare/')", RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelectorAll('main table').length > 1", RUN_TIMEOUT).unwrap();
+    let warnings =
+        "return document.querySelectorAll('.verdict-warn, .verdict-bad, [data-tone=bad]').length;";
+    assert_eq!(browser.eval(warnings, &[]).unwrap(), 0, "the samples must have no warnings");
+    // The address names the published files, so it works in a browser without the runs.
+    crate::clicks::click_button(browser, "Share");
+    let link =
+        browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
+    let link = link.as_str().unwrap();
+    assert!(link.len() < 400 && link.ends_with("not-sticky.json.gz"), "{link}");
+    let other = Browser::from_pool().unwrap();
+    other.open(link).unwrap();
+    other
+        .wait_for(
+            "document.querySelector('.answer')?.innerText.startsWith('Not sticky:')",
+            RUN_TIMEOUT,
+        )
+        .unwrap();
+    // The published results stay on the start screen, and the experiment can be opened too.
+    browser.eval("location.hash = '#/';", &[]).unwrap();
+    let experiment = "[...document.querySelectorAll('.published .cards a')]
                 .find((card) => card.innerText.includes('Experiment'))";
-        browser.wait_for(experiment, RUN_TIMEOUT).unwrap();
-        browser.eval(&format!("({experiment}).click();"), &[]).unwrap();
-        browser.wait_for("location.hash.startsWith('#/experiment/')", RUN_TIMEOUT).unwrap();
-        // The run's environment includes the resolution of the clock.
-        let (_, run) = simulated_run_id_and_json(&browser);
-        browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
-        let run: Value = serde_json::from_str(&run).unwrap();
-        println!("isolated {isolated}: clock step {}", run["environment"]["clock step"]);
-        if browser.can_read_console() {
-            let errors = browser.take_console_errors().unwrap();
-            assert_eq!(errors, Vec::<String>::new());
-        }
+    browser.wait_for(experiment, RUN_TIMEOUT).unwrap();
+    browser.eval(&format!("({experiment}).click();"), &[]).unwrap();
+    browser.wait_for("location.hash.startsWith('#/experiment/')", RUN_TIMEOUT).unwrap();
+    // The run's environment includes the resolution of the clock.
+    let (_, run) = simulated_run_id_and_json(browser);
+    browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
+    let run: Value = serde_json::from_str(&run).unwrap();
+    println!("isolated {isolated}: clock step {}", run["environment"]["clock step"]);
+    if browser.can_read_console() {
+        let errors = browser.take_console_errors().unwrap();
+        assert_eq!(errors, Vec::<String>::new());
     }
 }
 

@@ -196,7 +196,8 @@ fn unreachable_nodes_are_rejected_with_the_page_message() {
 }
 
 #[test]
-fn two_browsers_share_every_period_of_an_experiment() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_two_browsers_share_every_period_of_an_experiment() {
     let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
     let before = cluster.request_counts_by_op();
     let mut variants = BTreeSet::new();

@@ -101,7 +101,8 @@ fn fault_scenarios() -> Vec<FaultScenario> {
 }
 
 #[test]
-fn ci_job_passes_only_on_a_correct_cluster() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_ci_job_passes_only_on_a_correct_cluster() {
     let all = std::env::var("FWIT_GATE").is_ok();
     println!("| fault | exit code | JUnit: not passed | the run begins with |");
     println!("| --- | ---: | --- | --- |");

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use crate::runs::RUN_TIMEOUT;
 
 #[test]
-fn k6_script_follows_the_plan_and_its_output_imports() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_k6_script_follows_the_plan_and_its_output_imports() {
     let k6 = K6Runner::install().unwrap();
     let cluster = TestCluster::start(3, &[]).unwrap();
     let plan = json!({

@@ -130,7 +130,8 @@ fn etcd_without_its_leader_loses_no_acknowledged_write() {
 }
 
 #[test]
-fn redis_readonly_replies_and_failover_are_followed() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_redis_readonly_replies_and_failover_are_followed() {
     let Some(redis) = WebdisCluster::start().unwrap() else { return };
     let page = PageServer::serve().unwrap();
     let browser = open_library(&page);

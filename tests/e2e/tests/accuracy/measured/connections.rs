@@ -17,7 +17,8 @@ fn fixed_latency_options(ms: u64) -> MockServerOptions {
 }
 
 #[test]
-fn extra_addresses_raise_concurrency_without_changing_service_time() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_extra_addresses_raise_concurrency_without_changing_service_time() {
     // About 160 requests per second, which a browser on a slow machine can handle. If the CPU were
     // the bottleneck, the engine and the loop would be compared at different loads.
     let think = json!({ "load": { "think_ms": 250, "think_jitter_ms": 100 } });

@@ -9,7 +9,8 @@ use serde_json::json;
 use super::super::compare_with_reference_loop;
 
 #[test]
-fn engine_matches_reference_loop_in_firefox() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_engine_matches_reference_loop_in_firefox() {
     let Some(browser) = Browser::start_firefox().unwrap() else { return };
     let options = MockServerOptions::with_latency(LatencyProfile::Fixed(Duration::from_millis(40)));
     let comparison = compare_with_reference_loop(&browser, options, 0, 6, json!({}));

@@ -134,7 +134,8 @@ fn preflights_occur_once_per_connection_and_url() {
 }
 
 #[test]
-fn expired_preflights_are_repeated_as_forecast() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_expired_preflights_are_repeated_as_forecast() {
     // Without `Access-Control-Max-Age`, browsers cache the preflight result for 5 s.
     let [default, short] = measure_two_runs_concurrently([
         (None, 12, json!({ "mix": { "set": 1 } })),

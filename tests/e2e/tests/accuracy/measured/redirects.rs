@@ -30,7 +30,8 @@ fn redirects_respect_connection_limit_and_are_timed_separately() {
 }
 
 #[test]
-fn redirects_are_timed_correctly_with_an_api_key() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_redirects_are_timed_correctly_with_an_api_key() {
     let cluster = compare_redirects_with_reference_loop(
         &Browser::from_pool().unwrap(),
         &json!({ "apiKey": "planted-key" }),
@@ -42,7 +43,8 @@ fn redirects_are_timed_correctly_with_an_api_key() {
 }
 
 #[test]
-fn redirects_are_timed_correctly_in_firefox() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_redirects_are_timed_correctly_in_firefox() {
     let Some(browser) = Browser::start_firefox().unwrap() else { return };
     compare_redirects_with_reference_loop(&browser, &json!({}), 2);
 }
