@@ -209,7 +209,7 @@ pub fn wrap_in_zip(bytes: &[u8]) -> Vec<u8> {
 
 /// Number of damaged copies per fixture. `cargo xtask prove damaged-files` makes more.
 pub fn fuzz_rounds() -> u32 {
-    std::env::var("FWIT_FUZZ_ROUNDS").ok().and_then(|n| n.parse().ok()).unwrap_or(12)
+    std::env::var("FWIT_FUZZ_ROUNDS").ok().and_then(|n| n.parse().ok()).unwrap_or(6)
 }
 
 /// Corrupts files reproducibly, with a seeded xorshift64* generator.

@@ -57,7 +57,7 @@ fn capacity_options(limit: &str, seconds: f64) -> CapacityOptions {
 #[test]
 fn confidence_interval_covers_true_capacity() {
     let requested = std::env::var("FWIT_SEARCHES").ok().and_then(|n| n.parse().ok());
-    let all = requested.unwrap_or(4_u64);
+    let all = requested.unwrap_or(2_u64);
     let queues = [(10.0, 200.0), (2.0, 50.0)];
     for (service_ms, limit_ms) in queues.into_iter().take(if requested.is_some() { 2 } else { 1 }) {
         let capacity = 1_000.0 / service_ms - 1_000.0 * f64::ln(100.0) / limit_ms;

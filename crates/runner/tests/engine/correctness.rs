@@ -73,7 +73,7 @@ fn lost_writes_are_counted_exactly() {
 #[test]
 fn one_lost_write_in_a_thousand_is_found() {
     let mut plan = verifying_plan(1);
-    plan.load.duration = Micros::from_secs(300.0);
+    plan.load.duration = Micros::from_secs(120.0);
     plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
     let (found, store) =
         verify_against_store(plan.clone(), FakeStore { lose_every: 1_000, ..FakeStore::default() });

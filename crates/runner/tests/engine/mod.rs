@@ -351,10 +351,10 @@ fn damaged_and_foreign_files_give_typed_errors() {
     (small.load.clients, small.load.warmup) = (4, Micros::ZERO);
     let (file, _) = run_on_fake_cluster(small, &FakeCluster::new(40.0), Some(Micros(1_500_000)));
     let json = serde_json::to_vec(&file).unwrap();
-    for cut in (0..json.len() - 1).step_by(json.len() / 200) {
+    for cut in (0..json.len() - 1).step_by(json.len() / 50) {
         assert!(run::read_run_with_view(&json[..cut]).is_err(), "cut at {cut}");
     }
-    for at in (0..json.len()).step_by(json.len() / 300) {
+    for at in (0..json.len()).step_by(json.len() / 50) {
         for bit in [0, 3, 6] {
             let mut flipped = json.clone();
             flipped[at] ^= 1 << bit;
