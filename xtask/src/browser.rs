@@ -45,6 +45,13 @@ impl ChromeInstallation {
             driver: find_chromedriver()?.with_context(|| missing("chromedriver"))?,
         })
     }
+
+    /// Debian's `chromium-headless-shell`, if it is next to this browser and so has its version.
+    pub fn headless_shell(&self) -> Option<PathBuf> {
+        let mut path = self.chrome.clone().into_os_string();
+        path.push("-headless-shell");
+        Some(PathBuf::from(path)).filter(|path| path.is_file())
+    }
 }
 
 /// A Firefox and its driver, to run the same tests in another browser engine.
@@ -113,10 +120,11 @@ pub fn ensure_python_venv() -> Result<()> {
     Ok(())
 }
 
-/// In CI, installs the other programs that the tests use: etcd, Redis, webdis, nginx, Caddy, npm.
-/// Outside CI, the tests skip what needs a missing program.
+/// In CI, installs the other programs that the tests use. Outside CI, the tests skip what needs a
+/// missing program.
 pub fn install_test_programs_in_ci() -> Result<()> {
     let packages = [
+        ("chromium-headless-shell", "chromium-headless-shell"),
         ("etcd", "etcd-server"),
         ("etcdctl", "etcd-client"),
         ("redis-server", "redis-server"),

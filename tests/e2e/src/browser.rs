@@ -102,7 +102,7 @@ impl ColourScheme {
 impl Browser {
     /// Returns a browser at a blank page, either a new one or one that other tests have used.
     /// Stored data is not shared, since each test serves the page from another origin. Tests that
-    /// change the window or open tabs use [`Browser::start`] instead.
+    /// change the window or open tabs start their own browser instead.
     ///
     /// # Errors
     /// As [`Browser::start`], or when an earlier test has left the browser unusable.
@@ -110,7 +110,7 @@ impl Browser {
         let free = IDLE_BROWSERS.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let browser = match free {
             Some(browser) => browser,
-            None => Self::start()?,
+            None => Self::start_headless_shell()?,
         };
         browser.take_console_errors()?;
         Ok(PooledBrowser(Some(browser)))
@@ -127,7 +127,19 @@ impl Browser {
 
     /// Like [`Browser::start`], with additional arguments for Chromium.
     pub fn start_with_args(extra_args: &[String]) -> Result<Self> {
-        let chrome = test_env::path_from_env("CHROME")?;
+        Self::start_chromium(&test_env::path_from_env("CHROME")?, extra_args)
+    }
+
+    /// Like [`Browser::start`], with the program in `CHROME_HEADLESS_SHELL` if that is set. It has
+    /// the same engine and takes a fifth less CPU time, but lacks permissions and a user profile.
+    pub fn start_headless_shell() -> Result<Self> {
+        match std::env::var_os("CHROME_HEADLESS_SHELL") {
+            Some(shell) => Self::start_chromium(shell.as_ref(), &[]),
+            None => Self::start(),
+        }
+    }
+
+    fn start_chromium(chrome: &Path, extra_args: &[String]) -> Result<Self> {
         let mut capabilities = Capabilities::new();
         let mut args: Vec<&str> =
             CHROMIUM_ARGS.into_iter().chain(extra_args.iter().map(String::as_str)).collect();
@@ -137,7 +149,7 @@ impl Browser {
             .insert("goog:chromeOptions".to_owned(), json!({ "binary": chrome, "args": args }));
         capabilities.insert("goog:loggingPrefs".to_owned(), json!({ "browser": "ALL" }));
         let browser =
-            Self::start_session(&chrome, &test_env::path_from_env("CHROMEDRIVER")?, capabilities)?;
+            Self::start_session(chrome, &test_env::path_from_env("CHROMEDRIVER")?, capabilities)?;
         browser.resize_viewport(1280, 800)?;
         Ok(browser)
     }

@@ -95,7 +95,12 @@ fn assert_state_groups_accessible(groups: &[&str]) {
         }
         Ok(())
     };
-    visit_states(Browser::start().unwrap(), |group| groups.contains(&group), &mut visitor).unwrap();
+    visit_states(
+        Browser::start_headless_shell().unwrap(),
+        |group| groups.contains(&group),
+        &mut visitor,
+    )
+    .unwrap();
     assert!(violations.is_empty(), "{}", violations.join("\n"));
     assert!(missing.is_empty(), "states that are no more: {missing:?}");
 }

@@ -71,7 +71,7 @@ fn shared_link(browser: &Browser) -> String {
 
 #[test]
 fn first_screen_has_headline_differences_filters_and_both_charts() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
     wait(&browser, "window.fwit");
     browser.resize_viewport(1280, 800).unwrap();

@@ -6,6 +6,7 @@
 
 mod summary_table;
 
+use std::path::PathBuf;
 use std::process::Command;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -242,16 +243,17 @@ fn run_e2e_step(
     BackgroundPageBuild::wait_until_built(page)?;
     let browser = installed.context("the installation of the programs panicked")??;
     process::echo_and_run(&mut e2e::compile_tests_command())?;
-    let group = |args: &[&str]| {
-        process::echo_and_run(e2e::set_e2e_env(
-            e2e::e2e_test_command().arg("--").args(args),
-            &browser,
-        )?)
+    let group = |args: &[&str], headless_shell: Option<PathBuf>| {
+        let mut command = e2e::e2e_test_command();
+        command.arg("--").args(args);
+        command.envs(headless_shell.map(|path| ("CHROME_HEADLESS_SHELL", path)));
+        process::echo_and_run(e2e::set_e2e_env(&mut command, &browser)?)
     };
     if tools::find_on_path("trunk").is_some() {
         prove::test_trunk_build()?;
     }
-    let parallel = group(&["--test-threads=5", "--skip", "measured::"]);
-    let serial = group(&["--test-threads=1", "measured::"]);
+    let parallel = group(&["--test-threads=5", "--skip", "measured::"], browser.headless_shell());
+    // Measurements are checked in the browser that users have.
+    let serial = group(&["--test-threads=1", "measured::"], None);
     parallel.and(serial)
 }
