@@ -22,7 +22,7 @@ pub struct ValidationProof {
     pub duration: &'static str,
     method: ProofMethod,
     /// The shorter form that CI runs, if it runs this proof.
-    ci_method: Option<ProofMethod>,
+    ci_studies: Option<&'static [StudyInvocation]>,
 }
 
 #[derive(Debug)]
@@ -63,7 +63,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 Firefox, k6, Redis and etcd",
         duration: "6 min",
         method: ProofMethod::EndToEnd("::slow_", ("CI", "true")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "windows",
@@ -71,7 +71,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 gcc-mingw-w64-x86-64",
         duration: "10 min",
         method: ProofMethod::Windows,
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "webkit",
@@ -79,7 +79,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 needs webkit2gtk-driver and xvfb",
         duration: "2 min",
         method: ProofMethod::EndToEnd("webkit::", ("WEBKIT_DISABLE_COMPOSITING_MODE", "1")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "packages",
@@ -87,7 +87,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 network; needs root, debootstrap, skopeo and umoci",
         duration: "20 min",
         method: ProofMethod::Packages,
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "trunk",
@@ -95,7 +95,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 installed",
         duration: "3 min",
         method: ProofMethod::Trunk,
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "verdicts",
@@ -107,10 +107,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ("single_run_coverage", &["2000"]),
             ("experiment_power", &["1000", "300"]),
         ]),
-        ci_method: Some(ProofMethod::Studies(&[
-            ("verdicts", &["6"]),
-            ("single_run_coverage", &["12"]),
-        ])),
+        ci_studies: Some(&[("verdicts", &["6"]), ("single_run_coverage", &["12"])]),
     },
     ValidationProof {
         name: "busy",
@@ -118,7 +115,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 machine (docs/dev/evidence.md)",
         duration: "100 min",
         method: ProofMethod::Script("busy.sh"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "gate",
@@ -129,7 +126,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ProofMethod::Studies(&[("gate_rates", &["1000", "300"])]),
             ProofMethod::EndToEnd("gate::", ("FWIT_GATE", "all")),
         ]),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "groups",
@@ -137,14 +134,14 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/dev/evidence.md)",
         duration: "10 min",
         method: ProofMethod::Studies(&[("latency_group_rates", &[])]),
-        ci_method: Some(ProofMethod::Studies(&[("latency_group_rates", &["4", "4"])])),
+        ci_studies: Some(&[("latency_group_rates", &["4", "4"])]),
     },
     ValidationProof {
         name: "steps",
         description: "how many steps the trend finds, next to Apache Otava (docs/statistics.md)",
         duration: "2 min",
         method: ProofMethod::Studies(&[("trend_steps", &[])]),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "merge",
@@ -152,14 +149,14 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/dev/evidence.md)",
         duration: "3 min",
         method: ProofMethod::Studies(&[("merge_scale", &[])]),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "bench",
         description: "the engine's requests a second beside a hand-written loop's (docs/performance.md)",
         duration: "10 min",
         method: ProofMethod::Bench(BenchOptions { rounds: 10, seconds: 8 }),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "load-time",
@@ -167,14 +164,14 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/performance.md)",
         duration: "5 min",
         method: ProofMethod::BrowserStudy("load_time", "7"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "load-start",
         description: "how soon after the start a load sends its first request (docs/performance.md)",
         duration: "1 min",
         method: ProofMethod::BrowserStudy("load_start", "7"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "peers",
@@ -182,7 +179,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/performance.md)",
         duration: "5 min",
         method: ProofMethod::BrowserStudy("peer_tools", "5"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "native",
@@ -194,7 +191,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ProofMethod::Script("native.sh"),
             ProofMethod::Script("accuracy.sh"),
         ]),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "ab",
@@ -208,7 +205,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ProofMethod::Tests("fwit-stats", "search", ("FWIT_SEARCHES", "1000")),
             ProofMethod::IgnoredTest("fwit", "the_slow_commit_is_found"),
         ]),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "own-load",
@@ -216,7 +213,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 Prometheus scrapes the numbers of the saved file (docs/dev/evidence.md)",
         duration: "25 min",
         method: ProofMethod::Script("own-load.sh"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "damaged-files",
@@ -227,7 +224,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             "errors_or_valid_runs",
             ("FWIT_FUZZ_ROUNDS", "300"),
         ),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "capacity",
@@ -243,7 +240,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ),
             ProofMethod::Script("capacity.sh"),
         ]),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "viewer",
@@ -251,7 +248,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 fifty runs; frames while a part is selected (docs/performance.md)",
         duration: "15 min",
         method: ProofMethod::BrowserStudy("viewer_speed", "7"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "axe",
@@ -259,21 +256,21 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 and dark; the end-to-end tests look at a part of them",
         duration: "10 min",
         method: ProofMethod::EndToEnd("axe", ("FWIT_AXE", "all")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "firefox",
         description: "that every state of every view is reached in Firefox too",
         duration: "3 min",
         method: ProofMethod::EndToEnd("every_state_is_reached_in_firefox", ("CI", "true")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "k6",
         description: "that the k6 script of a plan sends what the nodes count (docs/dev/evidence.md)",
         duration: "3 min",
         method: ProofMethod::BrowserStudy("k6_agreement", "30"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "newcomer",
@@ -281,7 +278,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 an answer with 8 pairs of 10 s",
         duration: "5 min",
         method: ProofMethod::EndToEnd("newcomer", ("FWIT_NEWCOMER_PERIOD_S", "10")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "attention",
@@ -289,7 +286,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 number",
         duration: "10 min",
         method: ProofMethod::EndToEnd("accuracy::measured::attention", ("FWIT_HIDDEN_S", "330")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "real",
@@ -298,7 +295,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/dev/evidence.md)",
         duration: "35 min",
         method: ProofMethod::EndToEnd("real", ("FWIT_REAL", "20")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "kills",
@@ -306,7 +303,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 found again (docs/dev/evidence.md)",
         duration: "10 min",
         method: ProofMethod::EndToEnd("recovery", ("FWIT_KILLS", "20")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "grid",
@@ -314,7 +311,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 nodes' own, and that a killed browser costs its own part only (docs/dev/evidence.md)",
         duration: "6 min",
         method: ProofMethod::EndToEnd("drive::grid", ("FWIT_GRID_S", "60")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "faults",
@@ -322,7 +319,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/dev/evidence.md)",
         duration: "5 min",
         method: ProofMethod::EndToEnd("faults", ("FWIT_FAULT_ROUNDS", "10")),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "order",
@@ -334,7 +331,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ProofMethod::Tests("fwit-engine", "linearizability", ("FWIT_HISTORIES", "1000000")),
             ProofMethod::EndToEnd("order::", ("FWIT_ORDER_S", "600")),
         ]),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "systems",
@@ -344,7 +341,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/dev/evidence.md)",
         duration: "30 min",
         method: ProofMethod::Script("systems.sh"),
-        ci_method: None,
+        ci_studies: None,
     },
     ValidationProof {
         name: "soak",
@@ -352,7 +349,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
                 (docs/dev/evidence.md)",
         duration: "22 min",
         method: ProofMethod::EndToEnd("soak", ("FWIT_SOAK_S", "1200")),
-        ci_method: None,
+        ci_studies: None,
     },
 ];
 
@@ -371,7 +368,7 @@ pub fn find_proof(name: &str) -> Result<&'static ValidationProof> {
 /// The list of proofs, one per line.
 pub fn format_proof_list() -> String {
     let line = |proof: &ValidationProof| {
-        let ci = if proof.ci_method.is_some() { "CI runs a short form" } else { "" };
+        let ci = if proof.ci_studies.is_some() { "CI runs a short form" } else { "" };
         format!(
             "{:<9} {:>7}  {}\n                  {ci}",
             proof.name, proof.duration, proof.description
@@ -399,17 +396,17 @@ pub fn run_ci_subset_standalone() -> Result<()> {
 
 /// Like [`run_ci_subset_standalone`], for a caller that already handles signals.
 pub fn run_ci_subset() -> Result<()> {
-    let built = workspace::target_dir()?.join("debug");
-    let short = ALL_PROOFS.iter().filter_map(|proof| Some((proof.name, proof.ci_method.as_ref()?)));
-    short.into_iter().try_for_each(|(name, method)| {
-        let ProofMethod::Studies(list) = method else { return run_proof(name, method) };
+    let short = || ALL_PROOFS.iter().filter_map(|proof| Some((proof.name, proof.ci_studies?)));
+    // With a test among the targets, dependencies have the features of the tests' build, and are
+    // not compiled again.
+    let mut build = workspace_cargo_command("build");
+    build.args(["--test", "tidy"]);
+    build.args(short().flat_map(|(_, list)| list).flat_map(|(study, _)| ["--bin", study]));
+    process::run_checked(&mut build)?;
+    short().try_for_each(|(name, list)| {
         eprintln!("\n== proof {name}, short ==");
         list.iter().try_for_each(|(study, arguments)| {
-            // With a test among the targets, dependencies have the features of the tests' build,
-            // and are not compiled again.
-            let targets = ["--bin", study, "--test", "tidy"];
-            process::run_checked(workspace_cargo_command("build").args(targets))?;
-            let program = built.join(format!("{study}{}", std::env::consts::EXE_SUFFIX));
+            let program = workspace::debug_binary_path(study)?;
             process::run_checked(Command::new(program).args(*arguments)).map(drop)
         })
     })
@@ -541,7 +538,9 @@ mod tests {
         }
         for proof in &ALL_PROOFS {
             assert_proof_target_exists(&proof.method);
-            proof.ci_method.iter().for_each(assert_proof_target_exists);
+            if let Some(list) = proof.ci_studies {
+                assert_proof_target_exists(&ProofMethod::Studies(list));
+            }
         }
     }
 
