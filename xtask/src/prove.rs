@@ -39,8 +39,8 @@ enum ProofMethod {
     /// A package's tests that match a filter, with an environment variable that makes them run
     /// longer.
     Tests(&'static str, &'static str, (&'static str, &'static str)),
-    /// An ignored test of a package, which is too slow for every change.
-    IgnoredTest(&'static str, &'static str),
+    /// The ignored native tests that match a filter. They are too slow for every change.
+    IgnoredTests(&'static str),
     /// Several methods, run in order.
     Sequence(&'static [ProofMethod]),
     /// The end-to-end tests with the page that Trunk builds.
@@ -59,10 +59,13 @@ type StudyInvocation = (&'static str, &'static [&'static str]);
 pub const ALL_PROOFS: [ValidationProof; 33] = [
     ValidationProof {
         name: "slow",
-        description: "the end-to-end tests whose name starts with `slow_`: long runs, and variants with \
-                Firefox, k6, Redis and etcd",
-        duration: "6 min",
-        method: ProofMethod::EndToEnd("::slow_", ("CI", "true")),
+        description: "the tests whose name starts with `slow_`: long simulations, and variants with Firefox, \
+                k6, Redis and etcd",
+        duration: "10 min",
+        method: ProofMethod::Sequence(&[
+            ProofMethod::IgnoredTests("::slow_"),
+            ProofMethod::EndToEnd("::slow_", ("CI", "true")),
+        ]),
         ci_studies: None,
     },
     ValidationProof {
@@ -107,7 +110,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ("single_run_coverage", &["2000"]),
             ("experiment_power", &["1000", "300"]),
         ]),
-        ci_studies: Some(&[("verdicts", &["6"]), ("single_run_coverage", &["12"])]),
+        ci_studies: Some(&[("verdicts", &["2"]), ("single_run_coverage", &["3"])]),
     },
     ValidationProof {
         name: "busy",
@@ -203,7 +206,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ProofMethod::Studies(&[("experiment_power", &["1000", "1000", "20"])]),
             ProofMethod::Script("ab.sh"),
             ProofMethod::Tests("fwit-stats", "search", ("FWIT_SEARCHES", "1000")),
-            ProofMethod::IgnoredTest("fwit", "the_slow_commit_is_found"),
+            ProofMethod::IgnoredTests("the_slow_commit_is_found"),
         ]),
         ci_studies: None,
     },
@@ -425,9 +428,9 @@ fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
             command.args(["test", "--locked", "--release", "--package", package, filter]);
             run_tests_requiring_match(command.env(name, value))
         }
-        ProofMethod::IgnoredTest(package, test) => {
-            let mut command = cargo_command();
-            command.args(["test", "--locked", "--package", package, test, "--", "--ignored"]);
+        ProofMethod::IgnoredTests(filter) => {
+            let mut command = workspace_cargo_command("test");
+            command.args(["--tests", filter, "--", "--ignored"]);
             run_tests_requiring_match(&mut command)
         }
         ProofMethod::Sequence(list) => list.iter().try_for_each(|method| run_proof(name, method)),

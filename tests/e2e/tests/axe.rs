@@ -45,11 +45,18 @@ const DEFAULT_STATES: [&str; 31] = [
 
 #[test]
 fn forms_are_accessible() {
-    assert_state_groups_accessible(&["form", "fields", "check", "frame"]);
+    assert_state_groups_accessible(&["form", "fields"]);
 }
 
 #[test]
-fn live_view_and_library_are_accessible() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_connection_check_and_app_shell_are_accessible() {
+    assert_state_groups_accessible(&["check", "frame"]);
+}
+
+#[test]
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_live_view_and_library_are_accessible() {
     assert_state_groups_accessible(&["live", "library"]);
 }
 

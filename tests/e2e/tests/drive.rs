@@ -269,7 +269,8 @@ fn experiment_keeps_completed_pairs_after_losing_a_browser() {
 /// Needs Linux's /proc to find a browser's process.
 #[cfg(target_os = "linux")]
 #[test]
-fn killed_browser_loses_only_its_own_part() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_killed_browser_loses_only_its_own_part() {
     let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
     let folder = TempDir::new().unwrap();
     let driver = symlink_chromedriver(folder.path());

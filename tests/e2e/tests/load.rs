@@ -247,7 +247,8 @@ fn a_stopped_run_is_a_valid_run() {
 
 #[cfg(unix)]
 #[test]
-fn run_continues_after_the_leader_is_killed() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_run_continues_after_the_leader_is_killed() {
     let page = PageServer::serve().unwrap();
     let cluster = TestCluster::start(3, &[]).unwrap();
     let browser = Browser::from_pool().unwrap();

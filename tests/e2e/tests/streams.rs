@@ -186,7 +186,8 @@ fn sse_subscriber_resumes_after_the_last_event() {
 }
 
 #[test]
-fn long_polling_loses_nothing_with_the_position_in_the_body_or_a_header() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_long_polling_loses_nothing_with_the_position_in_the_body_or_a_header() {
     let page = PageServer::serve().unwrap();
     let assert_lossless = |resume: Value| {
         let (url, feed) = EventServer::start();

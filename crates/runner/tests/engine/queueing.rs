@@ -120,7 +120,8 @@ fn sticky_clients_match_queueing_model() {
 }
 
 #[test]
-fn pinned_clients_match_queueing_model() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_pinned_clients_match_queueing_model() {
     for model in [local_cluster_model(50), local_cluster_model(10), geo_distributed_model()] {
         let (file, view) = run_simulation(simulated_plan_for_model(&model, false));
         let homes = ["n1", "n2", "n3"]
@@ -155,7 +156,8 @@ fn pinned_clients_match_queueing_model() {
 
 /// If all operations at a station have the same service time, the formulas are exact at any load.
 #[test]
-fn with_one_mean_service_time_the_formulas_are_exact() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_with_one_mean_service_time_the_formulas_are_exact() {
     for clients in [5, 10, 50] {
         let model = ClusterQueueingModel { read: 1.6, write: 1.6, ..local_cluster_model(clients) };
         let (_, view) = run_simulation(simulated_plan_for_model(&model, true));

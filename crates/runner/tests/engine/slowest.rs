@@ -34,7 +34,8 @@ fn names_operation_and_node_of_slow_writes() {
 }
 
 #[test]
-fn ordinary_run_reports_no_cause_of_slowness() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_ordinary_run_reports_no_cause_of_slowness() {
     let mut named = Vec::new();
     for seed in 0..10 {
         let mut plan = quick_plan();

@@ -35,7 +35,8 @@ fn false_positives_are_rare_with_or_without_drift() {
 }
 
 #[test]
-fn detects_five_percent_difference_and_interval_covers_it() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_detects_five_percent_difference_and_interval_covers_it() {
     let verdicts =
         run_case_with_seeds(ExperimentCase { factor: 1.05, drifting: true, ..DEFAULT_CASE }, 1..7);
     assert!(

@@ -72,7 +72,8 @@ fn short_period_measures_true_throughput() {
 }
 
 #[test]
-fn open_loads_at_same_rate_have_same_throughput() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_open_loads_at_same_rate_have_same_throughput() {
     let mut plan = read_only_plan();
     plan.load.model = LoadModel::Open { rate_per_s: 100.0, arrivals: ArrivalDistribution::Poisson };
     let mut different = 0;

@@ -124,7 +124,8 @@ fn a_run_beyond_its_limit_is_stopped_soon() {
 }
 
 #[test]
-fn long_run_keeps_error_rate_and_bounded_batches() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_long_run_keeps_error_rate_and_bounded_batches() {
     let bound =
         |seed: u64| measured_and_proven_breach_seconds([49.99e3, 50e3], 0.8, seed, 600, 10)[1];
     let wrong = (0..100).filter(|seed| bound(*seed).is_some()).count();

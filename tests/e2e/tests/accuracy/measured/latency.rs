@@ -84,7 +84,8 @@ fn bimodal_latency_is_preserved_and_excludes_connection_wait() {
 }
 
 #[test]
-fn heavy_tailed_p99_matches_reference_loop() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_heavy_tailed_p99_matches_reference_loop() {
     let pace = LatencyProfile::HeavyTailed { median: ms(25), sigma: 1.0, max: ms(2_000) };
     let browser = Browser::from_pool().unwrap();
     compare_with_reference_loop(&browser, MockServerOptions::with_latency(pace), 0, 6, json!({}))
