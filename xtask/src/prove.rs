@@ -110,7 +110,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
             ("single_run_coverage", &["2000"]),
             ("experiment_power", &["1000", "300"]),
         ]),
-        ci_studies: Some(&[("verdicts", &["2"]), ("single_run_coverage", &["3"])]),
+        ci_studies: Some(&[("verdicts", &["1"]), ("single_run_coverage", &["12"])]),
     },
     ValidationProof {
         name: "busy",
