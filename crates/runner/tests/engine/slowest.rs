@@ -37,7 +37,7 @@ fn names_operation_and_node_of_slow_writes() {
 #[ignore = "slow: `cargo xtask prove slow` runs it"]
 fn slow_ordinary_run_reports_no_cause_of_slowness() {
     let mut named = Vec::new();
-    for seed in 0..10 {
+    for seed in 0..20 {
         let mut plan = quick_plan();
         plan.seed = seed;
         plan.load.duration = Micros::from_secs(20.0);

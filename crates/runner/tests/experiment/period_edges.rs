@@ -77,7 +77,7 @@ fn slow_open_loads_at_same_rate_have_same_throughput() {
     let mut plan = read_only_plan();
     plan.load.model = LoadModel::Open { rate_per_s: 100.0, arrivals: ArrivalDistribution::Poisson };
     let mut different = 0;
-    for seed in 0..12 {
+    for seed in 0..30 {
         let view =
             analyze_experiment(&run_variants_with_latencies(&plan, [50.0, 800.0], seed, 1.0))
                 .unwrap();
@@ -86,5 +86,5 @@ fn slow_open_loads_at_same_rate_have_same_throughput() {
         let small = rate.verdict == ReportedVerdict::SmallerThanMargin;
         different += usize::from(rate.verdict.is_difference() && !small);
     }
-    assert!(different <= 1, "{different} of 12");
+    assert!(different <= 1, "{different} of 30");
 }
