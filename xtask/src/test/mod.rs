@@ -190,8 +190,9 @@ fn check_page_size() -> Result<()> {
 }
 
 fn lint_native() -> Result<()> {
-    // Plain `cargo test` compiles the examples, but not the end-to-end tests.
-    [&["--tests", "--test", "e2e"][..], &[]].into_iter().try_for_each(|targets| {
+    // Plain `cargo test` does not compile the end-to-end tests. They come first, while the page's
+    // build uses the core that their last crates leave idle.
+    [&["--test", "e2e"][..], &[]].into_iter().try_for_each(|targets| {
         let mut build = workspace_cargo_command("test");
         build.arg("--no-run").args(targets);
         build_and_fail_on_warnings(&mut with_low_priority(build))
