@@ -16,14 +16,16 @@ use fwit_analysis::checks::CheckStatus::{Failed, NotChecked, Passed};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, overall_status};
 use fwit_analysis::experiment::{self, Experiment};
 use fwit_analysis::run::{self, link, summary};
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::erased::{AnyClock, AnyTransport};
+use fwit_test_support::test_run::{TestRun, run_experiment};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -121,10 +123,10 @@ fn run_plan(
         None => (plan, None),
     };
     let server = VirtualTimeServer(BrokenServer::new(defect), clock.clone());
-    let run = LiveRun::new(plan, server, clock.clone(), "r1".into(), None, StopHandle::default());
+    let run = TestRun::new(plan, server, clock.clone(), "r1".into(), None, StopHandle::default());
     run.capacity.replace(search);
     let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
-    RunReporter::new(&run).to_run_file(ended, &RunMetadata::default())
+    run.to_run_file(ended, &RunMetadata::default())
 }
 
 fn checks_of_saved_run(plan: &Value, defect: ServerDefect) -> Vec<Check> {
@@ -181,8 +183,10 @@ fn checks_of_experiment(plan: &Value, defects: [ServerDefect; 2]) -> Vec<Check> 
     let (clock, servers) = (VirtualClock::default(), defects.map(BrokenServer::new));
     let environment = ExperimentEnvironment {
         inputs: Default::default(),
-        transport: &|variant| VirtualTimeServer(servers[variant].clone(), clock.clone()),
-        clock: clock.clone(),
+        transport: &|variant| {
+            AnyTransport::new(VirtualTimeServer(servers[variant].clone(), clock.clone()))
+        },
+        clock: AnyClock::new(clock.clone()),
         api_key: None,
         stop: StopHandle::default(),
         id: "x1".into(),

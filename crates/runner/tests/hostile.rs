@@ -15,11 +15,12 @@ use std::sync::LazyLock;
 use crate::cluster::FakeCluster;
 use fwit_analysis::run::recovery::{RunCheckpoint, recover_run};
 use fwit_analysis::{experiment, run};
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_plan::plan::{decode_plan_link, encode_plan_link, preset_plan, serialization};
 use fwit_plan::protocol::{self, OperationArgs, ProtocolResponse};
 use fwit_quantities::units::Micros;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::test_run::TestRun;
 use proptest::prelude::*;
 
 /// A whole run on a fake cluster, with stages, thresholds, events and a read-back.
@@ -29,9 +30,9 @@ static SAMPLE_RUN: LazyLock<fwit_run_file::format::RunFile> = LazyLock::new(|| {
     (plan.subscribers, plan.verify) = (1, true);
     let cluster = FakeCluster::new(5.0);
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
+    let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let ended = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap();
-    RunReporter::new(&run).to_run_file(ended, &RunMetadata::default())
+    run.to_run_file(ended, &RunMetadata::default())
 });
 
 /// An experiment with that run in its periods.

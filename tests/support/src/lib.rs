@@ -1,8 +1,10 @@
 //! Runs, servers and checkers that the tests of several crates use.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
+pub mod erased;
 pub mod faulty_server;
 pub mod hashed_run;
 pub mod linearizability;
 pub mod rest_api;
 pub mod simulated;
+pub mod test_run;

@@ -1,12 +1,14 @@
 //! Deterministic runs on a simulated cluster.
 
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+
+use crate::test_run::TestRun;
 
 /// The API key of the runs: no export may contain it.
 pub const API_KEY: &str = "sk-live-4Kq9ZpR2vXw7";
@@ -49,8 +51,7 @@ fn simulate_with_fixed_metadata(plan: Plan) -> RunFile {
     simulate_plan(plan, "fixed", Some(API_KEY), &about)
 }
 
-/// Runs a plan on its simulated cluster. Tests share this function because each test binary that
-/// calls the engine directly compiles it again, which takes ten seconds.
+/// Runs a plan on its simulated cluster.
 pub fn simulate_plan(
     plan: Plan,
     id: &str,
@@ -61,7 +62,7 @@ pub fn simulate_plan(
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
     let (clock, api_key) = (transport.clock().clone(), api_key.map(Into::into));
     let run =
-        LiveRun::new(plan, transport.clone(), clock, id.into(), api_key, StopHandle::default());
+        TestRun::new(plan, transport.clone(), clock, id.into(), api_key, StopHandle::default());
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    RunReporter::new(&run).to_run_file(ended, metadata)
+    run.to_run_file(ended, metadata)
 }

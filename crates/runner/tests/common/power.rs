@@ -17,7 +17,7 @@ use fwit_analysis::experiment::{
     Experiment, PeriodId, compare_variants_with_first, stickiness_experiment,
 };
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{
@@ -25,8 +25,10 @@ use fwit_plan::plan::{
     serialization,
 };
 use fwit_quantities::units::Micros;
-use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
-use fwit_runner::period::{self, PeriodEnvironment};
+use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_runner::period::PeriodEnvironment;
+use fwit_test_support::erased::{AnyClock, AnyTransport};
+use fwit_test_support::test_run::{TestRun, run_experiment, run_period};
 
 /// Parameters of a simulated experiment.
 #[derive(Clone, Copy, Debug)]
@@ -142,7 +144,7 @@ pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdict
     let experiment = experiment_for_case(case, seed);
     let time = VirtualClock::default();
     let machine = ContendedMachine::new(case.contention, time.clone(), seed);
-    let clock = ContendedClock(machine.clone());
+    let clock = AnyClock::new(ContendedClock(machine.clone()));
     let sims: Vec<SimTransport> = experiment
         .variants
         .iter()
@@ -155,13 +157,13 @@ pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdict
     let transport_of = |variant: usize| {
         machine.variant.set(variant);
         let cluster = if case.factor == 1.0 { &sims[0] } else { &sims[variant] };
-        ContendedTransport(machine.clone(), cluster.clone())
+        AnyTransport::new(ContendedTransport(machine.clone(), cluster.clone()))
     };
     let stop = StopHandle::default();
     let mut file: ExperimentFile = experiment.file.clone();
     let mut plan = experiment.period_plan(1, 0).unwrap();
     plan.seed = seed + 1;
-    let other = LiveRun::new(plan, sims[1].clone(), clock.clone(), "w".into(), None, stop.clone());
+    let other = TestRun::new(plan, sims[1].clone(), clock.clone(), "w".into(), None, stop.clone());
     let all = async {
         // The second cluster has already run some load, so that its random service times differ
         // from the first one's.
@@ -186,8 +188,7 @@ pub fn run_experiment_case(case: ExperimentCase, seed: u64) -> ExperimentVerdict
                     on_tick: &|_, _| {},
                 };
                 let period_id = PeriodId { pair, attempt: 1, variant };
-                let period =
-                    period::run_period(&experiment, period_id, environment, &|_| ()).await.unwrap();
+                let period = run_period(&experiment, period_id, environment).await.unwrap();
                 file.periods.extend(period);
             }
         } else {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
@@ -13,7 +13,8 @@ use fwit_plan::plan::{
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult};
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::test_run::TestRun;
 
 use super::sim::simulated_plan;
 
@@ -39,10 +40,10 @@ fn run_capacity_search(plan: Plan, options: &CapacityOptions) -> CapacityResult 
     let transport = SimTransport::new(sim, plan.seed, VirtualClock::default());
     let clock = transport.clock().clone();
     let run =
-        LiveRun::new(plan, transport, clock.clone(), "r1".into(), None, StopHandle::default());
+        TestRun::new(plan, transport, clock.clone(), "r1".into(), None, StopHandle::default());
     run.capacity.replace(Some(Rc::new(search)));
     let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
-    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = run.to_run_file(ended, &RunMetadata::default());
     let (again, view) =
         fwit_analysis::run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again.capacity, file.capacity);

@@ -6,12 +6,13 @@ use futures_util::future::{Either, select};
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{RunView, TimelineEventKind};
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan, chaos};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::test_run::TestRun;
 
 use super::cluster::FakeCluster;
 use super::{quick_plan, run_on_fake_cluster};
@@ -30,7 +31,7 @@ fn run_with_user_actions(
     actions: &[(f64, RunControl)],
 ) -> (RunFile, RunView) {
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
+    let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let (mut sender, controls) = futures_channel::mpsc::channel(8);
     run.controls.replace(Some(controls));
     let work = run.execute(|_| ());
@@ -48,7 +49,7 @@ fn run_with_user_actions(
         }
     };
     let ended = cluster.clock.block_on(both).unwrap().unwrap();
-    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = run.to_run_file(ended, &RunMetadata::default());
     let view = summary::build_run_view(&file);
     (file, view)
 }
@@ -212,7 +213,7 @@ fn plan_with_uninjectable_fault_does_not_start() {
     let cluster = FakeCluster::new(5.0);
     let clock = cluster.clock.clone();
     let plan = plan_with_fault("at 5s: kill n1");
-    let run = LiveRun::new(plan, cluster, clock.clone(), "r1".into(), None, StopHandle::default());
+    let run = TestRun::new(plan, cluster, clock.clone(), "r1".into(), None, StopHandle::default());
     let error = clock.block_on(run.execute(|_| ())).unwrap().unwrap_err();
     assert!(error.to_string().contains("--fault 'kill=COMMAND ${node}'"), "{error}");
     assert!(error.untrusted_origins().is_empty());

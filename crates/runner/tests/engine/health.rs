@@ -4,9 +4,10 @@
 use std::cell::Cell;
 
 use fwit_analysis::run::view::{BrowserCalibration, HealthVerdict};
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_run_file::health::DisturbanceKind;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::test_run::TestRun;
 
 use super::load::run_with_coarse_clock;
 use super::*;
@@ -71,7 +72,7 @@ fn warns_about_late_timers_but_not_one_late_heartbeat() {
 fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
     let cluster = FakeCluster::new(20.0);
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(
+    let run = TestRun::new(
         five_client_plan(),
         cluster,
         clock.clone(),
@@ -102,7 +103,7 @@ fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
         }))
         .unwrap()
         .unwrap();
-    let health = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()).health;
+    let health = run.to_run_file(ended, &RunMetadata::default()).health;
     let hidden = health.annotations.iter().find(|a| a.kind == DisturbanceKind::Hidden).unwrap();
     assert!((hidden.at_s - 5.0).abs() < 0.3 && (hidden.until_s - 12.0).abs() < 0.3, "{hidden:?}");
     // The clock step is the only warning.
@@ -119,7 +120,7 @@ fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
 fn warns_when_near_calibrated_browser_limit() {
     let warnings = |requests_per_s: f64, overhead_p50_us: u64| {
         let cluster = FakeCluster::new(20.0);
-        let run = LiveRun::new(
+        let run = TestRun::new(
             five_client_plan(),
             cluster.clone(),
             cluster.clock.clone(),
@@ -133,7 +134,7 @@ fn warns_when_near_calibrated_browser_limit() {
             ..BrowserCalibration::default()
         }));
         let ended = cluster.clock.block_on(run.execute(|_| {})).unwrap().unwrap();
-        RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()).health.timing_warnings
+        run.to_run_file(ended, &RunMetadata::default()).health.timing_warnings
     };
     // Five clients with 20 ms latency and 15 ms think time send about 143 requests per second.
     assert_eq!(warnings(400.0, 500), Vec::<String>::new());

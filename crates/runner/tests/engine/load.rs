@@ -4,20 +4,16 @@ use std::cell::Cell;
 use std::future::Future;
 
 use fwit_analysis::run::view::HealthVerdict;
-use fwit_engine::environment::{
-    Clock, Transport, TransportError, TransportRequest, TransportResponse,
-};
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::environment::Clock;
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
-use fwit_plan::plan::{BaseUrl, stages};
-use fwit_plan::protocol;
-use fwit_quantities::sample::NetworkTiming;
+use fwit_plan::plan::stages;
 use fwit_run_file::health::DisturbanceKind;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
 
 use super::*;
-use crate::cluster::FakeEventStream;
 use fwit_analysis::run::view::Percentile;
+use fwit_test_support::test_run::TestRun;
 
 /// A clock whose timers fire only at multiples of `step`, and not during `stall`.
 #[derive(Clone, Debug)]
@@ -39,28 +35,6 @@ impl Clock for CoarseClock {
     }
 }
 
-/// A reference to the fake cluster, so that it can be used with any clock.
-pub struct BorrowedCluster<'a>(pub &'a FakeCluster);
-
-impl Transport for BorrowedCluster<'_> {
-    type Events = FakeEventStream;
-
-    fn send(
-        &self,
-        call: &TransportRequest,
-    ) -> impl Future<Output = Result<TransportResponse, TransportError>> {
-        self.0.send(call)
-    }
-
-    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
-        self.0.drain_resource_timings()
-    }
-
-    fn subscribe(&self, base: &BaseUrl, stream: &protocol::EventSubscription) -> FakeEventStream {
-        self.0.subscribe(base, stream)
-    }
-}
-
 /// Runs a plan on a [`CoarseClock`].
 pub fn run_with_coarse_clock(
     plan: Plan,
@@ -70,24 +44,17 @@ pub fn run_with_coarse_clock(
 ) -> (RunFile, RunView) {
     let clock =
         CoarseClock { inner: cluster.clock.clone(), step: timer_step_us, stall: stall_range_us };
-    let run = LiveRun::new(
-        plan,
-        BorrowedCluster(cluster),
-        clock,
-        "r1".into(),
-        None,
-        StopHandle::default(),
-    );
+    let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let sent = Cell::new(0);
     let ended = cluster
         .clock
         .block_on(run.execute(|run| {
-            let live = RunReporter::new(run).live_snapshot(sent.get());
+            let live = run.live_snapshot(sent.get());
             sent.set(sent.get() + live.view.seconds.len());
         }))
         .unwrap()
         .unwrap();
-    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = run.to_run_file(ended, &RunMetadata::default());
     let (_, view) = run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     (file, view)
 }

@@ -35,14 +35,15 @@ use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{Measure, RunEndReason, RunView};
 use fwit_analysis::run::{self};
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
+use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_plan::plan::{ArrivalDistribution, BaseUrl, LoadModel, Plan, preset_plan};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
 use fwit_runner::early_stop::ThresholdCheckHistory;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::test_run::TestRun;
 
 fn quick_plan() -> Plan {
     preset_plan("quick").unwrap()
@@ -65,12 +66,12 @@ fn try_run_with_api_key(
 ) -> Result<(RunFile, RunView), RunStartError> {
     let (stop, clock) = (StopHandle::default(), cluster.clock.clone());
     let key = key.map(ToString::to_string);
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), key, stop.clone());
+    let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), key, stop.clone());
     let (sent, early_stop) = (Cell::new(0), RefCell::new(ThresholdCheckHistory::default()));
     let work = run.execute(|run| {
-        let live = RunReporter::new(run).live_snapshot(sent.get());
+        let live = run.live_snapshot(sent.get());
         sent.set(sent.get() + live.view.seconds.len());
-        RunReporter::new(run).enforce_abort_thresholds(&live, &mut early_stop.borrow_mut());
+        run.enforce_abort_thresholds(&live, &mut early_stop.borrow_mut());
     });
     let stopper = async {
         if let Some(at) = stop_at {
@@ -86,7 +87,7 @@ fn try_run_with_api_key(
         }
     };
     let ended = cluster.clock.block_on(both).unwrap()?;
-    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = run.to_run_file(ended, &RunMetadata::default());
     // A saved run is the same after reading it again.
     let json = serde_json::to_vec(&file).unwrap();
     let (again, view) = run::read_run_with_view(&json).unwrap();
@@ -333,7 +334,7 @@ fn unreachable_cluster_fails_to_start() {
     let mut plan = quick_plan();
     plan.cluster.nodes.truncate(1);
     cluster.state.dies_at.set(Some(Micros::ZERO));
-    let run = LiveRun::new(
+    let run = TestRun::new(
         plan,
         cluster.clone(),
         cluster.clock.clone(),

@@ -10,7 +10,7 @@ fn run_saving_checkpoints_until(
     cluster: &FakeCluster,
 ) -> (RunCheckpoint, Vec<String>, RunFile) {
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
+    let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let (last, parts) = (RefCell::new(None), RefCell::new(Vec::new()));
     let known = Cell::new(0_usize);
     let ended = cluster.clock.block_on(run.execute(|run| {
@@ -18,8 +18,7 @@ fn run_saving_checkpoints_until(
         let passed = run.shared.clock.now().since(start).as_secs();
         let due = passed >= known.get() as f64 + 5.0 && passed <= cut_s;
         if due && run.phase.get() != fwit_analysis::run::view::LiveRunPhase::Starting {
-            let report = RunReporter::new(run);
-            let file = report.to_recovery_file(
+            let file = run.to_recovery_file(
                 &RunMetadata::default(),
                 known.get().saturating_sub(CHECKPOINT_OVERLAP_S),
             );
@@ -29,8 +28,7 @@ fn run_saving_checkpoints_until(
             last.replace(Some(checkpoint));
         }
     }));
-    let whole =
-        RunReporter::new(&run).to_run_file(ended.unwrap().unwrap(), &RunMetadata::default());
+    let whole = run.to_run_file(ended.unwrap().unwrap(), &RunMetadata::default());
     (last.take().unwrap(), parts.take(), whole)
 }
 

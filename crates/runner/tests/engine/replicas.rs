@@ -149,11 +149,9 @@ fn items_protocol_plan() -> Plan {
 
 fn run_and_verify(plan: Plan, cluster: &LeaderlessCluster) -> (RunView, VerificationResult) {
     let clock = cluster.clock.clone();
-    let run = LiveRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
+    let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
-    let json =
-        serde_json::to_vec(&RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()))
-            .unwrap();
+    let json = serde_json::to_vec(&run.to_run_file(ended, &RunMetadata::default())).unwrap();
     let (_, view) = run::read_run_with_view(&json).unwrap();
     let checks = view.file.verification.clone().unwrap();
     (view, checks)

@@ -6,7 +6,7 @@ use fwit_analysis::run::intervals::regression::{self, RuleVerdict, RunWithView};
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::RunView;
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{
@@ -17,8 +17,9 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{ClientRecord, RunFile};
 use fwit_run_file::verification::LinearizabilityResult;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
 use fwit_stats::latency_groups::clients::{PooledMeanLatency, cluster_clients};
+use fwit_test_support::test_run::TestRun;
 
 /// The quick preset on a simulated cluster, for this number of seconds.
 pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
@@ -33,7 +34,7 @@ pub fn simulated_plan(sim: SimCluster, sticky: bool, seconds: f64) -> Plan {
 }
 
 fn run_on_transport(transport: &SimTransport, plan: Plan, id: &str) -> (RunFile, RunView) {
-    let run = LiveRun::new(
+    let run = TestRun::new(
         plan,
         transport.clone(),
         transport.clock().clone(),
@@ -42,7 +43,7 @@ fn run_on_transport(transport: &SimTransport, plan: Plan, id: &str) -> (RunFile,
         StopHandle::default(),
     );
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = run.to_run_file(ended, &RunMetadata::default());
     let (again, view) =
         fwit_analysis::run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(again, file);
@@ -100,7 +101,7 @@ fn clients_at_home_on_leader_count_as_sticky() {
             plan.seed,
             VirtualClock::default(),
         );
-        let run = LiveRun::new(
+        let run = TestRun::new(
             plan,
             transport.clone(),
             transport.clock().clone(),
@@ -113,7 +114,7 @@ fn clients_at_home_on_leader_count_as_sticky() {
             run.clients.iter().any(|c| c.sticky_node.get().is_none()),
             "some never had to move"
         );
-        RunReporter::new(&run).live_snapshot(usize::MAX).clients_by_sticky_node
+        run.live_snapshot(usize::MAX).clients_by_sticky_node
     };
     assert_eq!(latched(true), [("leader-far".to_string(), 50)]);
     assert_eq!(latched(false), []);
@@ -327,9 +328,9 @@ fn linearizability_of_preset(
     let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
     let (clock, stop) = (transport.clock().clone(), StopHandle::default());
-    let run = LiveRun::new(plan, transport.clone(), clock, "order".into(), None, stop);
+    let run = TestRun::new(plan, transport.clone(), clock, "order".into(), None, stop);
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+    let file = run.to_run_file(ended, &RunMetadata::default());
     file.verification.unwrap().linearizable.unwrap()
 }
 

@@ -87,10 +87,10 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
     let stop = StopHandle::default();
     let mut plan = read_only_plan(12);
     plan.load.model = LoadModel::Closed { think: Micros::ZERO, jitter: Micros::ZERO };
-    let run = LiveRun::new(plan, cluster.clone(), cluster.clock.clone(), "r1".into(), None, stop);
+    let run = TestRun::new(plan, cluster.clone(), cluster.clock.clone(), "r1".into(), None, stop);
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
     let view = fwit_analysis::run::summary::build_run_view(
-        &RunReporter::new(&run).to_run_file(ended, &RunMetadata::default()),
+        &run.to_run_file(ended, &RunMetadata::default()),
     );
     let ratio = view.file.concurrency.littles_law_ratio.unwrap();
     assert!((ratio - 18.0 / 24.0).abs() < 0.03, "{ratio}");
@@ -108,7 +108,7 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
 fn load_waits_for_scheduled_start() {
     let cluster = FakeCluster::new(5.0);
     let (clock, stop) = (cluster.clock.clone(), StopHandle::default());
-    let run = LiveRun::new(read_only_plan(3), cluster.clone(), clock, "r1".into(), None, stop);
+    let run = TestRun::new(read_only_plan(3), cluster.clone(), clock, "r1".into(), None, stop);
     let at = Micros::from_secs(7.0);
     run.begin_at.set(Some(at));
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();

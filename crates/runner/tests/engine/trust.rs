@@ -3,6 +3,8 @@
 use super::*;
 use fwit_analysis::experiment::{self, Experiment, stickiness_experiment};
 use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_test_support::erased::{AnyClock, AnyTransport};
+use fwit_test_support::test_run::run_experiment;
 
 const EXTERNAL_LEADER_URL: &str = "http://10.0.0.9:7101/insi";
 const EXTERNAL_ORIGIN: &str = "http://10.0.0.9:7101";
@@ -130,8 +132,8 @@ fn included_periods_with_api_key(
     let experiment = Experiment::from_file(&file).unwrap();
     let env = ExperimentEnvironment {
         inputs: Default::default(),
-        transport: &|_| cluster.clone(),
-        clock: cluster.clock.clone(),
+        transport: &|_| AnyTransport::new(cluster.clone()),
+        clock: AnyClock::new(cluster.clock.clone()),
         api_key: Some("secret".into()),
         stop: StopHandle::default(),
         id: "x".into(),
@@ -147,10 +149,7 @@ fn included_periods_with_api_key(
                 + usize::from(matches!(event, experiment::ExperimentEvent::PeriodStarted(_))),
         );
     };
-    let outcome = cluster
-        .clock
-        .block_on(fwit_runner::experiment::run_experiment(&experiment, env, &on_event))
-        .unwrap();
+    let outcome = cluster.clock.block_on(run_experiment(&experiment, env, &on_event)).unwrap();
     if outcome.is_err() {
         assert_eq!(periods.get(), 0, "refused before the first period");
     }

@@ -10,7 +10,9 @@ use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::variants::transports_for_variants;
 use fwit_plan::plan::serialization;
 use fwit_quantities::units::Micros;
-use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
+use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_test_support::erased::{AnyClock, AnyTransport};
+use fwit_test_support::test_run::run_experiment;
 use power::{DEFAULT_CASE, ExperimentCase, ExperimentVerdicts, run_experiment_case};
 
 fn run_case_with_seeds(
@@ -75,8 +77,8 @@ fn experiment_is_deterministic_and_file_stays_small() {
         let sim_transports = transports_for_variants(&sims, 1, &clock);
         let env = ExperimentEnvironment {
             inputs: Default::default(),
-            transport: &|variant| sim_transports[variant].clone(),
-            clock: clock.clone(),
+            transport: &|variant| AnyTransport::new(sim_transports[variant].clone()),
+            clock: AnyClock::new(clock.clone()),
             api_key: None,
             stop: StopHandle::default(),
             id: "x".into(),

@@ -26,7 +26,9 @@ use fwit_engine::live_run::StopHandle;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_plan::plan::preset_plan;
 use fwit_quantities::units::Micros;
-use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
+use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_test_support::erased::{AnyClock, AnyTransport};
+use fwit_test_support::test_run::run_experiment;
 
 fn sample_experiment_file() -> ExperimentFile {
     let mut plan = preset_plan("quick").unwrap();
@@ -58,8 +60,8 @@ fn run_with_tick_hook(
     let stop = StopHandle::default();
     let env = ExperimentEnvironment {
         inputs: Default::default(),
-        transport: &|_| cluster.clone(),
-        clock: cluster.clock.clone(),
+        transport: &|_| AnyTransport::new(cluster.clone()),
+        clock: AnyClock::new(cluster.clock.clone()),
         api_key: None,
         stop: stop.clone(),
         id: "x1".into(),
@@ -306,8 +308,8 @@ fn unreachable_cluster_fails_immediately() {
     assert_eq!(experiment.pair_count(), single_node.pair_count());
     let env = ExperimentEnvironment {
         inputs: Default::default(),
-        transport: &|_| dead.clone(),
-        clock: dead.clock.clone(),
+        transport: &|_| AnyTransport::new(dead.clone()),
+        clock: AnyClock::new(dead.clock.clone()),
         api_key: None,
         stop: StopHandle::default(),
         id: "x1".into(),

@@ -3,6 +3,8 @@
 use super::*;
 use fwit_analysis::experiment::format::VariantSpec;
 use fwit_plan::plan::{ArrivalDistribution, LoadModel};
+use fwit_test_support::erased::{AnyClock, AnyTransport};
+use fwit_test_support::test_run::run_experiment;
 
 /// An experiment with two variants, on clusters with these latencies in milliseconds.
 fn run_variants_with_latencies(
@@ -27,8 +29,8 @@ fn run_variants_with_latencies(
     });
     let env = ExperimentEnvironment {
         inputs: Default::default(),
-        transport: &|variant: usize| clusters[variant].clone(),
-        clock: clock.clone(),
+        transport: &|variant: usize| AnyTransport::new(clusters[variant].clone()),
+        clock: AnyClock::new(clock.clone()),
         api_key: None,
         stop: StopHandle::default(),
         id: "x1".into(),

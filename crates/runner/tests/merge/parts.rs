@@ -8,13 +8,14 @@ use fwit_analysis::run::merge::{ClockOffset, MergeError, RunMerger, RunPart};
 use fwit_analysis::run::recovery::{RunCheckpoint, recover_run};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{HealthVerdict, RunEndReason};
-use fwit_engine::live_run::{LiveRun, StopHandle};
+use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, preset_plan, split::split_plan, threshold};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::test_run::TestRun;
 
 use super::browser_part;
 use crate::cluster::{FakeCluster, store};
@@ -46,7 +47,7 @@ pub fn simulate_browser_run(plan: &Plan, until: Option<u64>) -> RunFile {
     let sim = plan.cluster.sim.as_ref().unwrap();
     let transport = SimTransport::new(sim, plan.seed, VirtualClock::default());
     let id = format!("part-{}", plan.seed);
-    let run = LiveRun::new(
+    let run = TestRun::new(
         plan.clone(),
         transport.clone(),
         transport.clock().clone(),
@@ -55,17 +56,17 @@ pub fn simulate_browser_run(plan: &Plan, until: Option<u64>) -> RunFile {
         StopHandle::default(),
     );
     let checkpoints: RefCell<Vec<RunCheckpoint>> = RefCell::default();
-    let save_checkpoint = |run: &LiveRun<_, _>| {
+    let save_checkpoint = |run: &TestRun| {
         if until.is_some_and(|s| checkpoints.borrow().len() < s as usize) {
-            checkpoints.borrow_mut().push(RunCheckpoint::from_run(
-                RunReporter::new(run).to_recovery_file(&sample_metadata(), 0),
-            ));
+            checkpoints
+                .borrow_mut()
+                .push(RunCheckpoint::from_run(run.to_recovery_file(&sample_metadata(), 0)));
         }
     };
     let ended = transport.clock().block_on(run.execute(save_checkpoint)).unwrap().unwrap();
     match checkpoints.borrow().last() {
         Some(last) => recover_run(&last.head, std::slice::from_ref(&last.seconds)).unwrap(),
-        None => RunReporter::new(&run).to_run_file(ended, &sample_metadata()),
+        None => run.to_run_file(ended, &sample_metadata()),
     }
 }
 
@@ -164,15 +165,13 @@ fn wrong_and_correct_key_counts(plans: &[Plan]) -> Vec<(u64, u64)> {
     cluster.state.store.replace(Some(store::FakeStore::default()));
     let start = |(i, plan): (usize, &Plan)| {
         let (clock, id) = (cluster.clock.clone(), format!("part-{i}"));
-        LiveRun::new(plan.clone(), cluster.clone(), clock, id, None, StopHandle::default())
+        TestRun::new(plan.clone(), cluster.clone(), clock, id, None, StopHandle::default())
     };
     let runs: Vec<_> = plans.iter().enumerate().map(start).collect();
     cluster.clock.block_on(join_all(runs.iter().map(|run| run.execute(|_| ())))).unwrap();
-    let found = |run| {
-        let checks = RunReporter::new(run)
-            .to_run_file(RunEndReason::Completed, &sample_metadata())
-            .verification
-            .unwrap();
+    let found = |run: &TestRun| {
+        let checks =
+            run.to_run_file(RunEndReason::Completed, &sample_metadata()).verification.unwrap();
         let wrong = checks.foreign + checks.lost_write_count() + checks.counters.extra;
         (wrong, checks.present + checks.counters.right)
     };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::merge::RunMerger;
-use fwit_engine::live_run::{LiveRun, LiveRunPhase, StopHandle};
+use fwit_engine::live_run::{LiveRunPhase, StopHandle};
 use fwit_engine::recorder::Recorder;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
@@ -15,12 +15,13 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::format::{CensoredLatencyRecord, LatencyRecord, PerSecondRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::timeline::RunEndReason;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
 use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
 use fwit_stats::random::RandomStream;
 
 use super::browser_part;
 use fwit_engine::run_windows::RunWindows;
+use fwit_test_support::test_run::TestRun;
 
 const BROWSER_COUNT: u32 = 4;
 const SECOND_US: u64 = 1_000_000;
@@ -95,7 +96,7 @@ fn replay_into_run_file(
 ) -> RunFile {
     let clock = VirtualClock::default();
     let transport = SimTransport::new(plan.cluster.sim.as_ref().unwrap(), 1, clock);
-    let run = LiveRun::new(
+    let run = TestRun::new(
         plan.clone(),
         transport.clone(),
         transport.clock().clone(),
@@ -144,7 +145,7 @@ fn replay_into_run_file(
         .unwrap();
     let about =
         RunMetadata { started_at: "2026-11-21T10:00:00.000Z".into(), ..RunMetadata::default() };
-    RunReporter::new(&run).to_run_file(RunEndReason::Completed, &about)
+    run.to_run_file(RunEndReason::Completed, &about)
 }
 
 #[test]

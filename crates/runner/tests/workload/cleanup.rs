@@ -1,7 +1,9 @@
 //! Setup, teardown, and what the cleanup deletes and spares.
 
 use fwit_analysis::experiment::{Experiment, default_experiment_file};
-use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
+use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_test_support::erased::{AnyClock, AnyTransport};
+use fwit_test_support::test_run::run_experiment;
 
 use super::*;
 
@@ -150,8 +152,8 @@ fn an_experiment_sets_up_once_and_cleans_up_after_its_last_period() {
     let mut file = default_experiment_file(&plan, "E", serde_json::from_value(variants).unwrap());
     (file.design.pairs, file.design.period_s, file.design.settle_s) = (6, 4.0, 1.0);
     let environment = ExperimentEnvironment {
-        transport: &|_| api.clone(),
-        clock: api.clock.clone(),
+        transport: &|_| AnyTransport::new(api.clone()),
+        clock: AnyClock::new(api.clock.clone()),
         api_key: Some(CREDENTIALS.into()),
         inputs: Default::default(),
         stop: StopHandle::default(),

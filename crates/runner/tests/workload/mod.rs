@@ -10,7 +10,7 @@ mod ycsb;
 use std::rc::Rc;
 
 use fwit_engine::environment::Clock;
-use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
+use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::plan::{Plan, serialization};
@@ -18,8 +18,10 @@ use fwit_plan::protocol::import::import_protocol;
 use fwit_quantities::units::Micros;
 use fwit_run_file::checks::{CheckKind, CheckStatus};
 use fwit_run_file::format::RunFile;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunMetadata;
+use fwit_test_support::erased::{AnyClock, AnyTransport};
 use fwit_test_support::rest_api::{CREDENTIALS, RestApi, curl_commands};
+use fwit_test_support::test_run::TestRun;
 use serde_json::{Value, json};
 
 /// A run of a plan, which tests edit as JSON.
@@ -74,21 +76,21 @@ impl Scenario {
     /// The run, as it is read from its saved file.
     fn run(&self, api: &RestApi) -> Result<RunFile, RunStartError> {
         let (plan, session) = self.prepare();
-        let run = LiveRun::in_session(
+        let run = TestRun::in_session(
             session,
             plan,
-            api.clone(),
-            api.clock.clone(),
+            AnyTransport::new(api.clone()),
+            AnyClock::new(api.clock.clone()),
             "r1".into(),
             StopHandle::default(),
         );
-        let stop_if_due = |run: &LiveRun<_, _>| {
+        let stop_if_due = |run: &TestRun| {
             if self.stop_at.is_some_and(|at| api.clock.now() >= at) {
                 run.request_stop();
             }
         };
         let ended = api.clock.block_on(run.execute(stop_if_due)).unwrap()?;
-        let file = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
+        let file = run.to_run_file(ended, &RunMetadata::default());
         Ok(fwit_run_file::read_run_file(json!(file).to_string().as_bytes()).unwrap())
     }
 }

@@ -1,0 +1,187 @@
+//! A transport and a clock that can contain any other, so that all tests share one compiled engine.
+#![allow(missing_debug_implementations, reason = "transports and clocks need not implement it")]
+
+use std::future::Future;
+use std::pin::Pin;
+use std::rc::Rc;
+
+use fwit_engine::environment::{
+    Clock, ConcurrencyLimits, EventStream, EventStreamItem, FaultInjector, Transport,
+    TransportError, TransportRequest, TransportResponse,
+};
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::EventSubscription;
+use fwit_quantities::sample::NetworkTiming;
+use fwit_quantities::units::Micros;
+
+pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
+
+trait DynClock {
+    fn now(&self) -> Micros;
+    fn sleep_until(&self, at: Micros) -> BoxFuture<'_, ()>;
+    fn unix_time_ms(&self) -> i64;
+}
+
+/// Implements the `Dyn…` traits, whose methods have the same names as those of its content.
+struct Adapter<T>(T);
+
+impl<C: Clock> DynClock for Adapter<C> {
+    fn now(&self) -> Micros {
+        self.0.now()
+    }
+
+    fn sleep_until(&self, at: Micros) -> BoxFuture<'_, ()> {
+        Box::pin(self.0.sleep_until(at))
+    }
+
+    fn unix_time_ms(&self) -> i64 {
+        self.0.unix_time_ms()
+    }
+}
+
+#[derive(Clone)]
+pub struct AnyClock(Rc<dyn DynClock>);
+
+impl AnyClock {
+    pub fn new(clock: impl Clock + 'static) -> Self {
+        Self(Rc::new(Adapter(clock)))
+    }
+}
+
+#[deny(clippy::missing_trait_methods, reason = "a default would hide the inner clock's method")]
+impl Clock for AnyClock {
+    fn now(&self) -> Micros {
+        self.0.now()
+    }
+
+    fn sleep_until(&self, at: Micros) -> impl Future<Output = ()> {
+        self.0.sleep_until(at)
+    }
+
+    fn unix_time_ms(&self) -> i64 {
+        self.0.unix_time_ms()
+    }
+}
+
+trait DynEventStream {
+    fn next(&mut self) -> BoxFuture<'_, Result<EventStreamItem, TransportError>>;
+}
+
+impl<E: EventStream> DynEventStream for Adapter<E> {
+    fn next(&mut self) -> BoxFuture<'_, Result<EventStreamItem, TransportError>> {
+        Box::pin(self.0.next())
+    }
+}
+
+pub struct AnyEventStream(Box<dyn DynEventStream>);
+
+impl EventStream for AnyEventStream {
+    fn next(&mut self) -> impl Future<Output = Result<EventStreamItem, TransportError>> {
+        self.0.next()
+    }
+}
+
+trait DynTransport {
+    fn send<'a>(
+        &'a self,
+        call: &'a TransportRequest<'a>,
+    ) -> BoxFuture<'a, Result<TransportResponse, TransportError>>;
+    fn is_local_resource_error(&self, error: &TransportError) -> bool;
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)>;
+    fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> AnyEventStream;
+    fn concurrency_limits(&self) -> ConcurrencyLimits;
+    fn allows_only_plan_origins(&self) -> bool;
+    fn may_resend_writes(&self) -> bool;
+    fn sends_websocket_headers(&self) -> bool;
+    fn fault_injector(&self) -> Option<&dyn FaultInjector>;
+}
+
+impl<T: Transport + 'static> DynTransport for Adapter<T> {
+    fn send<'a>(
+        &'a self,
+        call: &'a TransportRequest<'a>,
+    ) -> BoxFuture<'a, Result<TransportResponse, TransportError>> {
+        Box::pin(self.0.send(call))
+    }
+
+    fn is_local_resource_error(&self, error: &TransportError) -> bool {
+        self.0.is_local_resource_error(error)
+    }
+
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
+        self.0.drain_resource_timings()
+    }
+
+    fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> AnyEventStream {
+        AnyEventStream(Box::new(Adapter(self.0.subscribe(base, stream))))
+    }
+
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
+        self.0.concurrency_limits()
+    }
+
+    fn allows_only_plan_origins(&self) -> bool {
+        self.0.allows_only_plan_origins()
+    }
+
+    fn may_resend_writes(&self) -> bool {
+        self.0.may_resend_writes()
+    }
+
+    fn sends_websocket_headers(&self) -> bool {
+        self.0.sends_websocket_headers()
+    }
+
+    fn fault_injector(&self) -> Option<&dyn FaultInjector> {
+        self.0.fault_injector()
+    }
+}
+
+pub struct AnyTransport(Box<dyn DynTransport>);
+
+impl AnyTransport {
+    pub fn new(transport: impl Transport + 'static) -> Self {
+        Self(Box::new(Adapter(transport)))
+    }
+}
+
+#[deny(clippy::missing_trait_methods, reason = "a default would hide the inner transport's method")]
+impl Transport for AnyTransport {
+    type Events = AnyEventStream;
+
+    async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
+        self.0.send(call).await
+    }
+
+    fn is_local_resource_error(&self, error: &TransportError) -> bool {
+        self.0.is_local_resource_error(error)
+    }
+
+    fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
+        self.0.drain_resource_timings()
+    }
+
+    fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> AnyEventStream {
+        self.0.subscribe(base, stream)
+    }
+
+    fn concurrency_limits(&self) -> ConcurrencyLimits {
+        self.0.concurrency_limits()
+    }
+
+    fn allows_only_plan_origins(&self) -> bool {
+        self.0.allows_only_plan_origins()
+    }
+
+    fn may_resend_writes(&self) -> bool {
+        self.0.may_resend_writes()
+    }
+
+    fn sends_websocket_headers(&self) -> bool {
+        self.0.sends_websocket_headers()
+    }
+
+    fn fault_injector(&self) -> Option<&dyn FaultInjector> {
+        self.0.fault_injector()
+    }
+}
