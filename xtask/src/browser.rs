@@ -5,12 +5,15 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail};
 
 use crate::tools::{self, find_on_path};
 use crate::{optional_tools, process};
+
+const CHROMIUM_PACKAGES: [&str; 2] = ["chromium", "chromium-driver"];
 
 /// A Chromium and its driver.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,7 +34,7 @@ impl ChromeInstallation {
             return Ok(Self { chrome, driver });
         }
         apt_install(
-            &["chromium", "chromium-driver"],
+            &CHROMIUM_PACKAGES,
             "install Chromium or Chrome and the chromedriver of the same version, and put both on \
              PATH or name them in CHROME and CHROMEDRIVER",
         )?;
@@ -67,11 +70,6 @@ impl FirefoxInstallation {
     /// Finds both through FIREFOX, GECKODRIVER, PATH and the tools' cache. If one is missing,
     /// prints that and returns `None`. In CI, installs it instead.
     pub fn find_or_skip() -> Result<Option<Self>> {
-        let find_firefox = || -> Result<Option<PathBuf>> {
-            Ok(executable_from_env("FIREFOX")?
-                .or_else(|| find_on_path("firefox-esr"))
-                .or_else(|| find_on_path("firefox")))
-        };
         if optional_tools::is_ci() && find_firefox()?.is_none() {
             apt_install(&["firefox-esr"], "install Firefox, or name it in FIREFOX")?;
         }
@@ -120,9 +118,13 @@ pub fn ensure_python_venv() -> Result<()> {
     Ok(())
 }
 
-/// In CI, installs the other programs that the tests use. Outside CI, the tests skip what needs a
+/// In CI, installs all missing Debian packages that the tests use in one step, because each step
+/// updates the package lists and the system's caches. Outside CI, the tests skip what needs a
 /// missing program.
 pub fn install_test_programs_in_ci() -> Result<()> {
+    // A second caller waits, and then finds nothing missing.
+    static INSTALLATION: Mutex<()> = Mutex::new(());
+    let _installation = INSTALLATION.lock().unwrap_or_else(PoisonError::into_inner);
     let packages = [
         ("chromium-headless-shell", "chromium-headless-shell"),
         ("etcd", "etcd-server"),
@@ -134,11 +136,17 @@ pub fn install_test_programs_in_ci() -> Result<()> {
         ("npm", "npm"),
         ("shellcheck", "shellcheck"),
     ];
-    let missing: Vec<&str> = packages
+    let mut missing: Vec<&str> = packages
         .into_iter()
         .filter(|(program, _)| find_on_path(program).is_none())
         .map(|(_, package)| package)
         .collect();
+    if find_chrome()?.is_none() || find_chromedriver()?.is_none() {
+        missing.extend(CHROMIUM_PACKAGES);
+    }
+    if find_firefox()?.is_none() {
+        missing.push("firefox-esr");
+    }
     if optional_tools::is_ci() && !missing.is_empty() {
         apt_install(&missing, "install them, and put them on PATH")?;
     }
@@ -156,6 +164,12 @@ fn find_chrome() -> Result<Option<PathBuf>> {
     ];
     let find_app = || app_paths.iter().map(PathBuf::from).find(|path| path.is_file());
     Ok(names.iter().find_map(|name| find_on_path(name)).or_else(find_app))
+}
+
+fn find_firefox() -> Result<Option<PathBuf>> {
+    Ok(executable_from_env("FIREFOX")?
+        .or_else(|| find_on_path("firefox-esr"))
+        .or_else(|| find_on_path("firefox")))
 }
 
 fn find_chromedriver() -> Result<Option<PathBuf>> {
@@ -180,7 +194,7 @@ fn executable_from_env(variable: &str) -> Result<Option<PathBuf>> {
 }
 
 fn apt_install(packages: &[&str], manual_instructions: &str) -> Result<()> {
-    let package_names = packages.join(" and ");
+    let package_names = packages.join(", ");
     if fs::metadata("/etc/debian_version").is_err() || find_on_path("apt-get").is_none() {
         bail!(
             "{package_names}: not found, and this is no Debian to install from; {manual_instructions}"

@@ -225,12 +225,12 @@ fn build_and_fail_on_warnings(command: &mut Command) -> Result<()> {
 /// Installs what the end-to-end tests need. It runs concurrently with the builds, because it mostly
 /// waits.
 fn install_e2e_dependencies() -> Result<ChromeInstallation> {
+    browser::install_test_programs_in_ci()?;
     let browser = ChromeInstallation::find_or_install()?;
     if optional_tools::is_ci() {
         FirefoxInstallation::find_or_skip()?;
     }
     browser::ensure_python_venv()?;
-    browser::install_test_programs_in_ci()?;
     Ok(browser)
 }
 
