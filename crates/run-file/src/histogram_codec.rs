@@ -1,7 +1,6 @@
 //! Histograms in files: HdrHistogram V2, deflated, base64. The size of a histogram from a file is
 //! checked before it is decoded.
 
-use fwit_stats::histogram::add_histogram;
 use fwit_stats::sparse::SparseHistogram;
 use std::io::Read;
 
@@ -17,18 +16,6 @@ const COOKIE_PLAIN: u32 = 0x1c84_9313;
 /// Size limit of a decompressed histogram. One with three digits for times up to ten minutes takes
 /// 40 kB at most.
 const MAX_DECOMPRESSED_BYTES: u64 = 4 * 1024 * 1024;
-
-/// The same counts in a form that does not depend on the order in which they were recorded, so that
-/// equal counts give equal text. The header of a histogram that grew depends on the steps of its
-/// growth.
-pub fn canonical_histogram(histogram: &Histogram<u64>) -> Histogram<u64> {
-    let plain = Histogram::new_with_max(histogram.max().max(2), histogram.sigfig());
-    let mut plain = plain.unwrap_or_else(|_| histogram.clone());
-    if plain.is_empty() {
-        add_histogram(&mut plain, histogram);
-    }
-    plain
-}
 
 /// Rounds to three decimals, the precision of means in files. Such numbers survive JSON unchanged.
 pub fn round_to_three_decimals(value: f64) -> f64 {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::histogram::{add_buckets, new_latency_histogram, recorded_buckets};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
@@ -36,10 +36,7 @@ impl EncodedHistogram {
     }
 
     fn from_text_and_histogram(text: String, histogram: &Histogram<u64>) -> EncodedHistogram {
-        let bucket = |value: u64| histogram.lowest_equivalent(value);
-        let all = histogram.iter_recorded();
-        let buckets = all.map(|v| (bucket(v.value_iterated_to()), v.count_at_value())).collect();
-        EncodedHistogram { text, buckets }
+        EncodedHistogram { text, buckets: recorded_buckets(histogram) }
     }
 
     /// The text in files.
@@ -59,11 +56,7 @@ impl EncodedHistogram {
 
     /// Adds the counts to an auto-resizing histogram.
     pub fn add_to(&self, sum: &mut Histogram<u64>) {
-        // The largest goes first, so that the histogram grows only once. Recording can't fail,
-        // because it may grow.
-        for (value, count) in self.buckets.iter().rev() {
-            sum.record_n(*value, *count).ok();
-        }
+        add_buckets(sum, &self.buckets);
     }
 
     pub fn to_histogram(&self) -> Histogram<u64> {

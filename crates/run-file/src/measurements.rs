@@ -18,7 +18,7 @@ use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::latency_histograms::LatencyHistograms;
 use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
-use fwit_stats::histogram::{add_histogram, new_latency_histogram};
+use fwit_stats::histogram::{add_histogram, canonical_histogram, new_latency_histogram};
 
 /// The name of a node that stands for all nodes, for sums that are not known by node.
 pub const ALL_NODES: &str = "";
@@ -309,9 +309,7 @@ impl Measurements {
             let copy = sorted.stats_by_name_mut(op, node);
             copy.clone_from(stats);
             let times = copy.times.iter_mut().flatten();
-            times
-                .flat_map(|t| t.histograms_mut())
-                .for_each(|h| *h = histogram_codec::canonical_histogram(h));
+            times.flat_map(|t| t.histograms_mut()).for_each(|h| *h = canonical_histogram(h));
         }
         sorted
     }

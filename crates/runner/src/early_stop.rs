@@ -11,6 +11,7 @@ use fwit_engine::recorder::Recorder;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_stats::histogram::recorded_buckets;
 use fwit_stats::sequential::{self, BatchedRatioEstimator, ConfidenceBounds};
 use hdrhistogram::Histogram;
 
@@ -170,9 +171,8 @@ impl ThresholdCheckInput<'_> {
 }
 
 fn count_at_or_above(histogram: &Histogram<u64>, limit: f64) -> f64 {
-    let at_least = |value: u64| histogram.lowest_equivalent(value) as f64 >= limit;
-    let cells = histogram.iter_recorded();
-    let counts = cells.filter(|c| at_least(c.value_iterated_to())).map(|c| c.count_at_value());
+    let buckets = recorded_buckets(histogram).into_iter();
+    let counts = buckets.filter(|(lowest, _)| *lowest as f64 >= limit).map(|(_, count)| count);
     counts.sum::<u64>() as f64
 }
 

@@ -26,6 +26,34 @@ pub fn add_histogram(sum: &mut Histogram<u64>, other: &Histogram<u64>) {
     sum.add(other).ok();
 }
 
+/// The lowest value and the count of each bucket that is not empty, in ascending order.
+pub fn recorded_buckets(histogram: &Histogram<u64>) -> Vec<(u64, u64)> {
+    let lowest = |value: u64| histogram.lowest_equivalent(value);
+    let steps = histogram.iter_recorded();
+    steps.map(|step| (lowest(step.value_iterated_to()), step.count_at_value())).collect()
+}
+
+/// Adds the result of [`recorded_buckets`] to an auto-resizing histogram.
+pub fn add_buckets(sum: &mut Histogram<u64>, buckets: &[(u64, u64)]) {
+    // The largest goes first, so that the histogram grows only once. Recording can't fail, because
+    // it may grow.
+    for (value, count) in buckets.iter().rev() {
+        sum.record_n(*value, *count).ok();
+    }
+}
+
+/// The same counts in a form that does not depend on the order in which they were recorded, so that
+/// equal counts give equal text. The header of a histogram that grew depends on the steps of its
+/// growth.
+pub fn canonical_histogram(histogram: &Histogram<u64>) -> Histogram<u64> {
+    let plain = Histogram::new_with_max(histogram.max().max(2), histogram.sigfig());
+    let mut plain = plain.unwrap_or_else(|_| histogram.clone());
+    if plain.is_empty() {
+        add_histogram(&mut plain, histogram);
+    }
+    plain
+}
+
 /// Quantiles (0 to 1) with their values, five for each halving of the distance to the maximum.
 pub fn quantile_curve(histogram: &Histogram<u64>) -> Vec<(f64, u64)> {
     if histogram.is_empty() {

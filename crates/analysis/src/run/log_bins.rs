@@ -6,6 +6,7 @@ use hdrhistogram::Histogram;
 
 use super::view::LogHistogram;
 use fwit_stats::buckets::BucketedSample;
+use fwit_stats::histogram::recorded_buckets;
 use fwit_stats::latency_groups::valley::find_mode_bins;
 
 /// Bins per power of ten of latency.
@@ -17,10 +18,9 @@ fn log_bin_index(us: f64) -> i64 {
 
 pub(super) fn build_log_histogram(op: Option<&str>, h: &Histogram<u64>) -> LogHistogram {
     let mut bins: BTreeMap<i64, u64> = BTreeMap::new();
-    for cell in h.iter_recorded() {
-        let value = cell.value_iterated_to();
-        let middle = (h.lowest_equivalent(value) as f64 + value as f64 + 1.0) / 2.0;
-        *bins.entry(log_bin_index(middle)).or_default() += cell.count_at_value();
+    for (lowest, count) in recorded_buckets(h) {
+        let middle = (lowest as f64 + h.highest_equivalent(lowest) as f64 + 1.0) / 2.0;
+        *bins.entry(log_bin_index(middle)).or_default() += count;
     }
     let (Some(first), Some(last)) = (bins.keys().next().copied(), bins.keys().next_back().copied())
     else {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
-use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::histogram::{new_latency_histogram, recorded_buckets};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CompactHistograms {
@@ -90,12 +90,11 @@ impl CompactHistograms {
 /// The cells that are not empty, with their counts, in rising order.
 fn count_per_cell(ends: &[u64], histogram: &Histogram<u64>) -> Vec<(usize, u64)> {
     let mut cells: Vec<(usize, u64)> = Vec::new();
-    for bucket in histogram.iter_recorded() {
-        let value = histogram.lowest_equivalent(bucket.value_iterated_to());
+    for (value, bucket_count) in recorded_buckets(histogram) {
         let cell = ends.partition_point(|end| *end < value);
         match cells.last_mut() {
-            Some((last, count)) if *last == cell => *count += bucket.count_at_value(),
-            _ => cells.push((cell, bucket.count_at_value())),
+            Some((last, count)) if *last == cell => *count += bucket_count,
+            _ => cells.push((cell, bucket_count)),
         }
     }
     cells

@@ -22,11 +22,11 @@ use fwit_run_file::faults::{FaultResult, merge_fault_results};
 use fwit_run_file::format::{
     ClientRecord, NodeCountsRecord, OperationRecord, RunFile, TimeSeriesRecord, WindowDurations,
 };
-use fwit_run_file::histogram_codec::{self, round_to_three_decimals};
+use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::measurements::Measurements;
 use fwit_run_file::timestamp;
-use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::histogram::{canonical_histogram, new_latency_histogram};
 
 /// Prefix of a client's name, before its number.
 const CLIENT_NAME_PREFIX: &str = "entity-";
@@ -282,11 +282,8 @@ impl RunMerger {
                 published: self.published,
                 delivery: summary::summarize_histogram(&self.deliveries),
             },
-            deliveries: (!self.deliveries.is_empty()).then(|| {
-                EncodedHistogram::from_histogram(&histogram_codec::canonical_histogram(
-                    &self.deliveries,
-                ))
-            }),
+            deliveries: (!self.deliveries.is_empty())
+                .then(|| EncodedHistogram::from_histogram(&canonical_histogram(&self.deliveries))),
             errors,
             slowest,
             concurrency: self.concurrency.into_concurrency(&self.plan, measured_s),
