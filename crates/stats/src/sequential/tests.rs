@@ -125,12 +125,16 @@ fn a_run_beyond_its_limit_is_stopped_soon() {
 
 #[test]
 #[ignore = "slow: `cargo xtask prove slow` runs it"]
-fn slow_long_run_keeps_error_rate_and_bounded_batches() {
+fn slow_long_run_keeps_error_rate() {
     let bound =
         |seed: u64| measured_and_proven_breach_seconds([49.99e3, 50e3], 0.8, seed, 600, 10)[1];
     let wrong = (0..100).filter(|seed| bound(*seed).is_some()).count();
     println!("600 looks: {wrong} of 100 stopped");
     assert!(wrong <= 1, "{wrong}");
+}
+
+#[test]
+fn number_of_batches_is_bounded() {
     let mut batches = BatchedRatioEstimator::default();
     (1..=1_001).for_each(|i| batches.record_cumulative_sums(f64::from(i), f64::from(2 * i)));
     assert!(batches.list.len() <= MAX_BATCHES);
