@@ -1,6 +1,7 @@
 //! Histograms in files: HdrHistogram V2, deflated, base64. The size of a histogram from a file is
 //! checked before it is decoded.
 
+use fwit_stats::histogram::{deserialize_histogram, serialize_histogram};
 use fwit_stats::sparse::SparseHistogram;
 use std::io::Read;
 
@@ -8,7 +9,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::read::ZlibDecoder;
 use hdrhistogram::Histogram;
-use hdrhistogram::serialization::{Deserializer, Serializer, V2DeflateSerializer};
 
 /// Magic number of the compressed format, then of the format inside it.
 const COOKIE_DEFLATE: u32 = 0x1c84_9314;
@@ -23,12 +23,8 @@ pub fn round_to_three_decimals(value: f64) -> f64 {
 }
 
 pub fn encode_histogram(histogram: &Histogram<u64>) -> String {
-    let mut bytes = Vec::new();
-    // This fails only for counts above 2^63 and for a writer that fails. Neither happens here.
-    match V2DeflateSerializer::new().serialize(histogram, &mut bytes) {
-        Ok(_) => STANDARD.encode(bytes),
-        Err(_) => String::new(),
-    }
+    // No run has 2^63 requests, so this does not fail.
+    serialize_histogram(histogram).map(|bytes| STANDARD.encode(bytes)).unwrap_or_default()
 }
 
 pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
@@ -60,9 +56,7 @@ pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
     {
         return Err("its header is not one of a latency histogram".into());
     }
-    Deserializer::new()
-        .deserialize(&mut plain.as_slice())
-        .map_err(|e| format!("its counts can't be read ({e})"))
+    deserialize_histogram(&plain).map_err(|e| format!("its counts can't be read ({e})"))
 }
 
 /// p50 and p99 of one second's latencies.

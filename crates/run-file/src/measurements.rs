@@ -18,7 +18,9 @@ use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::latency_histograms::LatencyHistograms;
 use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
-use fwit_stats::histogram::{add_histogram, canonical_histogram, new_latency_histogram};
+use fwit_stats::histogram::{
+    add_histogram, canonical_histogram, histogram_mean, new_latency_histogram,
+};
 
 /// The name of a node that stands for all nodes, for sums that are not known by node.
 pub const ALL_NODES: &str = "";
@@ -374,7 +376,7 @@ fn latency_records(
         let first_byte = histogram_of(Measure::FirstByte).filter(|_| measure == Measure::Service);
         let (mean_us, max_us) = match times.exact_sum_and_max(measure) {
             Some((sum_us, max_us)) => (sum_us / histogram.len() as f64, max_us),
-            None => (histogram.mean(), histogram.max()),
+            None => (histogram_mean(histogram), histogram.max()),
         };
         Some(LatencyRecord {
             op: op.clone(),

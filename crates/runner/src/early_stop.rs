@@ -11,7 +11,7 @@ use fwit_engine::recorder::Recorder;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_stats::histogram::recorded_buckets;
+use fwit_stats::histogram::{histogram_mean, recorded_buckets};
 use fwit_stats::sequential::{self, BatchedRatioEstimator, ConfidenceBounds};
 use hdrhistogram::Histogram;
 
@@ -132,7 +132,7 @@ impl ThresholdCheckInput<'_> {
                         high: f64::INFINITY,
                     }),
                     LatencyStatistic::Mean => {
-                        batches.record_cumulative_sums(histogram.mean() * n, n);
+                        batches.record_cumulative_sums(histogram_mean(&histogram) * n, n);
                         sequential::mean_bounds(&histogram, batches, self.alpha)
                     }
                     LatencyStatistic::Percentile(p) => {

@@ -1,6 +1,12 @@
 //! Latency histograms that grow with their largest value.
+//!
+//! HdrHistogram is generic, so its loops are compiled in the calling crate. The frequent ones are
+//! called from here, because this crate is optimized in every profile.
 
 use hdrhistogram::Histogram;
+use hdrhistogram::serialization::{
+    DeserializeError, Deserializer, Serializer, V2DeflateSerializer,
+};
 
 /// The largest latency that histograms record, µs: ten minutes, the longest timeout of a plan.
 /// Larger values count as this one.
@@ -52,6 +58,23 @@ pub fn canonical_histogram(histogram: &Histogram<u64>) -> Histogram<u64> {
         add_histogram(&mut plain, histogram);
     }
     plain
+}
+
+/// The mean of the buckets' middle values. 0 if the histogram is empty.
+pub fn histogram_mean(histogram: &Histogram<u64>) -> f64 {
+    histogram.mean()
+}
+
+/// HdrHistogram's V2 format, deflated. `None` if a count is above 2^63.
+pub fn serialize_histogram(histogram: &Histogram<u64>) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    V2DeflateSerializer::new().serialize(histogram, &mut bytes).ok()?;
+    Some(bytes)
+}
+
+/// Reads HdrHistogram's V2 format. It allocates whatever the header asks for, so check that first.
+pub fn deserialize_histogram(mut bytes: &[u8]) -> Result<Histogram<u64>, DeserializeError> {
+    Deserializer::new().deserialize(&mut bytes)
 }
 
 /// Quantiles (0 to 1) with their values, five for each halving of the distance to the maximum.

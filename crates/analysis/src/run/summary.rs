@@ -19,7 +19,7 @@ use fwit_run_file::histogram_codec;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::import_source::ReportedSummary;
 use fwit_run_file::measurements::{Measurements, RunPhase};
-use fwit_stats::histogram::{new_latency_histogram, quantile_curve};
+use fwit_stats::histogram::{histogram_mean, new_latency_histogram, quantile_curve};
 use fwit_stats::sparse::SparseHistogram;
 use fwit_stats::survival::{self, CensoredEstimate};
 
@@ -238,7 +238,7 @@ pub fn summarize_with_censored(
     let estimate_at = |i: usize| found.get(i).copied();
     LatencySummary {
         count: histogram.len(),
-        mean_us: if histogram.is_empty() { 0.0 } else { round_to_three_decimals(histogram.mean()) },
+        mean_us: round_to_three_decimals(histogram_mean(histogram)),
         max_us: longest.map_or(0, CensoredEstimate::value),
         at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, CensoredEstimate::value)),
         censored: (!censored.is_empty()).then(|| CensoredLatencies {
