@@ -23,7 +23,7 @@ const CLOCK_SAMPLES: usize = 9;
 
 /// Headless, able to run in a container, and not throttled in the background. The other arguments
 /// prevent requests to the browser's vendor.
-const CHROMIUM_ARGS: [&str; 12] = [
+const CHROMIUM_ARGS: [&str; 13] = [
     "--headless",
     "--disable-gpu",
     "--disable-dev-shm-usage",
@@ -36,6 +36,8 @@ const CHROMIUM_ARGS: [&str; 12] = [
     "--disable-sync",
     "--disable-default-apps",
     "--disable-quic",
+    // Processes that Chromium starts in advance. They take CPU time from the start of the load.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
 ];
 /// With this argument, a browser ends when its driver ends for any reason.
 const DEBUGGING_PIPE_ARG: &str = "--remote-debugging-pipe";
