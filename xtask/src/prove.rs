@@ -59,9 +59,9 @@ type StudyInvocation = (&'static str, &'static [&'static str]);
 pub const ALL_PROOFS: [ValidationProof; 33] = [
     ValidationProof {
         name: "slow",
-        description: "the tests whose name starts with `slow_`: long simulations, and variants with Firefox, \
-                k6, Redis and etcd",
-        duration: "10 min",
+        description: "the tests whose name starts with `slow_`: long simulations, most accessibility \
+                audits, and variants with Firefox, k6, Redis and etcd",
+        duration: "12 min",
         method: ProofMethod::Sequence(&[
             ProofMethod::IgnoredTests("::slow_"),
             ProofMethod::EndToEnd("::slow_", ("CI", "true")),

@@ -57,7 +57,8 @@ async fn everything_acknowledged_survives_a_kill_of_all_nodes() {
 /// Writes enough bytes for a snapshot while a node is down. The next leader has purged its log, so
 /// the node can only catch up with a snapshot.
 #[tokio::test]
-async fn node_that_missed_purged_entries_catches_up_by_snapshot() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+async fn slow_node_that_missed_purged_entries_catches_up_by_snapshot() {
     // A busy disk can need a long time for this much data.
     let mut c = TestCluster::start(&["--faults", "--write-timeout-ms=20000"]);
     let leader = c.wait_for_leader().await;

@@ -206,7 +206,8 @@ fn assert_well_formed_html(html: &str) {
 /// A run of ten minutes with nine operations and fifty clients. Mail and chats accept files of two
 /// megabytes.
 #[test]
-fn ten_minute_report_is_under_two_megabytes() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_ten_minute_report_is_under_two_megabytes() {
     let (html, view) = export_html_report(&simulated::sample_run_file(600.0));
     assert!(view.seconds.len() >= 600 && view.total.issued > 50_000);
     assert!(html.len() < 2_000_000, "{} bytes", html.len());

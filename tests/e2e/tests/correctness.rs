@@ -222,7 +222,8 @@ fn reads_that_are_stale_for_two_hundred_milliseconds_are_counted_exactly() {
 }
 
 #[test]
-fn doubled_increments_are_counted_exactly() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_doubled_increments_are_counted_exactly() {
     let store = FaultyStore { double_every: 5, ..FaultyStore::default() };
     let (server, view) = run_against_store(store, 30, &json!({ "space": 200 }));
     let verification = expect_complete_verification(&view);
@@ -299,7 +300,8 @@ fn run_against_faulty_publisher(drop_every: u64, double_every: u64) -> (Publishe
 }
 
 #[test]
-fn events_that_are_dropped_or_doubled_are_counted_exactly() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_events_that_are_dropped_or_doubled_are_counted_exactly() {
     let (server, view) = run_against_faulty_publisher(10, 14);
     assert!(server.dropped > 2 && server.doubled > 2, "{}", server.published);
     for subscriber in &view.file.subscribers.list {

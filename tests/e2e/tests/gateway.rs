@@ -82,7 +82,8 @@ fn etcd_node_args(etcd: &EtcdCluster) -> Vec<String> {
 }
 
 #[test]
-fn etcd_is_timed_through_the_gateway_which_alone_has_the_token() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_etcd_is_timed_through_the_gateway_which_alone_has_the_token() {
     let Some(etcd) = EtcdCluster::start().unwrap() else { return };
     let token = etcd.enable_auth().unwrap();
     let gateway = TestGateway::start(&etcd_node_args(&etcd), Some(("", &token))).unwrap();

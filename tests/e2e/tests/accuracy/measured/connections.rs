@@ -39,7 +39,8 @@ fn nine_addresses_keep_fifty_requests_in_flight() {
 }
 
 #[test]
-fn http2_needs_no_extra_addresses() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_http2_needs_no_extra_addresses() {
     let options = MockServerOptions { tls: true, ..fixed_latency_options(SLOW_RESPONSE_MS) };
     let (recorded, server) =
         run_against_mock_server(options, 0, json!({ "load": { "warmup_s": 2 } }));

@@ -119,7 +119,8 @@ impl PreflightStats {
 }
 
 #[test]
-fn preflights_occur_once_per_connection_and_url() {
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_preflights_occur_once_per_connection_and_url() {
     let [posts, gets] = measure_two_runs_concurrently([
         (Some(7_200), 3, json!({ "mix": { "set": 1 } })),
         (Some(7_200), 8, json!({ "mix": { "get": 1 }, "keys": { "space": 100 } })),
