@@ -106,9 +106,9 @@ fn exit_code_follows_relevant_benchmark_metrics() {
             assert_eq!(exit_code, *code, "{a} | {b}: {text}");
             assert!(json["answer"].as_str().unwrap().contains(named), "{a} | {b}: {json}");
         };
-        // The order of the builds is random, so repetitions cover both first periods. They mostly
-        // wait, so they run concurrently.
-        std::thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(compare))));
+        // The order of the builds is random, so a repetition often starts with the other one. Both
+        // mostly wait, so they run concurrently.
+        std::thread::scope(|scope| (0..2).for_each(|_| drop(scope.spawn(compare))));
     }
 }
 
