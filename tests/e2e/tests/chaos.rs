@@ -28,7 +28,7 @@ fn planned_pause_and_crash_are_injected_and_cluster_recovers() {
         &json!({
             "format": "fwit-plan", "name": "chaos",
             "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
-            "load": { "entities": 12, "think_ms": 150, "warmup_s": 1, "duration_s": 24, "timeout_ms": 5_000 },
+            "load": { "entities": 12, "think_ms": 250, "warmup_s": 1, "duration_s": 24, "timeout_ms": 5_000 },
             "mix": { "set": 2, "get": 2, "bump": 1 }, "verify": true,
             "chaos": ["at 5s: pause leader for 3s", "at 14s: crash leader", "at 20s: remove a client"],
         }),

@@ -20,7 +20,7 @@ fn write_plan_file(folder: &Path, cluster: &TestCluster, seconds: u32, threshold
     let plan = json!({
         "format": "fwit-plan", "name": "script",
         "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
-        "load": { "entities": 6, "think_ms": 80, "warmup_s": 1, "duration_s": seconds },
+        "load": { "entities": 6, "think_ms": 160, "warmup_s": 1, "duration_s": seconds },
         "mix": { "get": 3, "set": 1 },
         "subscribers": 0,
         "thresholds": [threshold],

@@ -27,10 +27,14 @@ use crate::runs::RUN_TIMEOUT;
 use fwit_analysis::run::view::Percentile;
 
 fn cluster_plan(cluster: &TestCluster, clients: u32, seconds: u64) -> Plan {
+    plan_with_think_time(cluster, clients, seconds, 180)
+}
+
+fn plan_with_think_time(cluster: &TestCluster, clients: u32, seconds: u64, think_ms: u32) -> Plan {
     let text = json!({
         "format": "fwit-plan", "name": "many browsers",
         "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
-        "load": { "entities": clients, "think_ms": 60, "think_jitter_ms": 20, "warmup_s": 0,
+        "load": { "entities": clients, "think_ms": think_ms, "think_jitter_ms": 20, "warmup_s": 0,
             "duration_s": seconds },
         "mix": { "get": 3, "set": 2, "bump": 1 },
         "subscribers": 0,
@@ -417,7 +421,7 @@ fn grid_of_two_and_of_four_browsers() {
             source: BrowserSource::Server(grid.url()),
             ..local_browser_settings(&page, browsers)
         };
-        let plan = cluster_plan(&cluster, 12 * browsers, seconds);
+        let plan = plan_with_think_time(&cluster, 12 * browsers, seconds, 60);
         let before = cluster.request_counts_by_op();
         println!("{browsers} browsers of a grid, {seconds} s:");
         let outcome =

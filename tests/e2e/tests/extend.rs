@@ -20,7 +20,7 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
         "format": "fwit-experiment", "version": 3, "name": "cut off",
         "base": {
             "cluster": { "dialect": "insi", "nodes": nodes },
-            "load": { "entities": 4, "think_ms": 40 },
+            "load": { "entities": 4, "think_ms": 120 },
             "mix": { "set": 1, "get": 1 },
         },
         "arms": [

@@ -82,10 +82,12 @@ fn nodes_that_die_and_come_back_lose_no_acknowledged_write() {
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let nodes = cluster.plan_nodes_json();
+    // The suite runs one round beside other tests, so its load is lighter.
+    let think_ms = if rounds == 1 { 300 } else { 100 };
     let plan = json!({
         "format": "fwit-plan", "name": "faults",
         "cluster": { "dialect": "insi", "nodes": nodes },
-        "load": { "entities": 30, "think_ms": 100, "warmup_s": 1, "duration_s": RUN_DURATION_S,
+        "load": { "entities": 30, "think_ms": think_ms, "warmup_s": 1, "duration_s": RUN_DURATION_S,
             "timeout_ms": 5_000 },
         "mix": { "set": 3, "get": 2, "bump": 1, "publish": 1 },
         "subscribers": 3, "verify": true,

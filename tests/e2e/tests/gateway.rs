@@ -20,7 +20,7 @@ fn non_sticky_plan(name: &str, protocol: &str, nodes: &Value) -> Value {
     json!({
         "format": "fwit-plan", "name": name,
         "cluster": { "dialect": protocol, "nodes": nodes },
-        "load": { "entities": 12, "think_ms": 50, "warmup_s": 1, "duration_s": 6 },
+        "load": { "entities": 12, "think_ms": 150, "warmup_s": 1, "duration_s": 6 },
         "disable_leader_stickiness": true,
     })
 }

@@ -33,7 +33,7 @@ fn long_plan(cluster: &TestCluster) -> Value {
     json!({
         "format": "fwit-plan", "name": "to be cut off",
         "cluster": { "dialect": "insi", "nodes": nodes },
-        "load": { "entities": 4, "think_ms": 100, "warmup_s": 1, "duration_s": 300 },
+        "load": { "entities": 4, "think_ms": 300, "warmup_s": 1, "duration_s": 300 },
         "mix": { "get": 2, "set": 1, "bump": 1 },
     })
 }

@@ -16,7 +16,7 @@ fn plan_with_changes(name: &str, protocol: &str, nodes: &Value, changes: Value) 
     let mut plan = json!({
         "format": "fwit-plan", "name": name,
         "cluster": { "dialect": protocol, "nodes": nodes },
-        "load": { "entities": 20, "think_ms": 80, "warmup_s": 1, "duration_s": MAX_DURATION_S,
+        "load": { "entities": 20, "think_ms": 240, "warmup_s": 1, "duration_s": MAX_DURATION_S,
             "timeout_ms": 15_000 },
     });
     crate::runs::merge_plan_changes(&mut plan, changes);

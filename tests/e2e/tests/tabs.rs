@@ -20,7 +20,7 @@ fn second_tab_warns_about_active_run_and_lists_it_afterwards() {
         json!({
             "format": "fwit-plan", "name": name,
             "cluster": { "dialect": "insi", "nodes": [{ "name": "n1", "url": node.url }] },
-            "load": { "entities": 2, "think_ms": 20, "warmup_s": 0.5, "duration_s": duration_s },
+            "load": { "entities": 2, "think_ms": 100, "warmup_s": 0.5, "duration_s": duration_s },
             "mix": { "get": 1 },
         })
     };

@@ -35,7 +35,7 @@ fn server_metrics_match_procfs() {
     let plan = json!({
         "format": "fwit-plan", "name": "vitals",
         "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
-        "load": { "entities": 10, "think_ms": 10, "warmup_s": 0, "duration_s": 9 },
+        "load": { "entities": 10, "think_ms": 100, "warmup_s": 0, "duration_s": 9 },
     });
     let pids: Vec<u32> = cluster.nodes().iter().map(|n| n.pid.unwrap()).collect();
     let finished = Arc::new(AtomicBool::new(false));

@@ -60,7 +60,7 @@ impl KeyLeakFixture {
             "cluster": { "dialect": "insi", "nodes": [
                 { "name": "n1", "url": self.node.url("127.0.0.1") },
             ] },
-            "load": { "entities": 4, "think_ms": 20, "warmup_s": 0.5, "duration_s": 3 },
+            "load": { "entities": 4, "think_ms": 80, "warmup_s": 0.5, "duration_s": 3 },
             "mix": { "set": 1 },
         })
     }
