@@ -34,12 +34,12 @@ pub fn workspace_cargo_command(subcommand: &str) -> Command {
     command
 }
 
-/// Returns the command with a lower CPU priority. The page's build ends with a minute on one core.
-/// Other builds yield to it until then, and use the idle core afterwards.
+/// Returns the command with so low a CPU priority that it uses only what other builds leave idle.
+/// Builds that share a core evict each other's data from its caches, and take longer together.
 pub fn with_low_priority(command: Command) -> Command {
     let Some(nice) = find_on_path("nice") else { return command };
     let mut niced = Command::new(nice);
-    niced.args(["-n", "4"]).arg(command.get_program()).args(command.get_args());
+    niced.args(["-n", "15"]).arg(command.get_program()).args(command.get_args());
     for (name, value) in command.get_envs() {
         match value {
             Some(value) => niced.env(name, value),
@@ -152,6 +152,6 @@ mod tests {
         let plain = process::capture_stdout(&mut command).unwrap();
         let lower = process::capture_stdout(&mut with_low_priority(command)).unwrap();
         let niceness: i32 = plain.strip_prefix("/ yes none\n").unwrap().parse().unwrap();
-        assert_eq!(lower, format!("/ yes none\n{}", (niceness + 4).min(19)));
+        assert_eq!(lower, format!("/ yes none\n{}", (niceness + 15).min(19)));
     }
 }

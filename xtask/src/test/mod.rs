@@ -153,17 +153,14 @@ impl BackgroundPageBuild {
     fn spawn() -> Self {
         Self::Running(thread::spawn(move || {
             let step_started = Instant::now();
-            let mut page = build::test_page_compile_command()?;
-            let bindgen = build::bindgen_build_command(PageBuildProfile::Page)?;
-            let ended = thread::scope(|scope| {
-                // `assemble_compiled_page` reports a failure of this build.
-                scope.spawn(|| process::run_command(&mut with_low_priority(bindgen), |_| ()));
-                process::run_command(&mut page, |_| ())
-            })?;
+            let ended = process::run_command(&mut build::test_page_compile_command()?, |_| ())?;
             if !ended.success {
                 let tail = Vec::from(ended.tail.clone()).join("\n");
                 bail!("the page does not build: {}\n{tail}", ended.failure_reason());
             }
+            // `assemble_compiled_page` reports a failure of this build.
+            let mut bindgen = build::bindgen_build_command(PageBuildProfile::Page)?;
+            process::run_command(&mut bindgen, |_| ())?;
             build::assemble_compiled_page(PageBuildProfile::Page)?;
             Ok(step_started.elapsed())
         }))
@@ -190,9 +187,8 @@ fn check_page_size() -> Result<()> {
 }
 
 fn lint_native() -> Result<()> {
-    // Plain `cargo test` does not compile the end-to-end tests. They come first, while the page's
-    // build uses the core that their last crates leave idle.
-    [&["--test", "e2e"][..], &[]].into_iter().try_for_each(|targets| {
+    // Plain `cargo test` does not compile the end-to-end tests.
+    [&[][..], &["--test", "e2e"]].into_iter().try_for_each(|targets| {
         let mut build = workspace_cargo_command("test");
         build.arg("--no-run").args(targets);
         build_and_fail_on_warnings(&mut with_low_priority(build))
