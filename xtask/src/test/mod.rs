@@ -249,7 +249,7 @@ fn run_e2e_step(
     if tools::find_on_path("trunk").is_some() {
         prove::test_trunk_build()?;
     }
-    let parallel = group(&["--test-threads=6", "--skip", "measured::"], browser.headless_shell());
+    let parallel = group(&["--test-threads=5", "--skip", "measured::"], browser.headless_shell());
     // Measurements are checked in the browser that users have.
     let serial = group(&["--test-threads=1", "measured::"], None);
     parallel.and(serial)
