@@ -247,7 +247,8 @@ mod tests {
 
     /// openraft's own conformance suite for stores.
     #[test]
-    fn the_store_passes_openrafts_suite() {
+    #[ignore = "slow: `cargo xtask prove slow` runs it"]
+    fn slow_store_passes_openrafts_suite() {
         openraft::testing::Suite::test_all(TempStoreBuilder).unwrap();
     }
 }

@@ -67,8 +67,14 @@ fn slow_results_are_accessible() {
 }
 
 #[test]
-fn comparisons_and_experiments_are_accessible() {
-    assert_state_groups_accessible(&["compare", "experiment"]);
+fn comparisons_are_accessible() {
+    assert_state_groups_accessible(&["compare"]);
+}
+
+#[test]
+#[ignore = "slow: `cargo xtask prove slow` runs it"]
+fn slow_experiments_are_accessible() {
+    assert_state_groups_accessible(&["experiment"]);
 }
 
 /// Run by `cargo xtask prove firefox`. Each state waits for the expected effect of the preceding
