@@ -1,15 +1,12 @@
 //! A fixed run on the simulated cluster, and the hash of its file, which is the same natively and
 //! in a browser.
 
-use fwit_engine::live_run::StopHandle;
-use fwit_engine::sim::clock::VirtualClock;
-use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
 
-use crate::test_run::TestRun;
+use crate::simulated::simulate_plan;
 
 /// The expected hash of the run's file.
 pub const EXPECTED_RUN_HASH: u64 = 4_605_869_616_719_991_769;
@@ -35,19 +32,7 @@ pub fn all_features_plan() -> Plan {
 
 /// Executes the plan, and returns the run file with this id.
 pub fn simulate_run_file(id: &str) -> RunFile {
-    let plan = all_features_plan();
-    let transport =
-        SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
-    let run = TestRun::new(
-        plan,
-        transport.clone(),
-        transport.clock().clone(),
-        id.into(),
-        None,
-        StopHandle::default(),
-    );
-    let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-    run.to_run_file(ended, &RunMetadata::default())
+    simulate_plan(all_features_plan(), id, None, &RunMetadata::default())
 }
 
 /// The hash (64-bit FNV-1a) of the file's JSON.
