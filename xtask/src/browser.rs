@@ -122,6 +122,9 @@ pub fn ensure_python_venv() -> Result<()> {
 /// updates the package lists and the system's caches. Outside CI, the tests skip what needs a
 /// missing program.
 pub fn install_test_programs_in_ci() -> Result<()> {
+    if !optional_tools::is_ci() {
+        return Ok(());
+    }
     // A second caller waits, and then finds nothing missing.
     static INSTALLATION: Mutex<()> = Mutex::new(());
     let _installation = INSTALLATION.lock().unwrap_or_else(PoisonError::into_inner);
@@ -147,7 +150,7 @@ pub fn install_test_programs_in_ci() -> Result<()> {
     if find_firefox()?.is_none() {
         missing.push("firefox-esr");
     }
-    if optional_tools::is_ci() && !missing.is_empty() {
+    if !missing.is_empty() {
         apt_install(&missing, "install them, and put them on PATH")?;
     }
     Ok(())
