@@ -188,11 +188,11 @@ fn check_page_size() -> Result<()> {
 
 fn lint_native() -> Result<()> {
     // Plain `cargo test` does not compile the end-to-end tests.
-    [&[][..], &["--test", "e2e"]].into_iter().try_for_each(|targets| {
-        let mut build = workspace_cargo_command("test");
-        build.arg("--no-run").args(targets);
-        build_and_fail_on_warnings(&mut with_low_priority(build))
-    })
+    let mut native = workspace_cargo_command("test");
+    native.arg("--no-run");
+    [native, e2e::compile_tests_command()]
+        .into_iter()
+        .try_for_each(|build| build_and_fail_on_warnings(&mut with_low_priority(build)))
 }
 
 /// The page is already built, so Cargo only repeats the warnings of that build.
