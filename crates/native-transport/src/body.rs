@@ -66,7 +66,9 @@ impl BudgetedBuffer {
 
     fn clear(&mut self) {
         self.bytes = Vec::new();
-        self.memory.0.fetch_sub(std::mem::take(&mut self.reserved_bytes), Ordering::Relaxed);
+        if self.reserved_bytes > 0 {
+            self.memory.0.fetch_sub(std::mem::take(&mut self.reserved_bytes), Ordering::Relaxed);
+        }
     }
 }
 
@@ -187,8 +189,10 @@ impl BodyTextReader {
     /// The text of a response with these headers.
     pub(crate) fn new(headers: &HeaderMap, memory: &BodyMemoryBudget) -> BodyTextReader {
         let encodings = headers.get_all(header::CONTENT_ENCODING).iter();
-        let encodings: Vec<&str> = encodings.filter_map(|value| value.to_str().ok()).collect();
-        let encoding = encodings.join(",").trim().to_ascii_lowercase();
+        let encoding = encodings
+            .filter_map(|value| Some(value.to_str().ok()?.trim().to_ascii_lowercase()))
+            .reduce(|list, next| format!("{list},{next}"))
+            .unwrap_or_default();
         BodyTextReader { memory: memory.clone(), encoding, decoder: None, exceeded_limit: None }
     }
 

@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::StreamExt as _;
+use futures_util::future::Either;
 use futures_util::stream::FuturesUnordered;
 use fwit_engine::environment::TransportError;
 use fwit_quantities::sample::HttpVersion;
 use http_body_util::Full;
 use hyper::body::Incoming;
-use hyper::client::conn::{http1, http2};
+use hyper::client::conn::{TrySendError, http1, http2};
 use hyper::header::HOST;
 use hyper::{Request, Response, Uri};
 use hyper_util::rt::TokioIo;
@@ -36,6 +37,10 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);
 /// Maximum number of bytes that an HTTP/1.1 connection buffers.
 const MAX_HTTP1_BUFFER_BYTES: usize = 64 * 1024;
+/// A connection is not used in the last second before the node closes it.
+const KEEP_ALIVE_MARGIN: Micros = Micros(1_000_000);
+
+pub(crate) type HttpRequest = Request<Full<Bytes>>;
 
 /// TCP, with or without TLS.
 pub(crate) trait SocketStream: AsyncRead + AsyncWrite + Unpin {}
@@ -56,13 +61,6 @@ impl<F: Future<Output = ()> + 'static> hyper::rt::Executor<F> for LocalExecutor 
     fn execute(&self, task: F) {
         spawn_local(task);
     }
-}
-
-/// Why a request has no response.
-pub(crate) struct SendFailure {
-    pub(crate) error: TransportError,
-    /// Whether the node may have received it.
-    pub(crate) was_sent: bool,
 }
 
 /// Connects. The second value is whether the connection uses HTTP/2.
@@ -160,6 +158,8 @@ impl HttpConnection {
         }
         let mut settings = http1::Builder::new();
         settings.max_buf_size(MAX_HTTP1_BUFFER_BYTES);
+        // One `send` of a copied buffer costs less than `writev` for requests of ordinary size.
+        settings.writev(false);
         let (sender, task) = settings.handshake(socket).await.map_err(failed)?;
         spawn_local(async { drop(task.await) });
         Ok(HttpConnection::Http1(sender))
@@ -183,7 +183,7 @@ impl HttpConnection {
     /// Sets a request's URI: HTTP/2 needs the whole URL, and no `Host` header.
     pub(crate) fn set_request_target(
         &self,
-        request: &mut Request<Full<Bytes>>,
+        request: &mut HttpRequest,
         origin: &OriginEndpoint,
         path: &str,
     ) -> Result<(), TransportError> {
@@ -198,21 +198,15 @@ impl HttpConnection {
         Ok(())
     }
 
-    pub(crate) async fn send(
+    /// Sends a request. The error contains the request if none of it was written.
+    pub(crate) fn send(
         &mut self,
-        request: Request<Full<Bytes>>,
-    ) -> Result<Response<Incoming>, SendFailure> {
-        let sent = match self {
-            HttpConnection::Http1(sender) => sender.try_send_request(request).await,
-            HttpConnection::Http2(sender) => sender.try_send_request(request).await,
-        };
-        sent.map_err(|mut failed| {
-            let was_sent = failed.take_message().is_none();
-            SendFailure {
-                error: TransportError(format_error_chain(&failed.into_error())),
-                was_sent,
-            }
-        })
+        request: HttpRequest,
+    ) -> impl Future<Output = Result<Response<Incoming>, TrySendError<HttpRequest>>> {
+        match self {
+            HttpConnection::Http1(sender) => Either::Left(sender.try_send_request(request)),
+            HttpConnection::Http2(sender) => Either::Right(sender.try_send_request(request)),
+        }
     }
 }
 
@@ -277,6 +271,19 @@ impl OriginEndpoint {
             has_responded: Cell::default(),
             base,
         })
+    }
+
+    /// Keeps a connection for later requests. The node closes it after `keep_alive_timeout`.
+    pub(crate) fn add_idle_connection(
+        &self,
+        connection: HttpConnection,
+        since: Micros,
+        keep_alive_timeout: Option<Micros>,
+    ) {
+        let expires_at = keep_alive_timeout.map_or(Micros::MAX, |timeout| {
+            since + timeout - KEEP_ALIVE_MARGIN.min(Micros(timeout.0 / 2))
+        });
+        self.idle.borrow_mut().push(IdleConnection { connection, since, expires_at });
     }
 
     /// The IP addresses of its host, resolved as in a browser: names under `localhost` mean this

@@ -109,7 +109,10 @@ impl EventStreamReader {
         request.headers_mut().insert(header::ACCEPT_ENCODING, encodings);
         let mut channel = HttpConnection::open(&origin, inner.settings.tls.as_ref()).await?;
         channel.set_request_target(&mut request, &origin, &path)?;
-        let response = channel.send(request).await.map_err(|failure| failure.error)?;
+        let response = channel
+            .send(request)
+            .await
+            .map_err(|failure| TransportError(format_error_chain(failure.error())))?;
         let (status, poll) = (response.status(), stream.kind == EventStreamKind::Poll);
         // 304: there are no new events.
         let is_accepted = status.is_success() || poll && status == StatusCode::NOT_MODIFIED;

@@ -72,7 +72,8 @@ impl<'a> ResponseHeaders<'a> {
         let mut found = ResponseHeaders::default();
         for (name, value) in headers {
             let text = || value.to_str().ok();
-            match name.as_str() {
+            let name = name.as_str();
+            match name {
                 "keep-alive" => {
                     found.keep_alive_timeout =
                         found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?));
@@ -84,7 +85,7 @@ impl<'a> ResponseHeaders<'a> {
                 "x-served-by" => found.served_by = found.served_by.or_else(text),
                 _ => {}
             }
-            if name.as_str().eq_ignore_ascii_case(request_id_header) {
+            if name.eq_ignore_ascii_case(request_id_header) {
                 found.request_id = found.request_id.or_else(text);
             }
         }

@@ -4,7 +4,7 @@ use crate::body::{BodyMemoryBudget, BodyTextReader, BudgetedBuffer, ExceededBody
 use crate::clock::NativeClock;
 use crate::connection::IdleConnection;
 use crate::connection::OriginEndpoint;
-use crate::connection::{HttpConnection, format_error_chain};
+use crate::connection::{HttpConnection, HttpRequest, format_error_chain};
 use crate::headers::ResponseHeaders;
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::transport::CertificateAdvice;
@@ -35,9 +35,6 @@ const MAX_REDIRECTS: usize = 5;
 /// After this time without a request, the runtime may not have noticed yet that the node has closed
 /// a connection.
 const IDLE_RECHECK_THRESHOLD: Micros = Micros(1_000);
-
-/// A connection is not used in the last second before the node closes it.
-const KEEP_ALIVE_MARGIN: Micros = Micros(1_000_000);
 
 /// The settings that each sender thread needs.
 #[derive(Clone, Debug)]
@@ -90,14 +87,42 @@ struct UnreadResponse {
     first_byte_at: Micros,
 }
 
-/// A response that was read to its end.
-#[derive(Debug)]
+/// A response that was read to its end. It is returned in a box, because each of the nested futures
+/// would copy it.
+#[derive(Debug, Default)]
 pub(crate) struct CompletedResponse {
     pub(crate) reply: TransportResponse,
     /// Counts the text against the memory budget.
-    _memory_guard: Option<BudgetedBuffer>,
+    memory_guard: Option<BudgetedBuffer>,
     /// There was no memory for the text.
     pub(crate) is_out_of_memory: bool,
+    /// The absolute URL to which the response redirects.
+    redirect_url: Option<String>,
+}
+
+impl CompletedResponse {
+    /// Takes the text of a complete body, or records the limit that it exceeded.
+    fn set_text(
+        &mut self,
+        reader: &mut BodyTextReader,
+        redactor: &ApiKeyRedactor,
+    ) -> Result<(), TransportError> {
+        reader.finish()?;
+        match reader.exceeded_limit() {
+            Some(ExceededBodyLimit::TooLong) => self.reply.too_long = true,
+            Some(ExceededBodyLimit::Memory) => self.is_out_of_memory = true,
+            None => {
+                let (bytes, memory_guard) = reader.take_decoded();
+                let text = String::from_utf8(bytes)
+                    .unwrap_or_else(|invalid| String::from_utf8_lossy(invalid.as_bytes()).into());
+                let text = redactor.redact_owned(text);
+                self.reply.bytes = text.len() as u64;
+                self.reply.text = Some(text);
+                self.memory_guard = Some(memory_guard);
+            }
+        }
+        Ok(())
+    }
 }
 
 impl ThreadHttpClient {
@@ -144,7 +169,7 @@ impl ThreadHttpClient {
     fn build_http_request(
         &self,
         outgoing: &OutgoingRequest<'_>,
-    ) -> Result<Request<Full<Bytes>>, TransportError> {
+    ) -> Result<HttpRequest, TransportError> {
         let protocol::ProtocolRequest { method, body, binary_body, headers, .. } = outgoing.request;
         let body = binary_body
             .clone()
@@ -275,113 +300,25 @@ impl ThreadHttpClient {
                         first_byte_at,
                     });
                 }
-                Err(failure)
-                    if connect.is_none() && (!failure.was_sent || outgoing.request.safe) =>
-                {
-                    reuses = !failure.was_sent;
+                Err(failure) => {
+                    let was_sent = failure.message().is_none();
+                    if connect.is_some() || was_sent && !outgoing.request.safe {
+                        return Err(explain(TransportError(format_error_chain(failure.error()))));
+                    }
+                    reuses = !was_sent;
                 }
-                Err(failure) => return Err(explain(failure.error)),
             }
         }
     }
 
-    /// Reads a response to its last byte. Its connection is idle afterwards.
-    async fn read_response_body(
-        &self,
-        unread: UnreadResponse,
-        origin: &OriginEndpoint,
-        wants_text: bool,
-    ) -> Result<CompletedResponse, TransportError> {
-        let UnreadResponse {
-            response,
-            connection,
-            connect_time: connect,
-            sent_at: sent,
-            first_byte_at,
-        } = unread;
-        let (head, mut body) = response.into_parts();
-        let mut text =
-            wants_text.then(|| BodyTextReader::new(&head.headers, &self.settings.memory));
-        let mut bytes = 0_u64;
-        while let Some(frame) = body.frame().await {
-            let frame = frame.map_err(|error| TransportError(format_error_chain(&error)))?;
-            let Ok(data) = frame.into_data() else { continue };
-            bytes += data.len() as u64;
-            if bytes > MAX_BODY_BYTES {
-                break;
-            }
-            if let Some(text) = &mut text {
-                text.push_chunk(&data)?;
-            }
-        }
-        let is_whole = bytes <= MAX_BODY_BYTES;
-        let found = ResponseHeaders::read(&head.headers, &self.settings.request_id_header);
-        let timing = NetworkTiming {
-            request_start: sent,
-            response_start: Some(first_byte_at),
-            response_end: self.settings.clock.now(),
-            connect: connect.unwrap_or_default(),
-            new_connection: connect.is_some(),
-            from_cache: false,
-            server: found.server_time,
-            http_version: connection.http_version(),
-        };
-        if is_whole {
-            let since = timing.response_end;
-            let until = found.keep_alive_timeout.map_or(Micros::MAX, |open| {
-                since + open - KEEP_ALIVE_MARGIN.min(Micros(open.0 / 2))
-            });
-            origin.idle.borrow_mut().push(IdleConnection { connection, since, expires_at: until });
-        }
-        let (mut decoded, mut exceeded_limit) = (None, None);
-        if let Some(mut text) = text.filter(|_| is_whole) {
-            text.finish()?;
-            exceeded_limit = text.exceeded_limit();
-            decoded = exceeded_limit.is_none().then(|| text.take_decoded());
-        }
-        let clean = |text: String| self.settings.redactor.redact_owned(text);
-        let status = head.status.as_u16();
-        let header_text = |name: &str| headers::header_as_string(&head.headers, name).map(clean);
-        let (text, memory_guard) = decoded.unzip();
-        let text = text.map(|text| match String::from_utf8(text) {
-            Ok(text) => clean(text),
-            Err(invalid_utf8) => {
-                clean(String::from_utf8_lossy(invalid_utf8.as_bytes()).into_owned())
-            }
-        });
-        let reply = TransportResponse {
-            status,
-            bytes: text.as_ref().map_or(bytes, |text| text.len() as u64),
-            text,
-            too_long: !is_whole || exceeded_limit == Some(ExceededBodyLimit::TooLong),
-            leader: if status >= 400 { header_text("fwit-leader") } else { None },
-            leader_hint: self.settings.leader_hint_header.as_deref().and_then(header_text),
-            retry_after: if matches!(status, 429 | 503) {
-                headers::parse_retry_after(&head.headers)
-            } else {
-                None
-            },
-            served_by: found.served_by.map(str::to_owned).map(clean),
-            id: found.request_id.map(str::to_owned).map(clean),
-            network_timing: TimingAvailability::Known(timing),
-            ..TransportResponse::default()
-        };
-        Ok(CompletedResponse {
-            reply,
-            _memory_guard: memory_guard,
-            is_out_of_memory: exceeded_limit == Some(ExceededBodyLimit::Memory),
-        })
-    }
-
-    /// Sends a request, and returns its response and the redirect target, if any.
+    /// Sends a request, and reads the response to its last byte. Its connection is idle afterwards.
     async fn send_single_hop(
         &self,
         origin: &OriginEndpoint,
         path: &str,
         call: &TransportRequest<'_>,
-    ) -> Result<(CompletedResponse, Option<String>), TransportError> {
-        let trace = self.settings.traceparent.then(trace::new_trace_context);
-        let (id, trace) = trace.unzip();
+    ) -> Result<Box<CompletedResponse>, TransportError> {
+        let (trace_id, trace) = self.settings.traceparent.then(trace::new_trace_context).unzip();
         let outgoing = OutgoingRequest {
             origin,
             path,
@@ -389,69 +326,111 @@ impl ThreadHttpClient {
             with_key: !call.follow_redirects,
             trace,
         };
-        let unread = self.send_until_first_byte(&outgoing).await?;
+        let mut unread = self.send_until_first_byte(&outgoing).await?;
         let status = unread.response.status().as_u16();
-        let is_redirect = matches!(status, 301 | 302 | 303 | 307 | 308);
-        let to = is_redirect
-            .then(|| unread.response.headers().get(header::LOCATION)?.to_str().ok())
-            .flatten();
-        let to = to.map(|to| resolve_redirect_url(to, origin, outgoing.path));
-        let captured = call.request.headers.captured.iter().filter_map(|name| {
-            let value = headers::header_as_string(unread.response.headers(), name)?;
-            Some((name.clone(), self.settings.redactor.redact_owned(value)))
+        let mut text = (call.wants_text)(status)
+            .then(|| BodyTextReader::new(unread.response.headers(), &self.settings.memory));
+        let bytes = read_body(unread.response.body_mut(), text.as_mut()).await?;
+        let response_end = self.settings.clock.now();
+
+        let headers = unread.response.headers();
+        let found = ResponseHeaders::read(headers, &self.settings.request_id_header);
+        let mut completed = Box::<CompletedResponse>::default();
+        let reply = &mut completed.reply;
+        (reply.status, reply.bytes, reply.too_long) = (status, bytes, bytes > MAX_BODY_BYTES);
+        reply.network_timing = TimingAvailability::Known(NetworkTiming {
+            request_start: unread.sent_at,
+            response_start: Some(unread.first_byte_at),
+            response_end,
+            connect: unread.connect_time.unwrap_or_default(),
+            new_connection: unread.connect_time.is_some(),
+            from_cache: false,
+            server: found.server_time,
+            http_version: unread.connection.http_version(),
         });
-        let captured = captured.collect();
-        let mut completed =
-            self.read_response_body(unread, origin, (call.wants_text)(status)).await?;
-        completed.reply.headers = captured;
-        if id.is_some() {
-            completed.reply.id = id;
+        reply.id = trace_id;
+        self.copy_response_headers(headers, &found, call.request, reply);
+        if matches!(status, 301 | 302 | 303 | 307 | 308) {
+            let location = headers.get(header::LOCATION).and_then(|value| value.to_str().ok());
+            completed.redirect_url = location.map(|to| resolve_redirect_url(to, origin, path));
         }
-        Ok((completed, to))
+        if !completed.reply.too_long {
+            origin.add_idle_connection(unread.connection, response_end, found.keep_alive_timeout);
+            if let Some(text) = &mut text {
+                completed.set_text(text, &self.settings.redactor)?;
+            }
+        }
+        Ok(completed)
+    }
+
+    /// Copies the headers that the engine needs for the reply's status, without the API key.
+    fn copy_response_headers(
+        &self,
+        headers: &HeaderMap,
+        found: &ResponseHeaders<'_>,
+        request: &protocol::ProtocolRequest<'_>,
+        reply: &mut TransportResponse,
+    ) {
+        let redact = |text: String| self.settings.redactor.redact_owned(text);
+        let header_text = |name: &str| headers::header_as_string(headers, name).map(redact);
+        if reply.status >= 400 {
+            reply.leader = header_text("fwit-leader");
+        }
+        if matches!(reply.status, 429 | 503) {
+            reply.retry_after = headers::parse_retry_after(headers);
+        }
+        reply.leader_hint = self.settings.leader_hint_header.as_deref().and_then(header_text);
+        reply.served_by = found.served_by.map(str::to_owned).map(redact);
+        if reply.id.is_none() {
+            reply.id = found.request_id.map(str::to_owned).map(redact);
+        }
+        for name in request.headers.captured.iter() {
+            reply.headers.extend(header_text(name).map(|value| (name.clone(), value)));
+        }
     }
 
     /// Sends a request, and reads the response to its last byte.
     pub(crate) async fn send_and_handle_redirects(
         &self,
         call: &TransportRequest<'_>,
-    ) -> Result<CompletedResponse, TransportError> {
+    ) -> Result<Box<CompletedResponse>, TransportError> {
         let origin = self.get_allowed_origin(call.base)?;
         let path: Cow<str> = match origin.path.as_str() {
             "" => Cow::Borrowed(&call.request.path),
             prefix => Cow::Owned([prefix, &call.request.path].concat()),
         };
-        match self.send_single_hop(&origin, &path, call).await? {
-            (completed, None) => Ok(completed),
-            // Boxed to keep the future of an ordinary request small.
-            (completed, to) => Box::pin(self.handle_redirects(call, origin, completed, to)).await,
+        let completed = self.send_single_hop(&origin, &path, call).await?;
+        if completed.redirect_url.is_none() {
+            return Ok(completed);
         }
+        // Boxed to keep the future of an ordinary request small.
+        Box::pin(self.handle_redirects(call, origin, completed)).await
     }
 
-    /// Follows a response's redirect to `to`, or reports its target as the leader.
+    /// Follows a response's redirect, or reports its target as the leader.
     async fn handle_redirects(
         &self,
         call: &TransportRequest<'_>,
         mut origin: Rc<OriginEndpoint>,
-        mut completed: CompletedResponse,
-        mut to: Option<String>,
-    ) -> Result<CompletedResponse, TransportError> {
+        mut completed: Box<CompletedResponse>,
+    ) -> Result<Box<CompletedResponse>, TransportError> {
         for _ in 0..MAX_REDIRECTS {
-            let Some(next) = &to else { return Ok(completed) };
+            let Some(next) = &completed.redirect_url else { return Ok(completed) };
             let (root, path) = split_origin_and_path(next)
                 .ok_or_else(|| TransportError(format!("invalid URL: {next}")))?;
             let path = path.to_owned();
             if call.follow_redirects {
                 let next = next.clone();
                 origin = self.get_allowed_origin(root)?;
-                (completed, to) = self.send_single_hop(&origin, &path, call).await?;
+                completed = self.send_single_hop(&origin, &path, call).await?;
                 completed.reply.final_url = Some(next);
             } else if is_same_node_redirect(next, completed.reply.status, &origin, call.request) {
-                (completed, to) = self.send_single_hop(&origin, &path, call).await?;
+                completed = self.send_single_hop(&origin, &path, call).await?;
             } else {
                 break;
             }
         }
-        match to {
+        match completed.redirect_url.take() {
             Some(_) if call.follow_redirects => {
                 Err(TransportError(format!("redirected more than {MAX_REDIRECTS} times")))
             }
@@ -466,6 +445,26 @@ impl ThreadHttpClient {
             None => Ok(completed),
         }
     }
+}
+
+/// Reads a body to its end, or until it exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.
+async fn read_body(
+    body: &mut Incoming,
+    mut text: Option<&mut BodyTextReader>,
+) -> Result<u64, TransportError> {
+    let mut bytes = 0_u64;
+    while let Some(frame) = body.frame().await {
+        let frame = frame.map_err(|error| TransportError(format_error_chain(&error)))?;
+        let Some(data) = frame.data_ref() else { continue };
+        bytes += data.len() as u64;
+        if bytes > MAX_BODY_BYTES {
+            break;
+        }
+        if let Some(text) = &mut text {
+            text.push_chunk(data)?;
+        }
+    }
+    Ok(bytes)
 }
 
 /// Whether a redirect leads to another path at the same node, as from servers that add a slash. It

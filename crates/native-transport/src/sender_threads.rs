@@ -44,7 +44,7 @@ struct RequestJob {
     /// The lowest status whose text may be needed.
     min_status_needing_text: u16,
     follow: bool,
-    response_sender: oneshot::Sender<Result<CompletedResponse, TransportError>>,
+    response_sender: oneshot::Sender<Result<Box<CompletedResponse>, TransportError>>,
 }
 
 impl SenderThreadPool {
@@ -87,7 +87,7 @@ impl SenderThreadPool {
     pub(crate) async fn send_on_pool_thread(
         &self,
         call: &TransportRequest<'_>,
-    ) -> Result<CompletedResponse, TransportError> {
+    ) -> Result<Box<CompletedResponse>, TransportError> {
         let ended = || TransportError("the thread that sends requests has ended".into());
         let (request, base) = (call.request, call.base);
         let (response_sender, response) = oneshot::channel();
