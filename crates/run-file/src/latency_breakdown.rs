@@ -68,6 +68,7 @@ impl LatencyBreakdownSums {
     }
 
     /// Adds one successful request.
+    #[inline]
     pub fn add_request(
         &mut self,
         parts: LatencyBreakdown,
@@ -88,6 +89,7 @@ impl LatencyBreakdownSums {
     }
 
     /// Adds other sums to these.
+    #[inline]
     pub fn merge(&mut self, other: &LatencyBreakdownSums) {
         let mut sums = self.to_array();
         sums.iter_mut().zip(other.to_array()).for_each(|(a, b)| *a = a.saturating_add(b));

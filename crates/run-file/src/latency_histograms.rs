@@ -70,6 +70,7 @@ impl LatencyHistograms {
     }
 
     /// Records a successful request that was issued in the measured window.
+    #[inline]
     pub fn record_service_and_cluster_time(&mut self, parts: LatencyBreakdown) {
         let [cluster, service, ..] = &mut self.observed;
         if parts.redirect > Micros::ZERO && cluster.is_none() {
@@ -85,6 +86,7 @@ impl LatencyHistograms {
     }
 
     /// Records a successful request that was due in the measured window.
+    #[inline]
     pub fn record_wait_and_response_time(
         &mut self,
         parts: LatencyBreakdown,

@@ -160,6 +160,7 @@ impl Measurements {
     }
 
     /// The statistics of an operation and a node, by their indexes in the lists of names.
+    #[inline]
     pub fn stats_mut(&mut self, op_index: usize, node_index: usize) -> &mut OperationNodeStats {
         if self.cells.len() <= op_index {
             self.cells.resize_with(op_index + 1, Vec::new);

@@ -31,12 +31,14 @@ impl TimeWeightedGauge {
         self.value
     }
 
+    #[inline]
     pub fn increment(&mut self, now: Micros) {
         self.advance_to(now);
         self.value += 1;
     }
 
     /// Records at `now` an increment that took effect earlier, at `from`.
+    #[inline]
     pub fn increment_backdated(&mut self, from: Micros, now: Micros) {
         self.advance_to(now);
         let start = self.start;
@@ -52,12 +54,14 @@ impl TimeWeightedGauge {
         self.value += 1;
     }
 
+    #[inline]
     pub fn decrement(&mut self, now: Micros) {
         self.advance_to(now);
         self.value = self.value.saturating_sub(1);
     }
 
     /// Updates the integral to `now`. Does nothing if `now` is earlier than the last update.
+    #[inline]
     pub fn advance_to(&mut self, now: Micros) {
         while self.last_update < now {
             if self.last_update == self.second_ends {
@@ -95,6 +99,7 @@ impl WindowedGauge {
     }
 
     /// The value becomes `value` at `now`.
+    #[inline]
     pub fn set(&mut self, value: u32, now: Micros) {
         let now = now.clamp(self.from, self.to);
         self.area += f64::from(self.value) * now.since(self.last_update).0 as f64;
@@ -102,11 +107,13 @@ impl WindowedGauge {
         self.value = value;
     }
 
+    #[inline]
     pub fn increment(&mut self, now: Micros) {
         self.set(self.value + 1, now);
     }
 
     /// Records at `now` an increment that took effect earlier, at `from`.
+    #[inline]
     pub fn increment_backdated(&mut self, from: Micros, now: Micros) {
         self.increment(now);
         self.area += now.min(self.to).since(from.max(self.from)).0 as f64;
@@ -118,6 +125,7 @@ impl WindowedGauge {
         self.to = self.to.min(to).max(self.from);
     }
 
+    #[inline]
     pub fn decrement(&mut self, now: Micros) {
         self.set(self.value.saturating_sub(1), now);
     }

@@ -231,7 +231,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 let RunWindows { measured_from: from, measured_to: to, .. } = shared.windows.get();
                 self.pauses.record_pause(next, until, cause, (from, to));
             }
-            shared.clock.sleep_until(next.max(until)).await;
+            if next.max(until) > think_start {
+                shared.clock.sleep_until(next.max(until)).await;
+            }
         }
     }
 

@@ -315,18 +315,14 @@ impl RequestGenerator {
     fn append_random_value(&mut self, out: &mut String) {
         const VALUE_ALPHABET: &[u8; 64] =
             b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-x";
-        let mut left = self.keys.value_bytes as usize;
-        while left > 0 {
-            let mut bits = self.value_rng.next_u64();
-            let letters: [u8; 10] = std::array::from_fn(|_| {
-                let letter = VALUE_ALPHABET[(bits & 63) as usize];
-                bits >>= 6;
-                letter
-            });
-            let len = left.min(10);
-            out.push_str(str::from_utf8(&letters[..len]).unwrap_or_default());
-            left -= len;
+        // Each random number gives ten letters of six bits.
+        let length = self.keys.value_bytes as usize;
+        let mut letters = vec![[0_u8; 10]; length.div_ceil(10)];
+        for group in &mut letters {
+            let bits = self.value_rng.next_u64();
+            *group = std::array::from_fn(|i| VALUE_ALPHABET[(bits >> (6 * i) & 63) as usize]);
         }
+        out.push_str(str::from_utf8(&letters.as_flattened()[..length]).unwrap_or_default());
     }
 }
 
