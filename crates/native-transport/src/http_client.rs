@@ -384,7 +384,7 @@ impl ThreadHttpClient {
         if reply.id.is_none() {
             reply.id = found.request_id.map(str::to_owned).map(redact);
         }
-        for name in request.headers.captured.iter() {
+        for name in &request.headers.captured {
             reply.headers.extend(header_text(name).map(|value| (name.clone(), value)));
         }
     }
