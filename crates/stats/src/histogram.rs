@@ -22,7 +22,6 @@ pub fn new_latency_histogram() -> Histogram<u64> {
 }
 
 /// Records a latency in µs. This can't fail, because the histogram grows.
-#[inline]
 pub fn record_latency(histogram: &mut Histogram<u64>, latency_us: u64) {
     histogram.record(latency_us.min(MAX_LATENCY_US)).ok();
 }

@@ -231,9 +231,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 let RunWindows { measured_from: from, measured_to: to, .. } = shared.windows.get();
                 self.pauses.record_pause(next, until, cause, (from, to));
             }
-            if next.max(until) > think_start {
-                shared.clock.sleep_until(next.max(until)).await;
-            }
+            shared.clock.sleep_until(next.max(until)).await;
         }
     }
 
