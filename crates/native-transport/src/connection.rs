@@ -149,7 +149,7 @@ impl HttpConnection {
     ) -> Result<HttpConnection, TransportError> {
         let (socket, is_http2) = connect_socket(origin, tls).await?;
         let socket = TokioIo::new(socket);
-        let failed = |error: hyper::Error| TransportError(format_error_chain(&error));
+        let failed = |error| to_transport_error(&error);
         // The error of a connection is reported by its request.
         if is_http2 {
             let (sender, task) = http2::handshake(LocalExecutor, socket).await.map_err(failed)?;
@@ -208,6 +208,10 @@ impl HttpConnection {
             HttpConnection::Http2(sender) => Either::Right(sender.try_send_request(request)),
         }
     }
+}
+
+pub(crate) fn to_transport_error(error: &hyper::Error) -> TransportError {
+    TransportError(format_error_chain(error))
 }
 
 /// An error's message, followed by those of its causes.

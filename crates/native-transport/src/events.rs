@@ -17,7 +17,7 @@ use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::body::BodyTextReader;
-use crate::connection::{self, HttpConnection, format_error_chain};
+use crate::connection::{self, HttpConnection, format_error_chain, to_transport_error};
 use crate::headers;
 use crate::http_client::ThreadHttpClient;
 
@@ -109,10 +109,8 @@ impl EventStreamReader {
         request.headers_mut().insert(header::ACCEPT_ENCODING, encodings);
         let mut channel = HttpConnection::open(&origin, inner.settings.tls.as_ref()).await?;
         channel.set_request_target(&mut request, &origin, &path)?;
-        let response = channel
-            .send(request)
-            .await
-            .map_err(|failure| TransportError(format_error_chain(failure.error())))?;
+        let response =
+            channel.send(request).await.map_err(|failure| to_transport_error(failure.error()))?;
         let (status, poll) = (response.status(), stream.kind == EventStreamKind::Poll);
         // 304: there are no new events.
         let is_accepted = status.is_success() || poll && status == StatusCode::NOT_MODIFIED;

@@ -4,7 +4,7 @@ use crate::body::{BodyMemoryBudget, BodyTextReader, BudgetedBuffer, ExceededBody
 use crate::clock::NativeClock;
 use crate::connection::IdleConnection;
 use crate::connection::OriginEndpoint;
-use crate::connection::{HttpConnection, HttpRequest, format_error_chain};
+use crate::connection::{HttpConnection, HttpRequest, to_transport_error};
 use crate::headers::ResponseHeaders;
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::transport::CertificateAdvice;
@@ -303,7 +303,7 @@ impl ThreadHttpClient {
                 Err(failure) => {
                     let was_sent = failure.message().is_none();
                     if connect.is_some() || was_sent && !outgoing.request.safe {
-                        return Err(explain(TransportError(format_error_chain(failure.error()))));
+                        return Err(explain(to_transport_error(failure.error())));
                     }
                     reuses = !was_sent;
                 }
@@ -351,8 +351,8 @@ impl ThreadHttpClient {
         reply.id = trace_id;
         self.copy_response_headers(headers, &found, call.request, reply);
         if matches!(status, 301 | 302 | 303 | 307 | 308) {
-            let location = headers.get(header::LOCATION).and_then(|value| value.to_str().ok());
-            completed.redirect_url = location.map(|to| resolve_redirect_url(to, origin, path));
+            let location = headers::header_as_string(headers, "location");
+            completed.redirect_url = location.map(|to| resolve_redirect_url(&to, origin, path));
         }
         if !completed.reply.too_long {
             origin.add_idle_connection(unread.connection, response_end, found.keep_alive_timeout);
@@ -454,7 +454,7 @@ async fn read_body(
 ) -> Result<u64, TransportError> {
     let mut bytes = 0_u64;
     while let Some(frame) = body.frame().await {
-        let frame = frame.map_err(|error| TransportError(format_error_chain(&error)))?;
+        let frame = frame.map_err(|error| to_transport_error(&error))?;
         let Some(data) = frame.data_ref() else { continue };
         bytes += data.len() as u64;
         if bytes > MAX_BODY_BYTES {
