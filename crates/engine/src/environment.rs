@@ -104,16 +104,7 @@ pub struct TransportResponse {
 
 impl TransportResponse {
     /// The outcome of an operation with this response.
-    pub fn outcome(&self, protocol: &Protocol, op: usize) -> RequestOutcome {
-        self.outcome_for(protocol, protocol.operations().get(op))
-    }
-
-    /// Like [`TransportResponse::outcome`], also for setup and teardown requests.
-    pub fn outcome_for(
-        &self,
-        protocol: &Protocol,
-        operation: Option<&Operation>,
-    ) -> RequestOutcome {
+    pub fn outcome(&self, protocol: &Protocol, operation: &Operation) -> RequestOutcome {
         if self.redirect || self.leader.is_some() {
             return RequestOutcome::NotLeader;
         }
@@ -122,7 +113,7 @@ impl TransportResponse {
         }
         let text = self.text.as_deref();
         protocol.classify_response_to(
-            operation,
+            Some(operation),
             &ProtocolResponse { status: self.status, bytes: self.bytes, text },
         )
     }

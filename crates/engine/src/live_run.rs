@@ -17,6 +17,7 @@ use futures_util::stream::FuturesUnordered;
 use super::environment::{Clock, Transport};
 use super::environment::{next_or_never, with_timeout};
 use super::run_state::SharedRunState;
+use crate::cluster::faults::FaultController;
 use crate::cluster::leader_search::ROLE_POLL_INTERVAL;
 use crate::consistency::results::ReadBackResult;
 use crate::events::subscriber;
@@ -258,10 +259,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     async fn run_session(&self) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
         self.phase.set(LiveRunPhase::Starting);
-        shared
+        FaultController::new(shared)
             .unsupported_fault_message()
             .map_or(Ok(()), |message| Err(RunStartError::UnsupportedFault(message)))?;
-        shared.check_inputs()?;
+        shared.auth().check_inputs()?;
         let run = async {
             let ended = self.run_phases().await;
             shared.keep_evidence_of_violations();
@@ -270,17 +271,19 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             }
             ended
         };
-        if shared.login().is_none() {
+        if shared.auth().login().is_none() {
             return run.await;
         }
-        match select(Box::pin(shared.log_in()), pin!(self.stop.wait_for_stop_request())).await {
+        match select(Box::pin(shared.auth().log_in()), pin!(self.stop.wait_for_stop_request()))
+            .await
+        {
             Either::Left((result, _)) => result?,
             Either::Right((_, login)) => {
                 drop(login);
                 return run.await;
             }
         }
-        Box::pin(shared.while_logged_in(run, || self.stop.request_stop())).await
+        Box::pin(shared.auth().while_logged_in(run, || self.stop.request_stop())).await
     }
 
     async fn run_phases(&self) -> Result<RunEndReason, RunStartError> {
@@ -321,7 +324,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         }
         let has_key = shared.session.api_key.is_some()
             && shared.plan.cluster.sim.is_none()
-            && shared.login().is_none();
+            && shared.auth().login().is_none();
         if has_key
             && !self.stop.is_stop_requested()
             && let Some(rejection) = shared.probe_api_key_rejection().await
@@ -369,7 +372,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             if ended == RunEndReason::Completed {
                 shared.permits.close_to_new_requests();
                 let finished = async {
-                    shared.undo_all_faults(false).await;
+                    FaultController::new(shared).undo_all_faults(false).await;
                     let empty = || shared.recorder.borrow().requests_in_system() == 0;
                     self.wait_until(shared.plan.load.timeout + FINISH_GRACE_PERIOD, empty).await;
                 };
@@ -386,7 +389,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         };
         // Undo the faults that are still active, because the run was stopped or an earlier attempt
         // failed.
-        shared.undo_all_faults(true).await;
+        FaultController::new(shared).undo_all_faults(true).await;
         self.wait_until(DRAIN_TIMEOUT, || {
             shared.recorder.borrow().pending_timing_count() == 0
                 && shared.ledger.borrow().is_delivery_complete()
@@ -431,7 +434,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 self.shared.execute_user_actions(controls).await;
             }
         };
-        join(self.run_load(), join(self.shared.run_planned_faults(), handle_controls)).await;
+        join(
+            self.run_load(),
+            join(FaultController::new(&self.shared).run_planned_faults(), handle_controls),
+        )
+        .await;
     }
 
     /// The load. Never returns.
@@ -546,7 +553,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     wants_text: &|_| false,
                     follow_redirects: false,
                 };
-                self.send(&call).await.is_ok()
+                self.auth().send(&call).await.is_ok()
             })
             .collect();
         let any = async {

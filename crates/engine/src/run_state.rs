@@ -1,7 +1,7 @@
 //! The state that the clients of a run share.
 
-use crate::cluster::rolling_state::RollingObservations;
 use crate::cluster::write_outage::WriteOutageTracker;
+use crate::workload::login::Authenticator;
 use crate::workload::request_values::SharedPoolItem;
 use crate::workload::session::WorkloadSession;
 use fwit_plan::protocol::KeyPool;
@@ -13,7 +13,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::environment::{Clock, Transport};
-use crate::cluster::fault_state::{ActiveFault, initial_fault_results};
+use crate::cluster::fault_state::FaultState;
 use crate::cluster::leader_cache::LeaderCache;
 use crate::cluster::leadership::LeadershipTracker;
 use crate::cluster::topology::ClusterTopology;
@@ -32,7 +32,6 @@ use fwit_plan::plan::{BaseUrl, LoadModel, Plan};
 use fwit_plan::protocol::Protocol;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
-use fwit_run_file::faults::FaultResult;
 use fwit_stats::error_groups::ErrorGroupKey;
 
 /// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
@@ -88,23 +87,11 @@ pub struct SharedRunState<T, C> {
     pub parking: ClientParking,
     /// Faults, notes and changes of the load.
     pub timeline: RefCell<RunTimeline>,
-    /// Faults that must be undone.
-    pub active_faults: RefCell<Vec<ActiveFault>>,
-    /// Whether each fault was injected and undone.
-    pub fault_results: RefCell<Vec<FaultResult>>,
-    pub next_fault_id: Cell<u64>,
-    /// The timeline entries of the faults in progress, and their nodes.
-    pub(crate) faulted_nodes: RefCell<Vec<(usize, u16)>>,
-    /// Present while a rolling fault is in progress.
-    pub(crate) rolling: RefCell<Option<Box<RollingObservations>>>,
+    pub faults: FaultState,
     /// Of the measured window.
     pub(crate) write_outages: RefCell<WriteOutageTracker>,
-    /// The manual actions that the user is prompted for. `None` once an action is done.
-    pub manual_actions: RefCell<Vec<Option<String>>>,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
-    /// How many clients faults have removed.
-    pub removed_clients: Cell<u32>,
     /// The nodes' own metrics.
     pub server_metrics: RefCell<ServerMetricsLog>,
     /// Requests of the measured window that failed because this machine ran out of a resource, by
@@ -170,15 +157,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             disturbances: RefCell::default(),
             parking: ClientParking::default(),
             timeline: RefCell::default(),
-            active_faults: RefCell::default(),
-            fault_results: RefCell::new(initial_fault_results(&plan)),
-            next_fault_id: Cell::default(),
-            faulted_nodes: RefCell::default(),
-            rolling: RefCell::default(),
+            faults: FaultState::new(&plan),
             write_outages: RefCell::default(),
-            manual_actions: RefCell::default(),
             load_override: Cell::default(),
-            removed_clients: Cell::default(),
             server_metrics: RefCell::default(),
             resource_errors: RefCell::default(),
             windows: Cell::default(),
@@ -194,6 +175,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         shared
     }
 
+    pub fn auth(&self) -> Authenticator<'_, T, C> {
+        let Self { plan, protocol, session, transport, clock, unmeasured_rng: rng, .. } = self;
+        Authenticator { plan, protocol, session, transport, clock, rng }
+    }
+
     /// The longest write outage of the measured window so far. `None` if no write was attempted.
     pub fn longest_outage(&self) -> Option<Micros> {
         self.write_outages.borrow().longest_until(self.clock.now())
@@ -204,7 +190,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// then.
     pub(crate) fn observe_write_attempt(&self, due: Micros) {
         self.write_outages.borrow_mut().record_attempt(due);
-        self.rolling.borrow_mut().iter_mut().for_each(|seen| seen.outages.record_attempt(due));
+        self.faults
+            .rolling
+            .borrow_mut()
+            .iter_mut()
+            .for_each(|seen| seen.outages.record_attempt(due));
     }
 
     /// The same when any request ends.
@@ -215,7 +205,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         };
         record(&mut self.write_outages.borrow_mut());
-        if let Some(seen) = self.rolling.borrow_mut().as_mut() {
+        if let Some(seen) = self.faults.rolling.borrow_mut().as_mut() {
             seen.record_request(sample.outcome, sample.done.since(sample.issued));
             record(&mut seen.outages);
         }
@@ -247,7 +237,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub fn update_active_clients(&self) {
         if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
             let target = self.target_load().round() as u32;
-            self.parking.set_active_count(target.saturating_sub(self.removed_clients.get()));
+            self.parking.set_active_count(target.saturating_sub(self.faults.removed_clients.get()));
         }
     }
 

@@ -76,7 +76,7 @@ pub(crate) fn collect_timeline<T: Transport, C: Clock>(
 pub(crate) fn pending_user_prompts<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
 ) -> Vec<(u32, String)> {
-    let prompts = run.shared.manual_actions.borrow();
+    let prompts = run.shared.faults.manual_actions.borrow();
     (0..)
         .zip(prompts.iter())
         .filter_map(|(index, message)| Some((index, message.clone()?)))

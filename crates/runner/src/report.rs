@@ -110,7 +110,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let delivery = ledger.delivery_latency();
         let mut file = RunFile {
             checks: self.planned_checks(),
-            faults: shared.fault_results.borrow().clone(),
+            faults: shared.faults.results.borrow().clone(),
             started_at: metadata.started_at.clone(),
             finished_at: metadata.finished_at.clone(),
             ended,
@@ -124,7 +124,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .map(|slow| self.to_slow_request(slow))
                 .collect(),
             verification: collect_verification(self.run, ended),
-            login: shared.login().map(|_| shared.session.login_result()),
+            login: shared.auth().login().map(|_| shared.session.login_result()),
             cleanup: self.cleanup_result(),
             vitals: cluster_events::collect_server_metrics(self.run, to),
             ..run

@@ -121,7 +121,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 wants_text: &|_| false,
                 follow_redirects: false,
             };
-            self.send(&call).await.ok().map(|response| response.status)
+            self.auth().send(&call).await.ok().map(|response| response.status)
         };
         with_timeout(&self.clock, PROBE_TIMEOUT, probe).await.flatten()
     }

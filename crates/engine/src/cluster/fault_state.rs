@@ -1,13 +1,39 @@
 //! The state of a run's faults: those in effect, and the result of each planned one.
 
+use std::cell::{Cell, RefCell};
+
+use super::rolling_state::RollingObservations;
 use crate::load::permits::ConnectionPermit;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::chaos::{ChaosAction, ChaosSchedule, FaultId};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
 
+#[derive(Debug, Default)]
+pub struct FaultState {
+    /// Faults that must be undone.
+    pub active: RefCell<Vec<ActiveFault>>,
+    /// Whether each fault was injected and undone.
+    pub results: RefCell<Vec<FaultResult>>,
+    pub next_id: Cell<u64>,
+    /// The timeline entries of the faults in progress, and their nodes.
+    pub(crate) faulted_nodes: RefCell<Vec<(usize, u16)>>,
+    /// Present while a rolling fault is in progress.
+    pub(crate) rolling: RefCell<Option<Box<RollingObservations>>>,
+    /// The manual actions that the user is prompted for. `None` once an action is done.
+    pub manual_actions: RefCell<Vec<Option<String>>>,
+    /// How many clients faults have removed.
+    pub removed_clients: Cell<u32>,
+}
+
+impl FaultState {
+    pub(crate) fn new(plan: &Plan) -> FaultState {
+        FaultState { results: RefCell::new(initial_fault_results(plan)), ..FaultState::default() }
+    }
+}
+
 /// The results of the plan's faults before any of them is due.
-pub(crate) fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
+fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
     let mut results: Vec<FaultResult> = Vec::new();
     for line in plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. })) {
         if results.iter().all(|result| result.text != line.text) {

@@ -202,7 +202,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             wants_text: &|_| false,
             follow_redirects: true,
         };
-        let sent = self.send(&call);
+        let sent = self.auth().send(&call);
         let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
         let served_by = reply.served_by.as_deref();
         let leader =
@@ -264,7 +264,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let request = self.protocol.status_request();
         let call = TransportRequest::with_text(address, &base, &request);
         let sent = self.clock.now();
-        let Ok(reply) = self.send(&call).await else {
+        let Ok(reply) = self.auth().send(&call).await else {
             self.record_node_downtime(node, sent);
             self.record_missing_status(node);
             return None;

@@ -8,7 +8,6 @@ pub mod faults;
 pub mod leader_cache;
 pub(crate) mod leader_search;
 pub mod leadership;
-mod rolling;
 pub(crate) mod rolling_state;
 pub mod topology;
 pub mod trust;

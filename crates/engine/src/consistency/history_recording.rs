@@ -1,8 +1,9 @@
 //! Passes the result of a request to the history, for the checks.
 
 use super::history::{ReadContext, WriteInProgress, observed_value_from_outcome};
-use crate::environment::{Clock, Transport, TransportResponse};
+use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
+use crate::request::exchange::Exchange;
 use crate::run_state::SharedRunState;
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
@@ -45,22 +46,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.protocol.extract_value(op, text).filter(|_| self.has_comparable_value(op))
     }
 
-    /// Records a request that has ended, with its outcome and the node.
+    /// Records a request that has ended.
     pub(crate) fn record_in_history(
         &self,
         sample: &RequestSample,
         request: &GeneratedRequest,
         started_write: Option<WriteInProgress>,
-        reply: Option<&TransportResponse>,
-        (outcome, node): (RequestOutcome, u16),
+        exchange: &Exchange,
     ) {
+        let (reply, outcome, node) = (exchange.reply(), exchange.outcome, exchange.node);
         let Some(operation) = self.protocol.operations().get(request.op) else { return };
         // Keys from responses are recorded when they are captured.
         if !self.history.borrow().is_enabled() || operation.key_source().is_some() {
             return;
         }
-        let text = reply.and_then(|r| r.text.as_deref()).filter(|_| outcome == RequestOutcome::Ok);
-        let value = text.and_then(|text| self.extract_value(request.op, &request.key, text));
+        let value = exchange
+            .success_text()
+            .and_then(|text| self.extract_value(request.op, &request.key, text));
         let mut history = self.history.borrow_mut();
         if operation.kind == OperationKind::Write && operation.key != KeySelection::Counter {
             match outcome {

@@ -12,12 +12,11 @@ use futures_util::stream::{self, StreamExt};
 use super::history::{CounterHistory, observed_value_from_outcome};
 use super::register::{ObservedValue, ReadVerdict};
 use super::results::{ConsistencyFinding, ReadBackResult};
-use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
-use crate::load::error_message::failure_message;
+use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{MAX_COUNTERS, counter_key};
+use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use fwit_plan::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
-use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::verification::{UncheckedCount, UncheckedReason, ViolationKind};
 
@@ -86,8 +85,8 @@ struct ReadBackProgress {
     last_error: Option<String>,
 }
 
-/// What a node returned, and the value's text if the response has it.
-type KeyReadResult = (ObservedValue, Option<String>);
+/// The node that responded, what it returned, and the value's text if the response has it.
+type KeyReadResult = (u16, ObservedValue, Option<String>);
 
 /// The result for an item.
 enum ItemVerdict {
@@ -124,7 +123,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .map(|key| async move { (self.read_key(node, KeyPool::Values, &key).await, key) });
             let mut reads = pin!(reads.buffer_unordered(concurrency));
             while let Some((read, key)) = reads.next().await {
-                match read.map(|(found, text)| parse_counter_value(found, text.as_deref())) {
+                match read.map(|(_, found, text)| parse_counter_value(found, text.as_deref())) {
                     Ok(Some(value)) => {
                         self.history.borrow_mut().set_initial_counter_value(&key, value);
                     }
@@ -351,10 +350,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Result<(ItemVerdict, usize), String> {
         let (pool, key) = item.pool_and_key();
         let reads = join_all(nodes.iter().map(|node| self.read_key(*node, pool, key))).await;
-        let (mut responses, mut error) = (Vec::new(), String::new());
-        for (node, read) in nodes.iter().zip(reads) {
+        let (mut responses, mut error) = (Vec::<KeyReadResult>::new(), String::new());
+        for read in reads {
             match read {
-                Ok((found, text)) => responses.push((*node, found, text)),
+                // Several nodes may redirect to the same one.
+                Ok((node, ..)) if responses.iter().any(|(other, ..)| *other == node) => {}
+                Ok(read) => responses.push(read),
                 Err(message) => error = message,
             }
         }
@@ -487,45 +488,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// # Errors
     /// When there is no valid response.
     async fn read_key(&self, node: u16, pool: KeyPool, key: &str) -> Result<KeyReadResult, String> {
-        let address = self.topology.borrow().first_address(node);
-        let (Some(op), Some((address, base))) =
-            (self.protocol.read_back_operation_index(pool), address)
-        else {
+        let Some(op) = self.protocol.read_back_operation_index(pool) else {
             return Err(UncheckedReason::NoReadOperation.description().into());
         };
-        let values = self.protocol.is_dynamic().then(|| {
-            self.unmeasured_values(self.written_items.borrow().get(&(pool, key.into())).cloned())
-        });
+        let item = self.written_items.borrow().get(&(pool, key.into())).cloned();
         let args = OperationArgs { key, ..OperationArgs::default() };
-        let request = self.protocol.operations()[op]
-            .build_request(&args, values.as_ref().map(|values| values as _));
-        let _permit = self.permits.acquire_for_next_hop(address).await;
-        self.wait_for_token().await;
-        let sent_at = self.clock.now();
-        let wants_text =
-            |status| self.protocol.needs_body_text(op, status) || self.needs_response_value(op);
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request: &request,
-            wants_text: &wants_text,
-            follow_redirects: false,
-        };
-        let sent = with_timeout(&self.clock, self.plan.load.timeout, self.send(&call));
-        let mut response = sent.await.transpose();
-        if let Ok(Some(reply)) = &mut response {
-            let outcome = reply.outcome(&self.protocol, op);
-            values.iter().for_each(|values| values.mask_response(reply, outcome.is_error()));
-            if reply.status == 401 && outcome.is_error() {
-                self.session.token.record_unauthorized(sent_at, self.clock.now());
-            }
-            let text = reply.text.as_deref().filter(|_| outcome == RequestOutcome::Ok);
-            let value = text.and_then(|text| self.extract_value(op, key, text));
-            if let Some(found) = observed_value_from_outcome(outcome, value.as_deref()) {
-                return Ok((found, value));
-            }
+        let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
+        request.needs_text = self.needs_response_value(op);
+        let exchange = self.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
+        let value = exchange.success_text().and_then(|text| self.extract_value(op, key, text));
+        match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
+            Some(found) => Ok((exchange.node, found, value)),
+            None => Err(self.error_message(&request, &exchange)),
         }
-        Err(failure_message(&response))
     }
 }
 

@@ -3,8 +3,9 @@
 
 use fwit_plan::protocol::OperationKind;
 
-use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
+use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
+use crate::request::error_message::masked_excerpt;
 use crate::run_state::SharedRunState;
 
 /// Maximum number of characters shown of the node's response.
@@ -19,17 +20,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let (op, _) = weighted.find(|(_, ((_, weight), op))| {
             *weight > 0 && op.kind == OperationKind::Read && !op.is_dynamic()
         })?;
-        let (address, base) =
-            self.topology.borrow().first_address(self.leader_cache.cached_leader().unwrap_or(0))?;
+        let node = self.leader_cache.cached_leader().unwrap_or(0);
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
         let mut generator = RequestGenerator::new(&self.plan, 0, &self.run_id);
         generator.fill_key_and_value(operations, &self.topic, self.clock.now(), &mut chosen);
-        let request = self.protocol.build_request(op, &chosen.as_operation_args());
-        let call = TransportRequest::with_text(address, &base, &request);
-        let reply =
-            with_timeout(&self.clock, self.plan.load.timeout, self.send(&call)).await?.ok()?;
-        let text = reply.text.unwrap_or_default();
-        (reply.status == 401).then(|| text.trim().chars().take(MAX_REJECTION_CHARS).collect())
+        let request = self.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
+        let exchange = self.send_unmeasured_attempt(&request, node).await;
+        let text = exchange.reply()?.text.as_deref().unwrap_or_default();
+        (exchange.status() == 401)
+            .then(|| masked_excerpt(text, MAX_REJECTION_CHARS, &|text| self.session.mask(text)))
     }
 }

@@ -6,6 +6,8 @@ use fwit_plan::secret::is_secret_name;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::request::error_message::{MaskFn, masked_excerpt};
+
 const MAX_FIELDS: usize = 60;
 const MAX_VALUE_CHARS: usize = 80;
 /// Shorter texts are not masked, except in a login's response, where any text may be the token.
@@ -26,6 +28,7 @@ pub(super) fn list_response_fields(
     text: &str,
     headers: &[(String, String)],
     is_login: bool,
+    mask: MaskFn,
 ) -> Vec<ResponseField> {
     let mut fields: Vec<_> = headers
         .iter()
@@ -63,7 +66,7 @@ pub(super) fn list_response_fields(
     }
     let field = |(place, text, is_secret): (CaptureSpec, String, bool)| {
         let text =
-            if is_secret { MASK.into() } else { text.chars().take(MAX_VALUE_CHARS).collect() };
+            if is_secret { MASK.into() } else { masked_excerpt(&text, MAX_VALUE_CHARS, mask) };
         ResponseField { place, text, is_secret }
     };
     fields.into_iter().map(field).collect()

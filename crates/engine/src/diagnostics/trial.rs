@@ -5,13 +5,15 @@
 
 use super::response_fields::{ResponseField, list_response_fields, mask_secret_fields};
 use crate::consistency::register::hash_value;
+use crate::request::error_message::{MaskFn, mask_beginning};
+use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::login::LoginAttempt;
 use crate::workload::session::WorkloadSession;
 use crate::workload::setup::StepResult;
-use crate::workload::unmeasured::{Repetition, UnmeasuredResult};
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, KeySelection, Operation, OperationKind};
 use serde::{Deserialize, Serialize};
@@ -91,10 +93,10 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     (plan.verify, plan.keys.preload, plan.seed) =
         (false, false, plan.seed ^ hash_value(&session.id));
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
-    shared.check_inputs()?;
+    shared.auth().check_inputs()?;
     let mut trial = Trial { shared: &shared, node: 0, results: Vec::new() };
     if trial.log_in().await {
-        shared.while_logged_in(Box::pin(trial.send_requests()), || ()).await;
+        shared.auth().while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
     Ok(trial.results)
 }
@@ -108,9 +110,10 @@ struct Trial<'a, T, C> {
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
     /// Returns whether the trial can continue.
     async fn log_in(&mut self) -> bool {
-        let Some(login) = self.shared.login() else { return true };
+        let Some(login) = self.shared.auth().login() else { return true };
         let sent = self.shared.clock.now();
-        let LoginAttempt { base_url, response, error } = self.shared.attempt_login(login).await;
+        let LoginAttempt { base_url, response, error } =
+            self.shared.auth().attempt_login(login).await;
         let mut step = TrialRequestResult {
             op: "login".into(),
             role: TrialRole::Login,
@@ -126,10 +129,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             // The text is not shown, because any part of it may be the token.
             Ok(Some(reply)) => {
                 let text = reply.text.filter(|_| reply.status < 300).unwrap_or_default();
-                (step.status, step.fields) = (reply.status, list_response_fields(&text, &[], true));
+                (step.status, step.fields) = (
+                    reply.status,
+                    list_response_fields(&text, &[], true, &|text| self.shared.session.mask(text)),
+                );
             }
             Ok(None) => {}
-            Err(error) => step.failure = Some(error.0),
+            Err(error) => step.failure = Some(self.excerpt(&error.0)),
         }
         let is_logged_in = !step.is_error;
         self.results.push(step);
@@ -220,51 +226,41 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         chosen.op = op;
         generator.fill_key_and_value(operations, &shared.topic, shared.clock.now(), &mut chosen);
         let values = keys.prepare(shared, reserved, &mut chosen);
-        let mut request = operations[op].build_request(&chosen.as_operation_args(), Some(&values));
+        let mut request = OperationRequest::new(
+            &operations[op],
+            &chosen.as_operation_args(),
+            Some(Box::new(values)),
+        );
+        request.needs_text = true;
         let may_return_id =
-            protocol.name() == CUSTOM_PROTOCOL && request.method == HttpMethod::Post;
+            protocol.name() == CUSTOM_PROTOCOL && request.http.method == HttpMethod::Post;
         if may_return_id {
-            let headers = request.headers.to_mut();
+            let headers = request.http.headers.to_mut();
             headers.index = None;
             headers.captured.push("Location".into());
         }
-        let result = shared
-            .send_unmeasured(&operations[op], (&request, &values), self.node, Repetition::Forbidden)
+        let (mut result, items) = shared
+            .send_unmeasured_operation(&chosen, &request, self.node, RetryPolicy::AtMostOnce)
             .await;
+        keys.complete(shared, reserved, &mut result, &items);
         let mut step = TrialRequestResult {
             op: operations[op].name.clone(),
             role: TrialRole::Operation(op),
             ..self.describe_exchange(&request, &result)
         };
-        if shared.plan.cleanup {
-            let mut created = shared.session.created.borrow_mut();
-            created.record_write_start(op, &operations[op], &chosen.key, result.node);
-            created.record_write_end(op, &operations[op], &chosen.key, result.outcome);
-            if result.outcome == RequestOutcome::Ok {
-                created.record_deleted(operations, op, &chosen.key);
-            }
-        }
-        match keys.complete(
-            shared,
-            reserved,
-            (&chosen.key, &values),
-            (result.outcome, result.node),
-            result.reply(),
-        ) {
-            Ok(new_keys) => {
-                step.captured = new_keys.first().map(|key| format!("ID {}", text_excerpt(key)));
-            }
-            Err(error) => {
-                (step.class, step.is_error, step.problem) = ("no ID".into(), true, Some(error));
-            }
+        step.captured =
+            items.first().map(|item| format!("ID {}", self.excerpt(&item.borrow().key)));
+        if lacks_captured_value(&result) {
+            step.class = "no ID".into();
         }
         if result.outcome == RequestOutcome::Ok {
-            let text = result.reply().and_then(|reply| reply.text.as_deref());
+            let text = result.success_text();
             step.value = text
                 .and_then(|text| protocol.extract_value(op, text))
-                .map(|value| text_excerpt(&value));
-            step.version = protocol.extract_version(op, text);
-            generator.remember_key_after_success(operations, &chosen, step.version.clone());
+                .map(|value| self.excerpt(&value));
+            let version = protocol.extract_version(op, text);
+            step.version = version.as_deref().map(|version| self.excerpt(version));
+            generator.remember_key_after_success(operations, &chosen, version);
         }
         if !may_return_id && !operations[op].fills_pool {
             step.fields.clear();
@@ -272,40 +268,51 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         self.results.push(step);
     }
 
+    fn excerpt(&self, text: &str) -> String {
+        text_excerpt(text, &|text| self.shared.session.mask(text))
+    }
+
     fn describe_exchange(
         &self,
-        request: &ProtocolRequest<'_>,
-        result: &UnmeasuredResult,
+        sent: &OperationRequest<'_>,
+        result: &Exchange,
     ) -> TrialRequestResult {
-        let Self { shared, .. } = self;
+        let (shared, request) = (self.shared, &sent.http);
+        let mask = |text: &str| shared.session.mask(text);
         let base = shared
             .topology
             .borrow()
             .first_address(result.node)
             .map(|(_, base)| base.to_string())
             .unwrap_or_default();
-        let has_key = shared.session.api_key.is_some() || shared.login().is_some();
+        let has_key = shared.session.api_key.is_some() || shared.auth().login().is_some();
         let reasons =
             preflight_reasons(request, has_key, shared.protocol.token_header("")).into_iter();
         let text = result.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();
         let fields = match result.reply() {
-            Some(reply) if result.outcome == RequestOutcome::Ok => {
-                list_response_fields(text, &reply.headers, false)
+            Some(reply) if result.outcome == RequestOutcome::Ok || lacks_captured_value(result) => {
+                list_response_fields(text, &reply.headers, false, &mask)
             }
             _ => Vec::new(),
         };
         TrialRequestResult {
-            request: format!("{} {base}{}", request.method.name(), request.path),
+            request: format!("{} {base}{}", request.method.name(), mask(&request.path)),
             body: match &request.binary_body {
                 Some(bytes) => format!("{} bytes", bytes.len()),
-                None => text_excerpt(&request.body),
+                None => self.excerpt(&request.body),
             },
             status: result.reply().map_or(0, |reply| reply.status),
-            response: text_excerpt(&mask_secret_fields(text)),
-            took_us: result.duration.0,
+            response: match result.outcome.is_error() && !lacks_captured_value(result) {
+                true => text_excerpt(&mask_secret_fields(text), &|text| {
+                    shared.mask_for_request(sent, text)
+                }),
+                false => self.excerpt(&mask_secret_fields(text)),
+            },
+            problem: result.problem.clone(),
+            took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),
             is_error: result.outcome.is_error(),
-            failure: result.response.as_ref().err().map(|error| error.0.clone()),
+            failure: result.response.as_ref().err().map(|error| mask(&error.0)),
             preflight_reasons: reasons
                 .chain(
                     shared.plan.cluster.traceparent.then(|| "the header traceparent".to_string()),
@@ -317,8 +324,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 }
 
+fn lacks_captured_value(result: &Exchange) -> bool {
+    result.outcome == RequestOutcome::WrongAnswer && result.problem.is_some()
+}
+
 /// The beginning of a text, with an ellipsis if it is truncated.
-fn text_excerpt(text: &str) -> String {
+fn text_excerpt(text: &str, mask: MaskFn) -> String {
+    let text = mask_beginning(text, mask);
     let mut short: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
     if short.len() < text.len() {
         short.push('…');
@@ -389,6 +401,9 @@ mod tests {
             "the header Authorization",
         ];
         assert_eq!(list, expected);
-        assert_eq!(text_excerpt("é".repeat(700).as_str()).chars().count(), MAX_EXCERPT_CHARS + 1);
+        assert_eq!(
+            text_excerpt("é".repeat(700).as_str(), &str::to_owned).chars().count(),
+            MAX_EXCERPT_CHARS + 1
+        );
     }
 }

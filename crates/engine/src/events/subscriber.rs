@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use crate::environment::{Clock, EventStream, EventStreamItem, Transport};
-use crate::load::error_message::extract_stream_error;
+use crate::request::error_message::extract_stream_error;
 use crate::run_state::SharedRunState;
 use fwit_plan::protocol::{EventStreamKind, StreamPosition};
 use fwit_quantities::units::Micros;
@@ -50,17 +50,18 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
     shared: Rc<SharedRunState<T, C>>,
     subscriber: usize,
 ) {
-    shared.wait_for_first_token().await;
+    shared.auth().wait_for_first_token().await;
     let subscription =
-        || shared.protocol.subscription(&shared.topic, shared.subscription_key().as_deref());
+        || shared.protocol.subscription(&shared.topic, shared.auth().subscription_key().as_deref());
     let Some(stream) = subscription() else { return };
     // The stream's URL can contain the API key, so only the plan's own nodes are used.
     let nodes = &shared.plan.cluster.nodes;
     let node_index = shared.subscriber_node(subscriber);
     let Some(node) = nodes.get(node_index) else { return };
     let addresses = shared.topology.borrow().nodes.get(node_index).map(|n| n.addresses.clone());
-    let address = addresses
-        .filter(|_| shared.protocol.stream_occupies_connection() || shared.stream_needs_http());
+    let address = addresses.filter(|_| {
+        shared.protocol.stream_occupies_connection() || shared.auth().stream_needs_http()
+    });
     let address = address.and_then(|l| l.get(subscriber / nodes.len() % l.len().max(1)).copied());
     let mut position = None;
     loop {
@@ -84,13 +85,14 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
             let after = reader.position.as_ref().and_then(|p| {
                 shared.protocol.resumed_subscription(
                     &shared.topic,
-                    shared.subscription_key().as_deref(),
+                    shared.auth().subscription_key().as_deref(),
                     p,
                 )
             });
             let requested_at = shared.clock.now();
             let Some(current) = after.or_else(subscription) else { return };
-            let events = shared.transport.subscribe(&url, &shared.authorize_subscription(current));
+            let events =
+                shared.transport.subscribe(&url, &shared.auth().authorize_subscription(current));
             match reader.read_until_end(requested_at, events).await {
                 StreamEnd::Interrupted(reason) => match reader.error.take() {
                     Some(error) => break format!("{reason}, after the error “{error}”"),
@@ -173,7 +175,7 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                     }
                     return StreamEnd::PollCompleted;
                 }
-                Err(reason) => return StreamEnd::Interrupted(reason.0),
+                Err(reason) => return StreamEnd::Interrupted(shared.session.mask(&reason.0)),
             }
         }
     }
@@ -186,7 +188,11 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
     fn handle_message(&mut self, text: &str, at: Micros) {
         let shared = self.shared;
         let events = shared.protocol.extract_published_events(text);
-        self.error = if events.is_empty() { extract_stream_error(text) } else { None };
+        self.error = if events.is_empty() {
+            extract_stream_error(text, &|text| shared.session.mask(text))
+        } else {
+            None
+        };
         for event in events.iter().filter(|e| e.run == shared.run_id) {
             let sent = Micros(event.sent_us);
             let mut ledger = shared.ledger.borrow_mut();

@@ -1,39 +1,29 @@
 //! One simulated client. In a loop it chooses an operation, waits for a connection permit, sends
 //! the request, records the result, and waits for its think time.
 
-use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::request_values::RequestValues;
-use fwit_plan::protocol::KeySelection;
+use crate::request::error_message::replace_item_key_with_placeholder;
+use crate::request::exchange::{Exchange, Hop, OperationRequest};
+use crate::workload::client_keys::ClientKeys;
+use crate::workload::request_values::SharedPoolItem;
 use std::cell::{Cell, RefCell};
-use std::pin::pin;
 use std::rc::Rc;
 
-use futures_util::future::{Either, select};
-
-use super::error_message::{
-    failure_message, protocol_mismatch_message, replace_item_key_with_placeholder,
-};
-use super::guards::{ActiveClientGuard, WaitingClientGuard};
-use super::permits::ConnectionPermit;
+use super::guards::ActiveClientGuard;
+use super::pending_request::PendingRequest;
 use super::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::cluster::failover::{
     AbandonedNodes, ClientPauseReason, ClientPauseTracker, backoff_duration, failover_node,
 };
 use crate::consistency::linearizability::TimedOperation;
-use crate::environment::{
-    Clock, TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
-};
+use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::run_state::SharedRunState;
 use crate::run_windows::RunWindows;
-use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{Operation, OperationKind, ProtocolRequest};
-use fwit_quantities::sample::{BodyByteCounts, RequestOutcome, RequestSample};
+use fwit_plan::protocol::{Operation, OperationKind};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_stats::error_groups::ErrorGroupKey;
 use fwit_stats::random::RandomStream;
 
-/// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
-const MAX_REDIRECTS: u32 = 5;
 /// Longest pause that a node's `Retry-After` can cause.
 const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
 /// Pause after a search that found no leader, because an election is probably in progress.
@@ -67,104 +57,6 @@ pub struct VirtualClient<T, C> {
     reusable_request: RefCell<GeneratedRequest>,
     /// The address that it uses at each node.
     addresses: RefCell<Vec<Option<usize>>>,
-}
-
-/// Tracks a request from the time at which it is due. If it is dropped before it has ended, because
-/// the run was stopped, it is counted as aborted, so every issued request is counted exactly once.
-/// A request that never got a connection permit was never issued, and only its waiting time is
-/// recorded.
-struct PendingRequest<'a, T: Transport, C: Clock> {
-    client: &'a VirtualClient<T, C>,
-    sample: RequestSample,
-    /// The node where its last hop is in flight, if one is.
-    current_node: Option<u16>,
-    issued: bool,
-    is_pending: bool,
-}
-
-impl<T: Transport, C: Clock> PendingRequest<'_, T, C> {
-    /// Records that its current hop has ended at the node.
-    fn record_hop_end(&mut self) {
-        if let Some(node) = self.current_node.take() {
-            let shared = &self.client.shared;
-            shared.recorder.borrow_mut().record_hop_end(node, shared.clock.now());
-        }
-    }
-
-    /// Records that the request got its permit and is being sent.
-    fn record_issued(&mut self) {
-        let shared = &self.client.shared;
-        let now = shared.clock.now();
-        (self.sample.issued, self.sample.sent, self.current_node) =
-            (now, now, Some(self.sample.first_node));
-        self.issued = true;
-        shared.recorder.borrow_mut().record_request_issued(
-            self.sample.op,
-            self.sample.first_node,
-            now,
-        );
-    }
-
-    /// Records that its next hop is being sent. `redirect` is the time of the previous hop and of
-    /// finding the next node.
-    fn record_next_hop(&mut self, node: u16, redirect: Micros) {
-        let shared = &self.client.shared;
-        let now = shared.clock.now();
-        self.current_node = Some(node);
-        self.sample.redirected = true;
-        self.sample.redirect += redirect;
-        self.sample.sent = now;
-        shared.recorder.borrow_mut().record_next_hop(node, now);
-    }
-
-    fn record_outcome(
-        &mut self,
-        outcome: RequestOutcome,
-        network_timing: TimingAvailability,
-        now: Micros,
-    ) {
-        self.is_pending = false;
-        (self.sample.outcome, self.sample.done) = (outcome, now);
-        let (known, pending_ticket) = match network_timing {
-            TimingAvailability::Known(timing) => (Some(timing), None),
-            TimingAvailability::Pending(ticket) => (None, Some(ticket)),
-            TimingAvailability::Absent => (None, None),
-        };
-        let mut recorder = self.client.shared.recorder.borrow_mut();
-        recorder.record_request_departure(self.sample.done);
-        recorder.record_request_outcome(self.sample, self.current_node, known, pending_ticket);
-    }
-
-    /// Records that the request never got a permit.
-    fn record_never_issued(&mut self) {
-        self.is_pending = false;
-        self.sample.done = self.client.shared.clock.now();
-        let mut recorder = self.client.shared.recorder.borrow_mut();
-        recorder.record_request_departure(self.sample.done);
-        recorder.record_never_issued(&self.sample);
-    }
-}
-
-impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
-    fn drop(&mut self) {
-        match (self.is_pending, self.issued) {
-            (false, _) => {}
-            (true, true) => {
-                let now = self.client.shared.clock.now();
-                self.record_outcome(RequestOutcome::Aborted, TimingAvailability::Absent, now);
-            }
-            (true, false) => self.record_never_issued(),
-        }
-    }
-}
-
-/// The result of a hop, as far as the client needs it.
-struct HopResult {
-    outcome: RequestOutcome,
-    /// The node that the hop was sent to.
-    node: u16,
-    /// The reason for an error, if the reply does not have it.
-    error_message: Option<String>,
 }
 
 impl<T: Transport, C: Clock> VirtualClient<T, C> {
@@ -211,8 +103,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
         shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
         loop {
-            if shared.login().is_some() {
-                Box::pin(shared.wait_for_token()).await;
+            if shared.auth().login().is_some() {
+                Box::pin(shared.auth().wait_for_token()).await;
             }
             self.execute_request(shared.clock.now()).await;
             if shared.permits.is_closed_to_new_requests() {
@@ -298,26 +190,13 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let reserved = self.keys.as_deref().map(|keys| (keys, keys.reserve(shared, pick)));
         let op = reserved.as_ref().map_or_else(pick, |(_, reserved)| reserved.op);
         shared.recorder.borrow_mut().record_request_arrival(due, shared.clock.now());
-        let mut pending = PendingRequest {
-            client: self,
-            sample: RequestSample {
-                client: self.number,
-                op: op as u8,
-                first_node: self.target_node(),
-                responding_node: None,
-                redirected: false,
-                due,
-                issued: due,
-                sent: due,
-                redirect: Micros::ZERO,
-                done: due,
-                outcome: RequestOutcome::Aborted,
-                bytes: BodyByteCounts::default(),
-            },
-            current_node: None,
-            issued: false,
-            is_pending: true,
-        };
+        let mut pending = PendingRequest::new(
+            shared,
+            &self.addresses,
+            (self.number, op as u8),
+            self.target_node(),
+            due,
+        );
         // The search for a lost leader counts as latency, because a user of the cluster would wait
         // for it too.
         if let Some(lost_at) = self.leader_lost_at.get() {
@@ -326,12 +205,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             Box::pin(self.rediscover_leader(lost_at)).await;
             pending.sample.redirect = shared.clock.now().since(search_start);
         }
-        let mut node = self.target_node();
+        let node = self.target_node();
         pending.sample.first_node = node;
-        let Some(mut permit) = self.acquire_permit(node, false).await else { return };
+        let Some(permit) = pending.acquire_permit(node, false).await else { return };
 
-        if shared.login().is_some() {
-            Box::pin(shared.wait_for_token()).await;
+        if shared.auth().login().is_some() {
+            Box::pin(shared.auth().wait_for_token()).await;
         }
         let mut chosen = self.reusable_request.take();
         chosen.op = op;
@@ -349,14 +228,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let values = reserved
             .as_ref()
             .map(|(keys, reserved)| Box::new(keys.prepare(shared, reserved, &mut chosen)));
-        let request = operations[op].build_request(
-            &chosen.as_operation_args(),
-            values.as_deref().map(|values| values as _),
-        );
+        let mut request =
+            OperationRequest::new(&operations[op], &chosen.as_operation_args(), values);
+        request.needs_text = shared.needs_response_value(op);
         pending.record_issued();
         let issued = pending.sample.issued;
-        let (operation, key) = (&operations[chosen.op], &chosen.key);
-        if operation.kind != OperationKind::Read {
+        if request.operation.kind != OperationKind::Read {
             shared.observe_write_attempt(pending.sample.due);
             if issued >= shared.windows.get().measured_from {
                 shared.leadership.borrow_mut().record_write_issued(pending.sample.first_node);
@@ -364,285 +241,19 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         let write =
             TimedOperation::new(true, op as u8, pending.sample.first_node, self.number, issued);
-        let history_entry = match operation.key_source() {
-            None => {
-                shared.history.borrow_mut().record_write_start(operation, key, &chosen.value, write)
-            }
-            Some(_) => None,
-        };
-        if shared.plan.cleanup {
-            shared.session.created.borrow_mut().record_write_start(op, operation, key, node);
-        }
+        let history_entry = shared.record_operation_start(&chosen, &request, write);
         if let Some(seq) = chosen.event {
             shared.ledger.borrow_mut().record_published(self.number, seq);
         }
-        let mut deadline = issued + shared.plan.load.timeout;
-        let mut hop = 0;
-        let (mut reply, mut hop_result, permit) = loop {
-            let reply = self.send_hop(&permit, chosen.op, &request, deadline).await;
-            pending.sample.bytes.sent += request.body_bytes().len() as u64;
-            if let Ok(Some(reply)) = &reply {
-                pending.sample.bytes.received += reply.bytes;
-                if reply.preflight {
-                    let op = chosen.op as u8;
-                    shared.recorder.borrow_mut().record_preflight(
-                        op,
-                        pending.sample.first_node,
-                        issued,
-                    );
-                }
-            }
-            let mut hop_result = self.classify_hop(chosen.op, node, &reply);
-            if hop_result.outcome != RequestOutcome::NotLeader {
-                break (reply, hop_result, Some(permit));
-            }
-            // The node has responded, so another request can use the permit while this one looks
-            // for the next node.
-            pending.record_hop_end();
-            drop(permit);
-            match Box::pin(self.find_next_hop_node(node, hop, &pending.sample, &reply)).await {
-                Ok(leader) if shared.clock.now() < deadline => node = leader,
-                Ok(_) => {
-                    hop_result.outcome = RequestOutcome::Timeout;
-                    hop_result.error_message =
-                        Some("the leader was not found within the timeout".into());
-                    break (reply, hop_result, None);
-                }
-                Err(reason) => {
-                    hop_result.error_message = reason;
-                    break (reply, hop_result, None);
-                }
-            }
-            let queued = shared.clock.now();
-            let redirect = queued.since(pending.sample.sent);
-            let Some(next) = self.acquire_permit(node, true).await else { return };
-            permit = next;
-            // The plan's timeout applies to the cluster, not to the wait for a permit.
-            deadline += shared.clock.now().since(queued);
-            pending.record_next_hop(node, redirect);
-            hop += 1;
-        };
-        if let (Some((keys, reserved)), Some(values)) = (&reserved, &values) {
-            let response = reply.as_mut().ok().and_then(Option::as_mut);
-            self.capture_from_response(
-                (keys, reserved, values),
-                &mut chosen,
-                write,
-                response,
-                &mut hop_result,
-            );
+        let hop = Hop { node, permit, sent: issued };
+        let Some(mut exchange) = shared.exchange(&request, hop, &mut pending).await else { return };
+        let items = shared.record_operation_end(&chosen, &request, write, &mut exchange);
+        if let Some((keys, reserved)) = &reserved {
+            keys.complete(shared, reserved, &mut exchange, &items);
         }
-        self.finish_request(&mut pending, &chosen, &reply, &hop_result);
-        let response = reply.as_ref().ok().and_then(Option::as_ref);
-        shared.record_in_history(
-            &pending.sample,
-            &chosen,
-            history_entry,
-            response,
-            (hop_result.outcome, hop_result.node),
-        );
+        self.finish_request(&mut pending, &chosen, &request, &exchange, items.last());
+        shared.record_in_history(&pending.sample, &chosen, history_entry, &exchange);
         self.reusable_request.replace(chosen);
-        drop(permit);
-    }
-
-    /// Takes the keys and values from the response of a dynamic protocol. If one is missing, the
-    /// request has failed.
-    fn capture_from_response(
-        &self,
-        (keys, reserved, values): (&ClientKeys, &ReservedOperation, &RequestValues<'_>),
-        chosen: &mut GeneratedRequest,
-        write: TimedOperation,
-        response: Option<&mut TransportResponse>,
-        hop_result: &mut HopResult,
-    ) {
-        let shared = &*self.shared;
-        let operation = &shared.protocol.operations()[chosen.op];
-        let ended = (hop_result.outcome, hop_result.node);
-        match keys.complete(shared, reserved, (&chosen.key, values), ended, response.as_deref()) {
-            Ok(new_keys) if operation.key_source().is_some() => {
-                for key in new_keys {
-                    shared.history.borrow_mut().record_created_key(
-                        operation,
-                        (&key, &chosen.value),
-                        write,
-                        shared.clock.now(),
-                    );
-                    if !values.has_cell(&key) {
-                        chosen.key = key;
-                    }
-                }
-            }
-            Ok(_) => {}
-            Err(message) => {
-                *hop_result = HopResult {
-                    outcome: RequestOutcome::WrongAnswer,
-                    error_message: Some(message),
-                    ..*hop_result
-                }
-            }
-        }
-        if let Some(response) = response {
-            values.mask_response(response, hop_result.outcome.is_error());
-            if ended.0 == RequestOutcome::WrongAnswer {
-                hop_result.error_message = Some(protocol_mismatch_message(response));
-            }
-        }
-    }
-
-    /// The next node for a request that a node redirected, or rejected because it is not the
-    /// leader.
-    ///
-    /// # Errors
-    /// If there is no next node. Contains the reason, if the node's response does not state it.
-    async fn find_next_hop_node(
-        &self,
-        node: u16,
-        hop: u32,
-        sample: &RequestSample,
-        reply: &Result<Option<TransportResponse>, TransportError>,
-    ) -> Result<u16, Option<String>> {
-        let shared = &*self.shared;
-        let redirected = matches!(reply, Ok(Some(reply)) if reply.redirect);
-        let name = shared.node_name(node);
-        if hop >= MAX_REDIRECTS {
-            return Err(Some(format!(
-                "redirected {MAX_REDIRECTS} times, and then again by {name}"
-            )));
-        }
-        if let Some(leader) = self.hinted_leader(node, reply) {
-            return Ok(leader);
-        }
-        if !shared.protocol.supports_leader_discovery() {
-            let suffix = ", and its protocol names no leader";
-            return Err(redirected.then(|| self.unknown_redirect_message(&name, reply, suffix)));
-        }
-        match shared.find_leader_after_redirect(node, hop == 0, sample.sent).await {
-            Some(leader) if leader != node => Ok(leader),
-            Some(_) if redirected => {
-                let leads = shared.leader_claims.borrow().get(usize::from(node)).copied().flatten();
-                Err(Some(if leads == Some(false) {
-                    self.unknown_redirect_message(&name, reply, "")
-                } else {
-                    format!("{name} redirects, although it reports being the leader")
-                }))
-            }
-            None => Err(shared.record_untrusted_leader_failure(sample.issued).or_else(|| {
-                let suffix = ", and no node of the plan reports being the leader";
-                redirected.then(|| self.unknown_redirect_message(&name, reply, suffix))
-            })),
-            Some(_) => Err(None),
-        }
-    }
-
-    /// Error message for a redirect whose target is not a node of the plan. `suffix` explains why
-    /// the target can't be found.
-    fn unknown_redirect_message(
-        &self,
-        node_name: &str,
-        reply: &Result<Option<TransportResponse>, TransportError>,
-        suffix: &str,
-    ) -> String {
-        let Ok(Some(TransportResponse { leader: Some(to), .. })) = reply else {
-            return format!(
-                "{node_name} redirects to a location that this browser can't see{suffix}"
-            );
-        };
-        let base = BaseUrl::parse(to);
-        if base.is_ok_and(|base| self.shared.trust.borrow().is_allowed(&base)) {
-            return format!("{node_name} redirects to {to}{suffix}");
-        }
-        format!(
-            "{node_name} redirects to {to}, which the plan does not name: add the node, or trust its \
-             origin (--trust)"
-        )
-    }
-
-    /// The leader that a node names in its rejection.
-    fn hinted_leader(
-        &self,
-        node: u16,
-        reply: &Result<Option<TransportResponse>, TransportError>,
-    ) -> Option<u16> {
-        let Ok(Some(reply)) = reply else { return None };
-        let shared = &*self.shared;
-        let named = reply.leader.clone().or_else(|| reply.leader_hint.clone());
-        let hint = named.or_else(|| shared.protocol.extract_leader_hint(reply.text.as_deref()))?;
-        shared.leader_node_from_url(&hint, node).filter(|leader| *leader != node)
-    }
-
-    /// Waits for a connection permit for the client's address at a node. `is_next_hop` is set for
-    /// every hop after a request's first. `None` if no new requests may be issued.
-    async fn acquire_permit(&self, node: u16, is_next_hop: bool) -> Option<ConnectionPermit> {
-        let address = self.address_for_node(node)?;
-        let slots = &self.shared.permits;
-        let acquire =
-            if is_next_hop { slots.acquire_for_next_hop(address) } else { slots.acquire(address) };
-        // Without a wait, there is nothing to record.
-        let wait_guard = (!acquire.is_granted()).then(|| WaitingClientGuard::new(&self.shared));
-        let permit = acquire.await;
-        drop(wait_guard);
-        permit
-    }
-
-    fn address_for_node(&self, node: u16) -> Option<usize> {
-        let mut addresses = self.addresses.borrow_mut();
-        let index = usize::from(node);
-        if addresses.len() <= index {
-            addresses.resize(index + 1, None);
-        }
-        if addresses[index].is_none() {
-            addresses[index] = self.shared.topology.borrow_mut().assign_next_address(node);
-        }
-        addresses[index]
-    }
-
-    /// Sends a request, and waits for the response until the deadline. `Ok(None)` is a timeout.
-    async fn send_hop(
-        &self,
-        permit: &ConnectionPermit,
-        op: usize,
-        request: &ProtocolRequest<'_>,
-        deadline: Micros,
-    ) -> Result<Option<TransportResponse>, TransportError> {
-        let shared = &*self.shared;
-        let base = shared.topology.borrow().addresses[permit.address_index()].base.clone();
-        let reads_value = shared.needs_response_value(op);
-        let wants_text = |status| reads_value || shared.protocol.needs_body_text(op, status);
-        let call = TransportRequest {
-            address: permit.address_index(),
-            base: &base,
-            request,
-            wants_text: &wants_text,
-            follow_redirects: false,
-        };
-        match select(pin!(shared.send(&call)), pin!(shared.clock.sleep_until(deadline))).await {
-            Either::Left((reply, _)) => reply.map(Some),
-            Either::Right(_) => Ok(None),
-        }
-    }
-
-    /// Determines the outcome of a hop.
-    fn classify_hop(
-        &self,
-        op: usize,
-        node: u16,
-        reply: &Result<Option<TransportResponse>, TransportError>,
-    ) -> HopResult {
-        let outcome = match reply {
-            Ok(Some(reply)) => reply.outcome(&self.shared.protocol, op),
-            Ok(None) => RequestOutcome::Timeout,
-            Err(reason) if self.shared.transport.is_local_resource_error(reason) => {
-                RequestOutcome::Aborted
-            }
-            Err(_) => RequestOutcome::Network,
-        };
-        let reason = match reply {
-            Ok(Some(reply)) if outcome == RequestOutcome::WrongAnswer => {
-                Some(protocol_mismatch_message(reply))
-            }
-            _ => None,
-        };
-        HopResult { outcome, node, error_message: reason }
     }
 
     /// Records the outcome of a request, and updates the client's leader and back-off.
@@ -650,22 +261,23 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         &self,
         pending: &mut PendingRequest<T, C>,
         chosen: &GeneratedRequest,
-        reply: &Result<Option<TransportResponse>, TransportError>,
-        hop_result: &HopResult,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+        new_item: Option<&SharedPoolItem>,
     ) {
         let shared = &*self.shared;
-        let outcome = hop_result.outcome;
-        let response = reply.as_ref().ok().and_then(Option::as_ref);
-        pending.sample.responding_node = response.map(|_| hop_result.node);
+        let outcome = exchange.outcome;
+        let response = exchange.reply();
+        pending.sample.responding_node = response.map(|_| exchange.node);
         let now = shared.clock.now();
         if response.is_some() {
             let latency = now.since(pending.sample.issued);
-            shared.leadership.borrow_mut().record_response(hop_result.node, latency, now);
-            shared.topology.borrow_mut().mark_responded(hop_result.node);
+            shared.leadership.borrow_mut().record_response(exchange.node, latency, now);
+            shared.topology.borrow_mut().mark_responded(exchange.node);
         } else if matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
-            shared.topology.borrow_mut().mark_no_response(hop_result.node);
+            shared.topology.borrow_mut().mark_no_response(exchange.node);
             shared.has_connection_failed.set(true);
-            shared.record_node_downtime(hop_result.node, pending.sample.sent);
+            shared.record_node_downtime(exchange.node, pending.sample.sent);
         }
         pending.record_outcome(
             outcome,
@@ -678,36 +290,29 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             let slowest = &mut shared.recorder.borrow_mut().slowest;
             if slowest.should_retain(&pending.sample) {
                 let id = response.and_then(|reply| reply.id.as_deref());
-                slowest.add(pending.sample, &chosen.key, id);
+                let id = id.map(|id| shared.mask_for_request(request, id));
+                let key = match new_item.or(request.item()) {
+                    Some(item) => shared.label_for_item(&item.borrow()),
+                    None => chosen.key.clone(),
+                };
+                slowest.add(pending.sample, &key, id.as_deref());
             }
         }
         if outcome.is_error() {
-            let status = response.map_or(0, |reply| reply.status);
-            let message =
-                hop_result.error_message.clone().unwrap_or_else(|| failure_message(reply));
+            let message = shared.error_message(request, exchange);
             let key = ErrorGroupKey {
                 outcome,
                 op: chosen.op as u8,
                 node: pending.sample.first_node,
                 text: replace_item_key_with_placeholder(message, &chosen.key),
             };
-            shared.record_error(key, self.number, status, pending.sample.issued);
-            if status == 401 {
-                shared.session.token.record_unauthorized(pending.sample.sent, shared.clock.now());
-            }
-        }
-        if shared.plan.cleanup {
-            let (operations, mut created) =
-                (shared.protocol.operations(), shared.session.created.borrow_mut());
-            created.record_write_end(chosen.op, &operations[chosen.op], &chosen.key, outcome);
-            if outcome == RequestOutcome::Ok
-                && matches!(operations[chosen.op].key, KeySelection::Forget(_))
-            {
-                created.record_deleted(operations, chosen.op, &chosen.key);
-            }
+            shared.record_error(key, self.number, exchange.status(), pending.sample.issued);
         }
         if outcome == RequestOutcome::Aborted {
-            shared.record_local_resource_error(failure_message(reply), pending.sample.issued);
+            shared.record_local_resource_error(
+                shared.error_message(request, exchange),
+                pending.sample.issued,
+            );
         }
         if outcome == RequestOutcome::Ok {
             let operations = shared.protocol.operations();
@@ -742,11 +347,10 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 .borrow_mut()
                 .forget_version_after_conflict(shared.protocol.operations(), chosen);
         }
-        if let Ok(Some(TransportResponse { retry_after: Some(pause), .. })) = reply {
-            self.not_before
-                .set((now + (*pause).min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
+        if let Some(pause) = response.and_then(|reply| reply.retry_after) {
+            self.not_before.set((now + pause.min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
         }
-        self.back_off_after_failure(hop_result.node, outcome);
+        self.back_off_after_failure(exchange.node, outcome);
         // The remembered leader may have changed. The next redirected request asks for it again.
         if pending.sample.redirected
             && matches!(
@@ -754,7 +358,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
             )
         {
-            shared.leader_cache.invalidate_if_leader_is(hop_result.node);
+            shared.leader_cache.invalidate_if_leader_is(exchange.node);
         }
         // A node that accepts writes is as good as the leader. If no node has ever reported that it
         // is the leader, so is any node that responds.
@@ -770,12 +374,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             RequestOutcome::NotLeader | RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
                 // Many requests can fail at the same node. A client that has switched to another
                 // node in the meantime stays there.
-                if self.target_node() == hop_result.node => {
+                if self.target_node() == exchange.node => {
                     self.sticky_node.set(None);
                     self.leader_lost_at.set(Some(shared.clock.now()));
                 }
-            _ if pending.sample.redirected && response.is_some() && hop_result.node != self.target_node() => {
-                self.sticky_node.set(Some(hop_result.node));
+            _ if pending.sample.redirected && response.is_some() && exchange.node != self.target_node() => {
+                self.sticky_node.set(Some(exchange.node));
             }
             _ => {}
         }

@@ -1,5 +1,6 @@
 //! The user's actions during a run: notes, changes of the load, and faults.
 
+use crate::cluster::faults::FaultController;
 use futures_channel::mpsc::Receiver;
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
@@ -42,6 +43,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Executes the user's actions as they arrive. Returns when the channel is closed and all
     /// actions are done.
     pub async fn execute_user_actions(&self, mut controls: Receiver<RunControl>) {
+        let faults = &FaultController::new(self);
         let mut actions = FuturesUnordered::new();
         let mut open = true;
         while open || !actions.is_empty() {
@@ -63,14 +65,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     self.add_timeline_event(TimelineEventKind::Note, &message);
                 }
                 Some(RunControl::ConfirmManualAction(index)) => {
-                    self.confirm_manual_action(index as usize);
+                    faults.confirm_manual_action(index as usize);
                 }
                 Some(RunControl::InjectFault(text)) => {
                     let names: Vec<String> =
                         self.plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
                     match chaos::parse_chaos_action(&text, &self.protocol, &names) {
                         Ok(action) => actions.push(async move {
-                            self.execute_chaos_action(&text, &action, &mut self.manual_fault_rng())
+                            faults
+                                .execute_chaos_action(
+                                    &text,
+                                    &action,
+                                    &mut faults.manual_fault_rng(),
+                                )
                                 .await;
                         }),
                         Err(error) => self.add_timeline_event(
@@ -105,7 +112,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         };
         self.load_override.set(Some(level));
-        self.removed_clients.set(0);
+        self.faults.removed_clients.set(0);
         self.update_active_clients();
         self.add_timeline_event(TimelineEventKind::Level, &message);
     }

@@ -77,7 +77,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let _permit = self.permits.acquire_with_priority(address).await;
         self.recorder.borrow_mut().record_status_request(node);
         let call = TransportRequest::with_text(address, &base, request);
-        let reply = self.send(&call).await.ok()?;
+        let reply = self.auth().send(&call).await.ok()?;
         reply.text.filter(|_| reply.status == 200)
     }
 }

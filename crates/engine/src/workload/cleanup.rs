@@ -13,8 +13,8 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
 use super::created_keys::{CreatedKey, CreatedKeys};
-use super::unmeasured::{Repetition, UnmeasuredResult};
 use crate::environment::{Clock, Transport, with_timeout};
+use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
 /// Keys that are not deleted within this time remain.
@@ -40,7 +40,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if !self.plan.has_cleanup_or_teardown() || !self.session.is_set_up.get() {
             return None;
         }
-        self.while_logged_in(self.clean_up(), || ()).await
+        self.auth().while_logged_in(self.clean_up(), || ()).await
     }
 
     /// The deletes and the teardown. `None` if the plan has neither.
@@ -130,12 +130,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut deletes = pin!(deletes.buffer_unordered(self.unmeasured_concurrency()));
         let mut last_success = self.clock.now();
         while let Some((index, response)) = deletes.next().await {
-            match response.outcome {
-                RequestOutcome::Ok => result.deleted += 1,
-                RequestOutcome::NotFound => result.not_found += 1,
-                _ => {
+            match response {
+                Ok(RequestOutcome::NotFound) => result.not_found += 1,
+                Ok(_) => result.deleted += 1,
+                Err(error) => {
                     let name = &self.protocol.operations()[keys[index].0].name;
-                    result.errors = vec![format!("“{name}” failed: {}", response.error_message())];
+                    result.errors = vec![format!("“{name}” failed: {error}")];
                     if self.clock.now().since(last_success) >= self.plan.load.timeout {
                         return;
                     }
@@ -153,16 +153,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Without a leader, the delete goes to the node that created the key. Others may not have it
     /// yet.
-    async fn delete_key(&self, (delete, key, created): &KeyToDelete) -> UnmeasuredResult {
+    async fn delete_key(
+        &self,
+        (delete, key, created): &KeyToDelete,
+    ) -> Result<RequestOutcome, String> {
         let operation = &self.protocol.operations()[*delete];
         let version = match &created.item {
             Some(item) => Some(item.borrow().version.clone()),
             None => self.session.blob_versions.borrow().get(key).cloned(),
         };
-        let values = self.unmeasured_values(created.item.clone());
         let args = OperationArgs { key, value: "", version: version.as_deref().unwrap_or("0") };
-        let request = operation.build_request(&args, Some(&values));
-        self.send_unmeasured(operation, (&request, &values), created.node, Repetition::Allowed)
-            .await
+        let request = self.build_unmeasured(operation, &args, created.item.clone());
+        let exchange = self.send_unmeasured(&request, created.node, RetryPolicy::Idempotent).await;
+        match exchange.outcome {
+            RequestOutcome::Ok | RequestOutcome::NotFound => Ok(exchange.outcome),
+            _ => Err(self.error_message(&request, &exchange)),
+        }
     }
 }

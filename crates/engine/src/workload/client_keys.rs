@@ -3,15 +3,15 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
-use std::rc::Rc;
 
-use fwit_plan::protocol::{KeySelection, Operation, OperationKind};
+use crate::request::exchange::Exchange;
+use fwit_plan::protocol::{KeySelection, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
-use super::request_values::{PoolItem, RequestValues, SharedPoolItem};
-use crate::consistency::history::{MAX_TRACKED_KEYS, may_have_taken_effect};
-use crate::environment::{Clock, Transport, TransportResponse};
+use super::request_values::{RequestValues, SharedPoolItem};
+use crate::consistency::history::may_have_taken_effect;
+use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
 use crate::run_state::SharedRunState;
 
@@ -80,7 +80,6 @@ impl ClientKeys {
         if let Some(item) = &reserved.item {
             chosen.key.clone_from(&item.borrow().key);
             chosen.version.clone_from(&item.borrow().version);
-            remember_for_read_back(shared, &shared.protocol.operations()[reserved.op], item);
         }
         RequestValues::new(
             &shared.plan,
@@ -91,21 +90,17 @@ impl ClientKeys {
         )
     }
 
-    /// Captures the keys and values of a response from `node`, and returns the reserved key to its
-    /// pool. Returns the keys that are new.
-    ///
-    /// # Errors
-    /// A successful response lacks a value. The message names the place.
-    pub fn complete<T: Transport, C: Clock>(
+    /// Returns the reserved key to its pool, and adds the response's new items. The request has
+    /// failed if it was sent to get an item, and returned none.
+    pub fn complete<T, C>(
         &self,
         shared: &SharedRunState<T, C>,
         reserved: &ReservedOperation,
-        (key, values): (&str, &RequestValues<'_>),
-        (outcome, node): (RequestOutcome, u16),
-        response: Option<&TransportResponse>,
-    ) -> Result<Vec<String>, String> {
-        let operation = &shared.protocol.operations()[reserved.op];
-        let Some(pool) = operation.named_pool() else { return Ok(Vec::new()) };
+        exchange: &mut Exchange,
+        new_items: &[SharedPoolItem],
+    ) {
+        let (operation, outcome) = (&shared.protocol.operations()[reserved.op], exchange.outcome);
+        let Some(pool) = operation.named_pool() else { return };
         if let Some(item) = &reserved.item {
             let may_be_gone = outcome.is_success() && outcome != RequestOutcome::Conflict
                 || may_have_taken_effect(outcome);
@@ -113,60 +108,25 @@ impl ClientKeys {
                 self.add_item(pool, item.clone(), shared.plan.keys.known);
             }
         }
-        let Some(response) = response.filter(|_| outcome == RequestOutcome::Ok) else {
-            return Ok(Vec::new());
-        };
-        let captured = operation.capture(response.text.as_deref(), &response.headers)?;
-        let version = shared.protocol.extract_version(reserved.op, response.text.as_deref());
-        if let Some(item) = &reserved.item {
-            let item = &mut *item.borrow_mut();
-            item.captured.retain(|(name, _)| captured.values.iter().all(|(new, _)| new != name));
-            item.captured.extend(captured.values);
-            item.version = version.unwrap_or_else(|| std::mem::take(&mut item.version));
-            return Ok(Vec::new());
-        }
-        let keys = match operation.key_source() {
-            None => vec![key.to_string()],
-            Some(place) if captured.keys.is_empty() && reserved.sent_for.is_some() => {
-                return Err(format!(
-                    "the list at {place} is empty, and other operations need an ID from it"
-                ));
-            }
-            Some(_) => captured.keys,
-        };
-        let mut rows = values.rows.take();
-        rows.retain(|(file, _)| operation.addresses_row_of(file));
-        for key in &keys {
-            let version = version.clone().unwrap_or_else(|| "0".into());
-            let item = Rc::new(RefCell::new(PoolItem {
-                key: key.clone(),
-                version,
-                captured: captured.values.clone(),
-                rows: rows.clone(),
-            }));
-            remember_for_read_back(shared, operation, &item);
-            if shared.plan.cleanup {
-                shared.session.created.borrow_mut().record_item(
-                    reserved.op,
-                    operation,
-                    &item,
-                    node,
-                    values.has_cell(key),
-                );
-            }
+        for item in new_items {
             // A list returns the same keys again.
             let is_known = || {
-                self.pools
-                    .borrow()
-                    .get(&pool)
-                    .is_some_and(|items| items.iter().any(|other| other.borrow().key == *key))
+                self.pools.borrow().get(&pool).is_some_and(|items| {
+                    items.iter().any(|other| other.borrow().key == item.borrow().key)
+                })
             };
             if operation.kind == OperationKind::Write || !is_known() {
-                self.add_item(pool, item, shared.plan.keys.known);
+                self.add_item(pool, item.clone(), shared.plan.keys.known);
             }
         }
-        self.deferred.set(reserved.sent_for.or(self.deferred.get()));
-        Ok(keys)
+        if outcome == RequestOutcome::Ok && reserved.sent_for.is_some() {
+            match operation.key_source().filter(|_| new_items.is_empty()) {
+                Some(place) => exchange.reject_response(format!(
+                    "the list at {place} is empty, and other operations need an ID from it"
+                )),
+                None => self.deferred.set(reserved.sent_for),
+            }
+        }
     }
 
     fn add_item(&self, pool: u8, item: SharedPoolItem, capacity: u32) {
@@ -176,20 +136,5 @@ impl ClientKeys {
             items.pop_front();
         }
         items.push_back(item);
-    }
-}
-
-/// The verification needs the captured values of each key that was written.
-fn remember_for_read_back<T, C>(
-    shared: &SharedRunState<T, C>,
-    operation: &Operation,
-    item: &SharedPoolItem,
-) {
-    let mut items = shared.written_items.borrow_mut();
-    let is_needed = shared.plan.verify
-        && operation.kind == OperationKind::Write
-        && items.len() < 2 * MAX_TRACKED_KEYS;
-    if let Some(pool) = operation.key.pool().filter(|_| is_needed) {
-        items.insert((pool, item.borrow().key.clone()), item.clone());
     }
 }

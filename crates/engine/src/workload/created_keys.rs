@@ -17,6 +17,8 @@ const MAX_CREATED_KEYS: usize = 1_000_000;
 #[derive(Debug, Default)]
 pub(crate) struct PoolItem {
     pub key: String,
+    /// Whether the key came from a data file, whose cells no result may contain.
+    pub is_cell: bool,
     pub version: String,
     /// Names and values.
     pub captured: Vec<(String, String)>,

@@ -3,24 +3,27 @@
 //! Invariant: one task sends all logins, so at most one is in flight.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
 
 use futures_util::future::{Either, select};
-use fwit_plan::plan::BaseUrl;
+use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::{
-    EventStreamKind, EventSubscription, Login, LoginCredentials, ProtocolRequest,
+    EventStreamKind, EventSubscription, Login, LoginCredentials, Protocol, ProtocolRequest,
 };
 use fwit_quantities::units::Micros;
+use fwit_stats::random::RandomStream;
 
+use super::request_values::RequestValues;
+use super::session::WorkloadSession;
 use super::signature::SigningKey;
 use super::token::MIN_LOGIN_INTERVAL;
 use crate::environment::{
     Clock, Transport, TransportError, TransportRequest, TransportResponse, with_timeout,
 };
-use crate::load::error_message::failure_message;
-use crate::run_state::SharedRunState;
+use crate::request::error_message::failure_message;
 use crate::start_error::RunStartError;
 
 /// How long the first login is retried after timeouts and server errors.
@@ -33,7 +36,7 @@ const TOKEN_POLL_INTERVAL: Micros = Micros(2_000);
 #[derive(Debug)]
 pub(crate) struct LoginAttempt {
     pub base_url: String,
-    /// The response, without the credentials. It may contain the token.
+    /// It may contain the credentials and the token.
     pub response: Result<Option<TransportResponse>, TransportError>,
     pub error: Option<LoginError>,
 }
@@ -45,15 +48,27 @@ pub(crate) struct LoginError {
     pub is_permanent: bool,
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+/// Authenticates the requests of a run.
+#[derive(Debug)]
+pub struct Authenticator<'a, T, C> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) protocol: &'a Protocol,
+    pub(crate) session: &'a WorkloadSession,
+    pub(crate) transport: &'a T,
+    pub(crate) clock: &'a C,
+    /// For the generated values of logins.
+    pub(crate) rng: &'a RefCell<RandomStream>,
+}
+
+impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
     /// The login that this run sends.
-    pub fn login(&self) -> Option<&Login> {
+    pub fn login(&self) -> Option<&'a Login> {
         self.protocol.login_for_key(self.session.api_key.as_deref())
     }
 
     /// Sends a request, with the token or the signature if the protocol has one.
-    pub(crate) fn send<'a>(
-        &'a self,
+    pub(crate) fn send(
+        self,
         call: &'a TransportRequest<'a>,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
         // Redirects that the transport follows may lead anywhere.
@@ -64,7 +79,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     async fn send_authorized(
-        &self,
+        self,
         call: &TransportRequest<'_>,
     ) -> Result<TransportResponse, TransportError> {
         let token = self.session.token.current();
@@ -86,17 +101,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             headers: Cow::Owned(headers),
             ..*call.request
         };
-        let mut response =
-            self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
-        if let Some(token) = token {
-            for text in [&mut response.text, &mut response.id, &mut response.leader_hint] {
-                *text = text.take().map(|text| token.redactor.redact_owned(text));
-            }
-        }
-        if response.status >= 400 {
-            response.text = response.text.map(|text| self.session.redact_credentials(text));
-        }
-        Ok(response)
+        self.transport.send(&TransportRequest { request: &request, ..*call }).await
     }
 
     /// The secret for an event stream's URL: the token if there is a login, otherwise the API key.
@@ -148,7 +153,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Checks that the user has supplied the data files, the credentials, and the consent to send
     /// them to the login's origin.
     pub(crate) fn check_inputs(&self) -> Result<(), RunStartError> {
-        if let Some(message) = self.session.inputs.missing_file_message(&self.protocol) {
+        if let Some(message) = self.session.inputs.missing_file_message(self.protocol) {
             return Err(RunStartError::Preparation(message));
         }
         let key = self.session.api_key.as_deref();
@@ -274,19 +279,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .or(node.map(|node| &node.url))
             .map(ToString::to_string)
             .unwrap_or_default();
-        let values = self.unmeasured_values(None);
+        let values =
+            RequestValues::new(self.plan, self.session, self.rng, self.clock.unix_time_ms(), None);
         let request =
             login.build_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
         let call = TransportRequest::with_text(0, &base_url, &request);
         let sent = self.clock.now();
         state.record_attempt(sent);
-        let mut response =
-            with_timeout(&self.clock, self.plan.load.timeout, self.transport.send(&call))
-                .await
-                .transpose();
+        let response = with_timeout(self.clock, self.plan.load.timeout, self.transport.send(&call))
+            .await
+            .transpose();
         state.record_attempt(self.clock.now());
         let (mut token, mut is_permanent) = (None, false);
-        if let Ok(Some(reply)) = &mut response {
+        if let Ok(Some(reply)) = &response {
             let is_success = (200..300).contains(&reply.status);
             token = is_success.then(|| {
                 login.read_token(reply.text.as_deref(), &reply.headers, self.clock.unix_time_ms())
@@ -294,14 +299,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             is_permanent = is_success
                 || (400..500).contains(&reply.status)
                     && ![408, 421, 425, 429].contains(&reply.status);
-            values.mask_response(reply, !is_success);
-            if !is_success {
-                reply.text = reply.text.take().map(|text| self.session.redact_credentials(text));
-            }
         }
         let label = login.label();
         let message = match token {
             Some(Ok((token, lifetime))) => {
+                self.session.secrets.borrow_mut().add_token(&token);
                 state.record_login(token, lifetime, sent, self.clock.now());
                 return LoginAttempt { base_url, response, error: None };
             }
@@ -310,10 +312,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             ),
             None if is_permanent => format!(
                 "the login ({label}) was rejected with “{}”. Check the credentials",
-                failure_message(&response)
+                failure_message(&response, &|text| values.mask(text))
             ),
             None => {
-                format!("the login ({label}) at {base_url} failed: {}", failure_message(&response))
+                format!(
+                    "the login ({label}) at {base_url} failed: {}",
+                    failure_message(&response, &|text| values.mask(text))
+                )
             }
         };
         state.record_failed_login();

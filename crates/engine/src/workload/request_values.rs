@@ -8,19 +8,17 @@ use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{
     DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
 };
-use fwit_plan::secret::ApiKeyRedactor;
+use fwit_plan::secret::SecretMask;
 use fwit_stats::random::RandomStream;
 
 pub(crate) use super::created_keys::{PoolItem, SharedPoolItem};
 use super::session::WorkloadSession;
-use crate::environment::TransportResponse;
-use crate::load::error_message::replace_whole_word;
 
 /// Maximum number of a request's cells that are masked in its error. Those of its headers and its
 /// path come first.
 const MAX_MASKED_CELLS: usize = 256;
-/// Shorter values are masked only as whole words.
-const MIN_SUBSTRING_MASK_BYTES: usize = 6;
+/// Only the beginning of a longer cell or file is masked, bytes.
+const MAX_MASKED_VALUE_BYTES: usize = 4_096;
 
 pub(crate) struct RequestValues<'a> {
     plan: &'a Plan,
@@ -31,6 +29,7 @@ pub(crate) struct RequestValues<'a> {
     /// The data files that the request has used, and their rows.
     pub rows: RefCell<Vec<(String, usize)>>,
     cells: RefCell<Vec<&'a str>>,
+    files: RefCell<Vec<&'a [u8]>>,
 }
 
 impl fmt::Debug for RequestValues<'_> {
@@ -49,7 +48,16 @@ impl<'a> RequestValues<'a> {
     ) -> RequestValues<'a> {
         let rows =
             RefCell::new(item.as_ref().map(|item| item.borrow().rows.clone()).unwrap_or_default());
-        RequestValues { plan, session, rng, unix_time_ms, item, rows, cells: RefCell::default() }
+        RequestValues {
+            plan,
+            session,
+            rng,
+            unix_time_ms,
+            item,
+            rows,
+            cells: RefCell::default(),
+            files: RefCell::default(),
+        }
     }
 
     /// Whether the request had this text from a data file.
@@ -57,26 +65,25 @@ impl<'a> RequestValues<'a> {
         self.cells.borrow().contains(&text)
     }
 
-    /// Removes the request's cells and captured values from the parts of its response that may be
-    /// saved: the request's ID, and the body of an error.
-    pub fn mask_response(&self, response: &mut TransportResponse, is_error: bool) {
-        let texts = [response.id.as_mut(), response.text.as_mut().filter(|_| is_error)];
-        for text in texts.into_iter().flatten() {
-            let (item, setup) =
-                (self.item.as_ref().map(|item| item.borrow()), self.session.setup_values.borrow());
-            let captured = item
-                .iter()
-                .flat_map(|item| &item.captured)
-                .chain(setup.iter())
-                .map(|(_, value)| value.as_str());
-            let cells = self.cells.borrow();
-            for value in cells.iter().copied().take(MAX_MASKED_CELLS).chain(captured) {
-                *text = match value.len() < MIN_SUBSTRING_MASK_BYTES {
-                    true => replace_whole_word(text, value, "…"),
-                    false => ApiKeyRedactor::new(Some(value)).redact_owned(std::mem::take(text)),
-                };
-            }
-        }
+    /// Removes the session's secrets from a text of the response, and the request's cells, files
+    /// and captured values.
+    pub fn mask(&self, text: &str) -> String {
+        let (item, setup) =
+            (self.item.as_ref().map(|item| item.borrow()), self.session.setup_values.borrow());
+        let captured = item
+            .iter()
+            .flat_map(|item| &item.captured)
+            .chain(setup.iter())
+            .map(|(_, value)| value.as_str());
+        let (cells, files) = (self.cells.borrow(), self.files.borrow());
+        let files = files.iter().filter_map(|bytes| {
+            Some(bytes.get(..MAX_MASKED_VALUE_BYTES).unwrap_or(bytes).utf8_chunks().next()?.valid())
+        });
+        let data = cells.iter().copied().chain(files.clone()).chain(files.flat_map(str::lines));
+        let data = data
+            .take(MAX_MASKED_CELLS)
+            .map(|value| &value[..value.floor_char_boundary(MAX_MASKED_VALUE_BYTES)]);
+        SecretMask::new(data.chain(captured)).apply(&self.session.mask(text))
     }
 
     fn next_row(&self, file: &str, row_count: usize) -> usize {
@@ -117,7 +124,9 @@ impl DynamicValues for RequestValues<'_> {
     }
 
     fn file_content(&self, file: &str) -> Option<&Arc<[u8]>> {
-        self.session.inputs.file(file)?.content.as_ref()
+        let content = self.session.inputs.file(file)?.content.as_ref()?;
+        self.files.borrow_mut().push(content);
+        Some(content)
     }
 
     fn named_value(&self, name: &str) -> Option<String> {

@@ -10,22 +10,18 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use fwit_plan::data::RunInputs;
-use fwit_plan::secret::ApiKeyRedactor;
 use fwit_run_file::workload::LoginResult;
 
 use super::created_keys::CreatedKeys;
+use super::secrets::SessionSecrets;
 use super::token::TokenState;
-
-/// Shorter user names and passwords would match by chance, so they are not redacted.
-const MIN_REDACTED_CHARS: usize = 3;
 
 pub struct WorkloadSession {
     /// The value of `${run}`.
     pub(crate) id: String,
     pub(crate) inputs: Arc<RunInputs>,
     pub(crate) api_key: Option<String>,
-    /// For the password and the user name of a key `user:password`.
-    credential_redactors: Vec<ApiKeyRedactor>,
+    pub(crate) secrets: RefCell<SessionSecrets>,
     pub(crate) token: TokenState,
     /// Names and values that the setup has captured.
     pub(crate) setup_values: RefCell<Vec<(String, String)>>,
@@ -52,21 +48,11 @@ impl fmt::Debug for WorkloadSession {
 
 impl WorkloadSession {
     pub fn new(id: &str, api_key: Option<String>, inputs: Arc<RunInputs>) -> Rc<WorkloadSession> {
-        let parts = api_key.as_deref().and_then(|key| key.split_once(':')).into_iter().flat_map(
-            |(user, password)| {
-                // A key for signatures may end with a session token.
-                [password, user, password.splitn(3, ':').nth(2).unwrap_or_default()]
-            },
-        );
-        let credential_redactors = parts
-            .filter(|part| part.len() >= MIN_REDACTED_CHARS)
-            .map(|part| ApiKeyRedactor::new(Some(part)))
-            .collect();
         Rc::new(WorkloadSession {
             id: id.into(),
             inputs,
+            secrets: RefCell::new(SessionSecrets::new(api_key.as_deref())),
             api_key,
-            credential_redactors,
             token: TokenState::default(),
             setup_values: RefCell::default(),
             next_rows: RefCell::default(),
@@ -93,8 +79,9 @@ impl WorkloadSession {
         self.token.result.borrow().clone()
     }
 
-    /// Removes the user name and the password from a text. Transports remove the whole key.
-    pub(crate) fn redact_credentials(&self, text: String) -> String {
-        self.credential_redactors.iter().fold(text, |text, redactor| redactor.redact_owned(text))
+    /// Removes the credentials and tokens. All text from a server passes through here before it is
+    /// shown or saved.
+    pub fn mask(&self, text: &str) -> String {
+        self.secrets.borrow().mask.apply(text)
     }
 }

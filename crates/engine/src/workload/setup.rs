@@ -3,20 +3,20 @@
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
-use fwit_plan::protocol::{HttpMethod, KeyPool, Operation, OperationArgs, ProtocolRequest};
+use fwit_plan::protocol::{HttpMethod, KeyPool, Operation, OperationArgs};
 use fwit_quantities::sample::RequestOutcome;
 
-use super::unmeasured::{Repetition, UnmeasuredResult};
-use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
+use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
 /// A setup or teardown request, and its result.
 #[derive(Debug)]
 pub(crate) struct StepResult<'a> {
-    pub request: ProtocolRequest<'a>,
-    pub result: UnmeasuredResult,
+    pub request: OperationRequest<'a>,
+    pub result: Exchange,
     pub error: Option<String>,
 }
 
@@ -48,25 +48,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Sends a setup or teardown request, and keeps the values that it captures.
-    pub(crate) async fn send_step<'a>(&self, step: &'a Operation, node: u16) -> StepResult<'a> {
-        let values = self.unmeasured_values(None);
-        let request = step.build_request(&OperationArgs::default(), Some(&values));
-        let is_delete = request.method == HttpMethod::Delete;
-        let repetition = if is_delete { Repetition::Allowed } else { Repetition::Forbidden };
-        let result = self.send_unmeasured(step, (&request, &values), node, repetition).await;
-        let error = match (result.outcome, result.reply()) {
-            (RequestOutcome::Ok, Some(reply)) => {
-                match step.capture(reply.text.as_deref(), &reply.headers) {
-                    Ok(captured) => {
-                        self.session.setup_values.borrow_mut().extend(captured.values);
-                        None
-                    }
-                    Err(error) => Some(error),
-                }
+    pub(crate) async fn send_step<'a>(&'a self, step: &'a Operation, node: u16) -> StepResult<'a> {
+        let request = self.build_unmeasured(step, &OperationArgs::default(), None);
+        let is_delete = request.http.method == HttpMethod::Delete;
+        let policy = if is_delete { RetryPolicy::Idempotent } else { RetryPolicy::AtMostOnce };
+        let result = self.send_unmeasured(&request, node, policy).await;
+        let error = match (result.outcome, &result.captured) {
+            (RequestOutcome::Ok, Ok(captured)) => {
+                self.session.setup_values.borrow_mut().extend_from_slice(&captured.values);
+                None
             }
+            (_, Err(error)) => Some(error.clone()),
             // What should be deleted does not exist.
             (RequestOutcome::NotFound, _) => None,
-            _ => Some(result.error_message()),
+            _ => Some(self.error_message(&request, &result)),
         };
         StepResult { request, result, error }
     }
@@ -108,39 +103,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Result<(), String> {
         let (op, key) = (chosen.op, &chosen.key);
         let operation = &self.protocol.operations()[op];
-        let values = self.unmeasured_values(None);
-        let request = operation.build_request(&chosen.as_operation_args(), Some(&values));
-        let write = TimedOperation::new(true, op as u8, node, 0, self.clock.now());
-        let started =
-            self.history.borrow_mut().record_write_start(operation, key, &chosen.value, write);
-        if self.plan.cleanup {
-            self.session.created.borrow_mut().record_write_start(op, operation, key, node);
-        }
-        let result =
-            self.send_unmeasured(operation, (&request, &values), node, Repetition::Allowed).await;
-        // An attempt without a response may still overwrite a later value.
-        let outcome =
-            if result.has_pending_attempt { RequestOutcome::Timeout } else { result.outcome };
-        self.history.borrow_mut().record_write_end(
-            operation,
-            key,
-            started,
-            outcome,
-            result.node,
-            self.clock.now(),
-        );
-        if self.plan.cleanup {
-            self.session.created.borrow_mut().record_write_end(op, operation, key, outcome);
-        }
+        let request = self.build_unmeasured(operation, &chosen.as_operation_args(), None);
+        let (result, _) =
+            self.send_unmeasured_operation(&chosen, &request, node, RetryPolicy::Idempotent).await;
         if !matches!(result.outcome, RequestOutcome::Ok | RequestOutcome::Conflict) {
             return Err(format!(
                 "Preloading failed at the key {key}, with “{}”: {}.",
                 operation.name,
-                result.error_message()
+                self.error_message(&request, &result)
             ));
-        }
-        if self.plan.verify && outcome == RequestOutcome::Ok {
-            self.history.borrow_mut().value_locations.record_write(key, &chosen.value);
         }
         let version = self
             .protocol

@@ -5,7 +5,6 @@ use std::fmt;
 use std::rc::Rc;
 
 use futures_util::task::AtomicWaker;
-use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::LoginResult;
 
@@ -20,7 +19,6 @@ const MIN_OBSERVED_LIFETIME: Micros = Micros(2_000_000);
 
 pub(crate) struct Token {
     pub value: String,
-    pub redactor: ApiKeyRedactor,
     requested_at: Micros,
     received_at: Micros,
     is_rejected: Cell<bool>,
@@ -75,10 +73,8 @@ impl TokenState {
         requested_at: Micros,
         now: Micros,
     ) {
-        let redactor = ApiKeyRedactor::new(Some(&value));
         self.token.replace(Some(Rc::new(Token {
             value,
-            redactor,
             requested_at,
             received_at: now,
             is_rejected: Cell::new(false),

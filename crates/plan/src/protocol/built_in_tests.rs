@@ -24,7 +24,7 @@ fn build_sample_request<'a>(protocol: &'a Protocol, op: &str) -> ProtocolRequest
 fn classify_response(protocol: &Protocol, op: &str, status: u16, text: &str) -> RequestOutcome {
     let op = operation_index(protocol, op);
     // Like the engine, passes the text only if the protocol needs it.
-    let body_text = protocol.needs_body_text(op, status).then_some(text);
+    let body_text = protocol.needs_body_text(&protocol.operations()[op], status).then_some(text);
     protocol.classify_response(
         op,
         &ProtocolResponse { status, bytes: text.len() as u64, text: body_text },
@@ -87,7 +87,7 @@ fn classifies_insi_responses() {
         assert_eq!(classify_response(&insi, op, status, text), outcome, "{op} {status} {text}");
     }
     assert!(
-        !insi.needs_body_text(operation_index(&insi, "blob_get"), 200),
+        !insi.needs_body_text(&insi.operations()[operation_index(&insi, "blob_get")], 200),
         "no body is decoded without need"
     );
     let text = r#"{"status":"ok","node":"n2","role":"follower","leader":"127.0.0.1:12222","leader_url":"http://127.0.0.1:7101"}"#;

@@ -216,8 +216,7 @@ impl Protocol {
     }
 
     /// Whether the body text is needed to classify a response with this status.
-    pub fn needs_body_text(&self, op: usize, status: u16) -> bool {
-        let Some(operation) = self.operations.get(op) else { return status >= 400 };
+    pub fn needs_body_text(&self, operation: &Operation, status: u16) -> bool {
         let checks_markup =
             (200..300).contains(&status) && self.forbids_html_or_xml_response(operation);
         status >= 400 || checks_markup || operation.statuses_needing_body.contains(status)

@@ -119,6 +119,10 @@ impl Operation {
         self.key_from.as_ref()
     }
 
+    pub fn has_captures(&self) -> bool {
+        self.key_from.is_some() || !self.captures.is_empty()
+    }
+
     /// The keys and values of a successful response.
     ///
     /// # Errors

@@ -10,9 +10,9 @@ use fwit_plan::plan::chaos::FaultId;
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RollingOutcome, RollingResult, RollingStep};
 
-use super::rolling_state::RollingObservations;
+use super::FaultController;
+use crate::cluster::rolling_state::RollingObservations;
 use crate::environment::{Clock, Transport, with_timeout};
-use crate::run_state::SharedRunState;
 
 const STABLE_TIME: Micros = Micros(5_000_000);
 /// The resolution of the measured downtime.
@@ -29,18 +29,18 @@ pub(super) struct RollingFault<'a> {
     pub timeout: Micros,
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     pub(super) async fn run_rolling_fault(&self, rolling: RollingFault<'_>) {
         // Two at once would take two nodes down.
-        while self.rolling.borrow().is_some() {
-            self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
+        while self.state.rolling.borrow().is_some() {
+            self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
         }
-        let nodes = self.plan.cluster.nodes.len();
-        self.rolling.replace(Some(Box::new(RollingObservations::new(nodes))));
+        let nodes = self.run.plan.cluster.nodes.len();
+        self.state.rolling.replace(Some(Box::new(RollingObservations::new(nodes))));
         self.record_fault_result(rolling.rule_text, &FaultResult::default());
         let probes = join_all((0..nodes as u16).map(|node| self.probe_continuously(node)));
         select(pin!(self.apply_to_each_node(&rolling)), pin!(probes)).await;
-        self.rolling.take();
+        self.state.rolling.take();
     }
 
     async fn apply_to_each_node(&self, rolling: &RollingFault<'_>) {
@@ -51,12 +51,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             update(&|result| (result.outcome, result.problem) = (outcome, problem.clone()));
         };
         end(RollingOutcome::Unfinished, None);
-        let mut remaining: Vec<u16> = (0..self.plan.cluster.nodes.len() as u16).collect();
+        let mut remaining: Vec<u16> = (0..self.run.plan.cluster.nodes.len() as u16).collect();
         let mut leader = match self.wait_until_stable(rolling.timeout).await {
             Ok(leader) => leader,
             Err(problem) => return end(RollingOutcome::NotStarted, Some(problem)),
         };
-        while !remaining.is_empty() && !self.permits.is_closed_to_new_requests() {
+        while !remaining.is_empty() && !self.run.permits.is_closed_to_new_requests() {
             let follower = remaining.iter().position(|node| Some(*node) != leader);
             let node = remaining.remove(follower.unwrap_or_default());
             let step = self.begin_step(node, leader);
@@ -75,7 +75,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             });
             // The run may end at any time, so the step's result is always up to date.
             let (is_applied, recovery) = loop {
-                match with_timeout(&self.clock, PROBE_INTERVAL, work.as_mut()).await {
+                match with_timeout(&self.run.clock, PROBE_INTERVAL, work.as_mut()).await {
                     Some(result) => break result,
                     None => save_step(None),
                 }
@@ -94,20 +94,24 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     fn update_rolling_result(&self, rule_text: &str, change: &dyn Fn(&mut RollingResult)) {
         if let Some(result) =
-            self.fault_results.borrow_mut().iter_mut().find(|result| result.text == rule_text)
+            self.state.results.borrow_mut().iter_mut().find(|result| result.text == rule_text)
         {
             change(result.rolling.get_or_insert_default());
         }
     }
 
     fn healthy_median_us(&self) -> Option<u64> {
-        self.rolling.borrow().as_ref()?.median_latency_us()
+        self.state.rolling.borrow().as_ref()?.median_latency_us()
     }
 
     fn begin_step(&self, node: u16, leader: Option<u16>) -> RollingStep {
-        self.rolling.borrow_mut().iter_mut().for_each(|seen| seen.begin_step(self.clock.now()));
+        self.state
+            .rolling
+            .borrow_mut()
+            .iter_mut()
+            .for_each(|seen| seen.begin_step(self.run.clock.now()));
         RollingStep {
-            node: self.node_name(node),
+            node: self.run.node_name(node),
             was_leader: leader == Some(node),
             p50_before_us: self.healthy_median_us(),
             ..RollingStep::default()
@@ -116,7 +120,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Adds what was observed since the step began.
     fn measure_step(&self, node: u16, step: RollingStep) -> RollingStep {
-        let (seen, now) = (self.rolling.borrow(), self.clock.now());
+        let (seen, now) = (self.state.rolling.borrow(), self.run.clock.now());
         let Some(seen) = seen.as_ref() else { return step };
         let downtimes = (0..).zip(&seen.nodes).map(|(index, state)| {
             (index, state.downtime + now.since(state.down_since.unwrap_or(now)))
@@ -127,7 +131,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             downtime_us: own.first().map_or(0, |(_, time)| time.0),
             outage_us: seen.outages.longest_until(now).map(|outage| outage.0),
             errors: seen.errors,
-            also_down: others.into_iter().map(|(index, _)| self.node_name(index)).collect(),
+            also_down: others.into_iter().map(|(index, _)| self.run.node_name(index)).collect(),
             ..step
         }
     }
@@ -138,21 +142,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// # Errors
     /// What was missing after the timeout.
     async fn wait_until_stable(&self, timeout: Micros) -> Result<Option<u16>, String> {
-        self.rolling.borrow_mut().iter_mut().for_each(|seen| seen.healthy_since = None);
-        let deadline = self.clock.now() + timeout;
+        self.state.rolling.borrow_mut().iter_mut().for_each(|seen| seen.healthy_since = None);
+        let deadline = self.run.clock.now() + timeout;
         loop {
-            self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
-            let now = self.clock.now();
-            let healthy_since = self.rolling.borrow().as_ref().and_then(|seen| seen.healthy_since);
+            self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
+            let now = self.run.clock.now();
+            let healthy_since =
+                self.state.rolling.borrow().as_ref().and_then(|seen| seen.healthy_since);
             if healthy_since.is_some_and(|since| now.since(since) >= STABLE_TIME) {
                 // Some clusters never name a leader, such as insi on one host.
                 let has_leader = self
+                    .run
                     .leadership
                     .borrow()
                     .leader_spans()
                     .iter()
                     .any(|span| span.leader.is_some());
-                match self.leadership.borrow().current_leader() {
+                match self.run.leadership.borrow().current_leader() {
                     None if has_leader && now >= deadline => {
                         return Err(format!("no leader was elected within {timeout}"));
                     }
@@ -160,11 +166,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     leader => return Ok(leader),
                 }
             } else if now >= deadline && healthy_since.is_none() {
-                let seen = self.rolling.borrow();
+                let seen = self.state.rolling.borrow();
                 let nodes = seen.iter().flat_map(|seen| (0..).zip(&seen.nodes));
                 let down: Vec<String> = nodes
                     .filter(|(_, state)| state.down_since.is_some())
-                    .map(|(node, _)| self.node_name(node))
+                    .map(|(node, _)| self.run.node_name(node))
                     .collect();
                 if !down.is_empty() {
                     return Err(format!("{} did not return within {timeout}", down.join(", ")));
@@ -176,19 +182,22 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Never returns.
     async fn probe_continuously(&self, node: u16) {
         loop {
-            let sent = self.clock.now();
-            let is_up = match self.protocol.supports_leader_discovery() {
-                true => with_timeout(&self.clock, PROBE_TIMEOUT, self.fetch_node_status(node))
-                    .await
-                    .flatten()
-                    .is_some(),
-                false => self.probe_status_code(node).await.is_some_and(|status| status < 500),
+            let sent = self.run.clock.now();
+            let is_up = match self.run.protocol.supports_leader_discovery() {
+                true => {
+                    with_timeout(&self.run.clock, PROBE_TIMEOUT, self.run.fetch_node_status(node))
+                        .await
+                        .flatten()
+                        .is_some()
+                }
+                false => self.run.probe_status_code(node).await.is_some_and(|status| status < 500),
             };
-            self.rolling
+            self.state
+                .rolling
                 .borrow_mut()
                 .iter_mut()
-                .for_each(|seen| seen.record_probe(node, is_up, sent, self.clock.now()));
-            self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
+                .for_each(|seen| seen.record_probe(node, is_up, sent, self.run.clock.now()));
+            self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
         }
     }
 }

@@ -10,22 +10,40 @@ const MAX_EXAMPLE_CHARS: usize = 100;
 const MAX_MESSAGE_CHARS: usize = 240;
 /// A key of this length does not occur in a message by chance.
 const MIN_DISTINCTIVE_KEY_BYTES: usize = 8;
+/// Messages are taken from this many bytes at the beginning of a text.
+const MAX_MASKED_BYTES: usize = 4 * 1024;
 /// Longer bodies are not parsed, bytes.
 const MAX_PARSED_BYTES: usize = 16 * 1024;
 /// The fields of a JSON error that may have its message, the most specific first.
 const MESSAGE_FIELDS: [&str; 8] =
     ["message", "reason", "detail", "error_description", "error", "errors", "msg", "title"];
 
+/// Removes the secrets from a server's text.
+pub type MaskFn<'a> = &'a dyn Fn(&str) -> String;
+
+/// The beginning of a server's text. It is masked first, because a part of a secret would not be
+/// recognized.
+pub fn masked_excerpt(text: &str, max_chars: usize, mask: MaskFn) -> String {
+    truncate_to_one_line(&mask_beginning(text, mask), max_chars)
+}
+
+pub fn mask_beginning(text: &str, mask: MaskFn) -> String {
+    mask(&text[..text.floor_char_boundary(MAX_MASKED_BYTES)])
+}
+
 /// The message for a response that does not fit the protocol, with its beginning.
-pub fn protocol_mismatch_message(reply: &TransportResponse) -> String {
-    let start = truncate_to_one_line(reply.text.as_deref().unwrap_or_default(), MAX_EXAMPLE_CHARS);
+pub fn protocol_mismatch_message(reply: &TransportResponse, mask: MaskFn) -> String {
+    let start = masked_excerpt(reply.text.as_deref().unwrap_or_default(), MAX_EXAMPLE_CHARS, mask);
     format!("HTTP {}, but not a valid response for this protocol: {start}", reply.status)
 }
 
 /// The message for a failed request. `Ok(None)` is a timeout.
-pub fn failure_message(reply: &Result<Option<TransportResponse>, TransportError>) -> String {
+pub fn failure_message(
+    reply: &Result<Option<TransportResponse>, TransportError>,
+    mask: MaskFn,
+) -> String {
     match reply {
-        Err(TransportError(message)) => message.clone(),
+        Err(TransportError(message)) => mask(message),
         Ok(Some(reply)) if reply.redirect => "a redirect".into(),
         Ok(Some(reply)) if reply.too_long => {
             format!(
@@ -35,24 +53,27 @@ pub fn failure_message(reply: &Result<Option<TransportResponse>, TransportError>
             )
         }
         Ok(None) => "no response within the timeout".into(),
-        Ok(Some(reply)) => match extract_error_message(reply.text.as_deref().unwrap_or_default()) {
-            message if message.is_empty() => format!("HTTP {}", reply.status),
-            message => format!("HTTP {}: {message}", reply.status),
-        },
+        Ok(Some(reply)) => {
+            match extract_error_message(reply.text.as_deref().unwrap_or_default(), mask) {
+                message if message.is_empty() => format!("HTTP {}", reply.status),
+                message => format!("HTTP {}: {message}", reply.status),
+            }
+        }
     }
 }
 
 /// The message of an error in JSON, XML or HTML; otherwise the body's first line.
-pub fn extract_error_message(body: &str) -> String {
+fn extract_error_message(body: &str, mask: MaskFn) -> String {
     let body = body.trim();
-    let message = match body.as_bytes().first() {
-        _ if body.len() > MAX_PARSED_BYTES => None,
-        Some(b'{') => {
-            fwit_plan::json::parse_json(body.as_bytes()).ok().and_then(|v| json_error_message(&v))
-        }
-        Some(b'<') => markup_error_message(body),
-        _ => None,
-    };
+    if body.starts_with('{')
+        && body.len() <= MAX_PARSED_BYTES
+        && let Ok(json) = fwit_plan::json::parse_json(body.as_bytes())
+        && let Some(message) = json_error_message(&json)
+    {
+        return masked_excerpt(&message, MAX_MESSAGE_CHARS, mask);
+    }
+    let body = mask_beginning(body, mask);
+    let message = if body.starts_with('<') { markup_error_message(&body) } else { None };
     let first_line = body.lines().next().unwrap_or_default();
     truncate_to_one_line(message.as_deref().unwrap_or(first_line), MAX_MESSAGE_CHARS)
 }
@@ -68,7 +89,7 @@ pub fn replace_item_key_with_placeholder(message: String, key: &str) -> String {
 }
 
 /// Replaces a word where no letter or digit is next to it.
-pub(crate) fn replace_whole_word(text: &str, word: &str, replacement: &str) -> String {
+fn replace_whole_word(text: &str, word: &str, replacement: &str) -> String {
     let (mut out, mut copied) = (String::new(), 0);
     for (start, _) in text.match_indices(word).take_while(|_| !word.is_empty()) {
         let end = start + word.len();
@@ -83,14 +104,14 @@ pub(crate) fn replace_whole_word(text: &str, word: &str, replacement: &str) -> S
 }
 
 /// The error in a message of an event stream, if it reports one.
-pub fn extract_stream_error(message: &str) -> Option<String> {
+pub fn extract_stream_error(message: &str, mask: MaskFn) -> Option<String> {
     let value: Value = fwit_plan::json::parse_json(message.as_bytes()).ok()?;
     let kind = value.get("type").and_then(Value::as_str);
     let error = match kind.filter(|kind| kind.eq_ignore_ascii_case("error")) {
         Some(_) => value.get("object").unwrap_or(&value),
         None => value.get("error")?,
     };
-    Some(truncate_to_one_line(&json_error_message(error)?, MAX_MESSAGE_CHARS))
+    Some(masked_excerpt(&json_error_message(error)?, MAX_MESSAGE_CHARS, mask))
 }
 
 fn json_error_message(value: &Value) -> Option<String> {
@@ -139,7 +160,7 @@ mod tests {
             ("disk full\nat line 3", "disk full"),
             ("", ""),
         ] {
-            assert_eq!(extract_error_message(body), message);
+            assert_eq!(extract_error_message(body, &str::to_owned), message);
         }
     }
 
@@ -155,9 +176,21 @@ mod tests {
     #[test]
     fn extracts_error_from_stream_message() {
         let expired = r#"{"type":"ERROR","object":{"message":"too old resource version"}}"#;
-        assert_eq!(extract_stream_error(expired).as_deref(), Some("too old resource version"));
+        assert_eq!(
+            extract_stream_error(expired, &str::to_owned).as_deref(),
+            Some("too old resource version")
+        );
         let compacted = r#"{"error":{"message":"required revision has been compacted"}}"#;
-        assert!(extract_stream_error(compacted).is_some_and(|error| error.ends_with("compacted")));
-        assert_eq!(extract_stream_error(r#"{"type":"ADDED","object":{"message":"hello"}}"#), None);
+        assert!(
+            extract_stream_error(compacted, &str::to_owned)
+                .is_some_and(|error| error.ends_with("compacted"))
+        );
+        assert_eq!(
+            extract_stream_error(
+                r#"{"type":"ADDED","object":{"message":"hello"}}"#,
+                &str::to_owned
+            ),
+            None
+        );
     }
 }

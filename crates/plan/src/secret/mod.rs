@@ -1,12 +1,16 @@
 //! Validates API keys, and redacts secrets from plans and from text that nodes or the browser
 //! return.
 
+mod mask;
+
 use std::borrow::Cow;
 use std::fmt;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use serde_json::Value;
+
+pub use mask::SecretMask;
 
 /// Replaces the key.
 const REDACTED_KEY: &str = "…";

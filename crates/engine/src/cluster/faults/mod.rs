@@ -1,11 +1,14 @@
 //! Injects the faults that a plan or the user requests during a run, and undoes them.
 
+mod rolling;
+
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 
-use super::fault_state::ActiveFault;
-use super::rolling::RollingFault;
+use self::rolling::RollingFault;
+use super::fault_state::{ActiveFault, FaultState};
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
+use crate::request::error_message::masked_excerpt;
 use crate::run_state::SharedRunState;
 use fwit_plan::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
 use fwit_plan::protocol::{ProtocolFault, ProtocolRequest};
@@ -51,26 +54,40 @@ enum FaultError {
     Rejected(u16, String),
 }
 
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
+/// Injects and undoes the faults of a run.
+pub(crate) struct FaultController<'a, T, C> {
+    run: &'a SharedRunState<T, C>,
+    state: &'a FaultState,
+}
+
+impl<'a, T, C> FaultController<'a, T, C> {
+    pub fn new(run: &'a SharedRunState<T, C>) -> Self {
+        FaultController { run, state: &run.faults }
+    }
+}
+
+impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     /// Injects the plan's faults, each at its time.
     pub async fn run_planned_faults(&self) {
-        let mut lines: FuturesUnordered<_> =
-            (0..).zip(&self.plan.chaos).map(|(i, line)| self.run_fault_schedule(i, line)).collect();
+        let mut lines: FuturesUnordered<_> = (0..)
+            .zip(&self.run.plan.chaos)
+            .map(|(i, line)| self.run_fault_schedule(i, line))
+            .collect();
         while lines.next().await.is_some() {}
     }
 
     async fn run_fault_schedule(&self, rule_index: u64, rule: &ChaosRule) {
-        let start = self.windows.get().start;
-        let mut random = RandomStream::new(self.plan.seed, "chaos", rule_index);
+        let start = self.run.windows.get().start;
+        let mut random = RandomStream::new(self.run.plan.seed, "chaos", rule_index);
         match rule.schedule {
             ChaosSchedule::At(offset) => {
-                self.clock.sleep_until(start + offset).await;
+                self.run.clock.sleep_until(start + offset).await;
                 self.execute_chaos_action(&rule.text, &rule.action, &mut random).await;
             }
             ChaosSchedule::Every(every, probability) => {
                 for turn in 1.. {
                     let due = start + Micros(every.0.saturating_mul(turn));
-                    self.clock.sleep_until(due).await;
+                    self.run.clock.sleep_until(due).await;
                     if random.uniform_unit() < probability {
                         self.execute_chaos_action(&rule.text, &rule.action, &mut random).await;
                     }
@@ -81,7 +98,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The random stream for faults that the user injects.
     pub(crate) fn manual_fault_rng(&self) -> RandomStream {
-        RandomStream::new(self.plan.seed, "by hand", self.clock.now().0)
+        RandomStream::new(self.run.plan.seed, "by hand", self.run.clock.now().0)
     }
 
     /// Executes an action, and undoes it when its time is over. `rule_text` is the text of its
@@ -93,27 +110,36 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         random: &mut RandomStream,
     ) {
         // No faults are injected after the load.
-        if self.permits.is_closed_to_new_requests() {
+        if self.run.permits.is_closed_to_new_requests() {
             return;
         }
         match action {
             ChaosAction::Prompt(message) => self.prompt_manual_action(message),
             ChaosAction::RemoveClient(duration) => {
                 let message = format!("a client removed{}", duration_suffix(*duration));
-                let now = self.clock.now();
+                let now = self.run.clock.now();
                 // No more clients can be removed than there are.
-                let max_removed = self.target_load().round() as u32;
-                self.removed_clients.set((self.removed_clients.get() + 1).min(max_removed));
-                self.update_active_clients();
+                let max_removed = self.run.target_load().round() as u32;
+                self.state
+                    .removed_clients
+                    .set((self.state.removed_clients.get() + 1).min(max_removed));
+                self.run.update_active_clients();
                 let Some(duration) = duration else {
-                    return self.add_timeline_event(TimelineEventKind::Fault, &message);
+                    return self.run.add_timeline_event(TimelineEventKind::Fault, &message);
                 };
-                let timeline_index =
-                    self.timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, now);
-                self.clock.sleep_until(now + *duration).await;
-                self.removed_clients.set(self.removed_clients.get().saturating_sub(1));
-                self.update_active_clients();
-                self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), None);
+                let timeline_index = self.run.timeline.borrow_mut().begin_entry(
+                    TimelineEventKind::Fault,
+                    &message,
+                    now,
+                );
+                self.run.clock.sleep_until(now + *duration).await;
+                self.state.removed_clients.set(self.state.removed_clients.get().saturating_sub(1));
+                self.run.update_active_clients();
+                self.run.timeline.borrow_mut().end_entry(
+                    timeline_index,
+                    self.run.clock.now(),
+                    None,
+                );
             }
             ChaosAction::Fault { fault, target: FaultTarget::Rolling(timeout), duration } => {
                 let duration = duration.unwrap_or_default();
@@ -132,8 +158,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Adds to the result of a fault's line.
-    pub(super) fn record_fault_result(&self, rule_text: &str, update: &FaultResult) {
-        let mut results = self.fault_results.borrow_mut();
+    fn record_fault_result(&self, rule_text: &str, update: &FaultResult) {
+        let mut results = self.state.results.borrow_mut();
         if results.len() < MAX_FAULT_RESULTS
             && results.iter().all(|result| result.text != rule_text)
         {
@@ -156,14 +182,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     fn can_undo_fault(&self, fault: &FaultId) -> Option<bool> {
         match fault {
             FaultId::Protocol(index) => {
-                self.protocol.faults().get(*index).map(ProtocolFault::has_undo)
+                self.run.protocol.faults().get(*index).map(ProtocolFault::has_undo)
             }
-            FaultId::External(name) => self.transport.fault_injector()?.can_undo(name),
+            FaultId::External(name) => self.run.transport.fault_injector()?.can_undo(name),
         }
     }
 
     /// Injects and undoes the fault at one node. Returns whether both succeeded.
-    pub(super) async fn inject_rolling_step(&self, rolling: &RollingFault<'_>, node: u16) -> bool {
+    async fn inject_rolling_step(&self, rolling: &RollingFault<'_>, node: u16) -> bool {
         let RollingFault { rule_text, fault, duration, .. } = *rolling;
         let duration = (self.can_undo_fault(fault) == Some(true)).then_some(duration);
         self.inject_fault(
@@ -175,16 +201,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         )
         .await;
         let has_failed = self
-            .fault_results
+            .state
+            .results
             .borrow()
             .iter()
             .any(|result| result.text == rule_text && result.failed > 0);
-        !has_failed && self.active_faults.borrow().iter().all(|open| open.line != rule_text)
+        !has_failed && self.state.active.borrow().iter().all(|open| open.line != rule_text)
     }
 
     /// Adds a fault to the timeline, and records if another node still has one.
     fn begin_fault_entry(&self, rule_text: &str, message: &str, node: u16) -> usize {
         let other = self
+            .state
             .faulted_nodes
             .borrow()
             .iter()
@@ -193,21 +221,24 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if let Some(other) = other {
             self.record_fault_result(
                 rule_text,
-                &FaultResult { overlapped: Some(self.node_name(other)), ..FaultResult::default() },
+                &FaultResult {
+                    overlapped: Some(self.run.node_name(other)),
+                    ..FaultResult::default()
+                },
             );
         }
-        let index = self.timeline.borrow_mut().begin_entry(
+        let index = self.run.timeline.borrow_mut().begin_entry(
             TimelineEventKind::Fault,
             message,
-            self.clock.now(),
+            self.run.clock.now(),
         );
-        self.faulted_nodes.borrow_mut().push((index, node));
+        self.state.faulted_nodes.borrow_mut().push((index, node));
         index
     }
 
     fn end_fault_entry(&self, timeline_index: usize, error: Option<&str>) {
-        self.faulted_nodes.borrow_mut().retain(|(index, _)| *index != timeline_index);
-        self.timeline.borrow_mut().end_entry(timeline_index, self.clock.now(), error);
+        self.state.faulted_nodes.borrow_mut().retain(|(index, _)| *index != timeline_index);
+        self.run.timeline.borrow_mut().end_entry(timeline_index, self.run.clock.now(), error);
     }
 
     async fn inject_fault(
@@ -219,7 +250,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         random: &mut RandomStream,
     ) {
         let protocol_fault = match fault {
-            FaultId::Protocol(index) => self.protocol.faults().get(*index),
+            FaultId::Protocol(index) => self.run.protocol.faults().get(*index),
             FaultId::External(_) => None,
         };
         let name = match (fault, protocol_fault) {
@@ -229,23 +260,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let Some(node) = self.wait_for_fault_target(target_node, random).await else {
             // If the load has ended in the meantime, the fault was not due any more.
-            if !self.permits.is_closed_to_new_requests() {
+            if !self.run.permits.is_closed_to_new_requests() {
                 self.record_failed_fault(rule_text, "no leader is known");
             }
-            return self.add_timeline_event(
+            return self.run.add_timeline_event(
                 TimelineEventKind::Fault,
                 &format!("{name}: no leader is known"),
             );
         };
-        let message = format!("{name} {}{}", self.node_name(node), duration_suffix(duration));
-        let began = self.clock.now();
+        let message = format!("{name} {}{}", self.run.node_name(node), duration_suffix(duration));
+        let began = self.run.clock.now();
         let index = self.begin_fault_entry(rule_text, &message, node);
         let end = |error: Option<&str>| {
             error.into_iter().for_each(|error| self.record_failed_fault(rule_text, error));
             self.end_fault_entry(index, error);
         };
         let Some(can_undo) = self.can_undo_fault(fault) else {
-            return end(Some(&chaos::unknown_fault_message(name, &self.protocol)));
+            return end(Some(&chaos::unknown_fault_message(name, &self.run.protocol)));
         };
         let target = match protocol_fault.is_some_and(ProtocolFault::needs_second_node) {
             true => match self.fetch_other_node_id(node).await {
@@ -256,18 +287,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         // A paused node blocks all connections to an address. So keep one for the request that
         // undoes the fault.
-        let own_address = match self.topology.borrow().first_address(node) {
+        let own_address = match self.run.topology.borrow().first_address(node) {
             Some((address, base)) if self.planned_node_url(node).as_deref() == Some(&*base) => {
                 Some(address)
             }
             _ => None,
         };
         let reserved_permit = match own_address.filter(|_| can_undo && protocol_fault.is_some()) {
-            Some(address) => self.permits.acquire_with_priority(address).await,
+            Some(address) => self.run.permits.acquire_with_priority(address).await,
             None => None,
         };
-        let number = self.next_fault_id.get();
-        self.next_fault_id.set(number + 1);
+        let number = self.state.next_id.get();
+        self.state.next_id.set(number + 1);
         if can_undo {
             let (fault, rule_text) = (fault.clone(), rule_text.to_owned());
             let open = ActiveFault {
@@ -281,7 +312,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 reserved_permit,
                 undo_error: None,
             };
-            self.active_faults.borrow_mut().push(open);
+            self.state.active.borrow_mut().push(open);
         }
         let injected = FaultResult { injected: 1, ..FaultResult::default() };
         match self.inject_or_undo_fault(fault, node, Some(&target)).await {
@@ -295,29 +326,29 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             // happened. So it is undone too.
             Err(reason @ (FaultError::NoResponse(_) | FaultError::External(_))) if can_undo => {
                 self.record_failed_fault(rule_text, &reason.to_string());
-                self.timeline.borrow_mut().append_to_message(index, &reason.to_string());
+                self.run.timeline.borrow_mut().append_to_message(index, &reason.to_string());
             }
             Err(reason) => {
-                self.active_faults.borrow_mut().retain(|open| open.id != number);
+                self.state.active.borrow_mut().retain(|open| open.id != number);
                 return end(Some(&reason.to_string()));
             }
         }
         let mark_injected = |open: &mut ActiveFault| open.is_injected |= open.id == number;
-        self.active_faults.borrow_mut().iter_mut().for_each(mark_injected);
+        self.state.active.borrow_mut().iter_mut().for_each(mark_injected);
         let Some(duration) = duration else {
             // A fault that can be undone lasts until the load ends.
             if !can_undo {
-                self.record_node_downtime(node, began);
+                self.run.record_node_downtime(node, began);
                 end(None);
             }
             return;
         };
-        self.clock.sleep_until(self.clock.now() + duration).await;
+        self.run.clock.sleep_until(self.run.clock.now() + duration).await;
         for _ in 0..MAX_UNDO_ATTEMPTS {
             if self.undo_fault(number).await {
                 return;
             }
-            self.clock.sleep_until(self.clock.now() + UNDO_RETRY_INTERVAL).await;
+            self.run.clock.sleep_until(self.run.clock.now() + UNDO_RETRY_INTERVAL).await;
         }
     }
 
@@ -326,26 +357,26 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let found = |open: &&ActiveFault| open.id == active_fault_id;
         let details =
             |open: &ActiveFault| (open.timeline_index, open.fault.clone(), open.node, open.began);
-        let open = self.active_faults.borrow().iter().find(found).map(details);
+        let open = self.state.active.borrow().iter().find(found).map(details);
         let Some((timeline_index, fault, node, began)) = open else { return true };
-        self.record_node_downtime(node, began);
+        self.run.record_node_downtime(node, began);
         // Another action has injected the same fault at this node, and is still active. Undoing
         // that one undoes both.
         let same = |o: &ActiveFault| {
             o.is_injected && o.id != active_fault_id && (&o.fault, o.node) == (&fault, node)
         };
-        if self.active_faults.borrow().iter().any(same) {
-            self.active_faults.borrow_mut().retain(|open| open.id != active_fault_id);
+        if self.state.active.borrow().iter().any(same) {
+            self.state.active.borrow_mut().retain(|open| open.id != active_fault_id);
             self.end_fault_entry(timeline_index, None);
             return true;
         }
         if let Err(reason) = self.inject_or_undo_fault(&fault, node, None).await {
-            let mut open = self.active_faults.borrow_mut();
+            let mut open = self.state.active.borrow_mut();
             let open = open.iter_mut().find(|open| open.id == active_fault_id);
             open.into_iter().for_each(|open| open.undo_error = Some(reason.to_string()));
             return false;
         }
-        self.active_faults.borrow_mut().retain(|open| open.id != active_fault_id);
+        self.state.active.borrow_mut().retain(|open| open.id != active_fault_id);
         self.end_fault_entry(timeline_index, None);
         true
     }
@@ -353,21 +384,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Undoes all active faults at the end of the load. With `is_last_attempt`, reports those that
     /// can't be undone.
     pub(crate) async fn undo_all_faults(&self, is_last_attempt: bool) {
-        let open: Vec<u64> = self.active_faults.borrow().iter().map(|open| open.id).collect();
+        let open: Vec<u64> = self.state.active.borrow().iter().map(|open| open.id).collect();
         let outside = |open: &ActiveFault| matches!(open.fault, FaultId::External(_));
-        let any_outside = self.active_faults.borrow().iter().any(outside);
+        let any_outside = self.state.active.borrow().iter().any(outside);
         // The injector limits the time of its commands.
         let timeout = if any_outside { MAX_EXTERNAL_UNDO_TIME } else { UNDO_TIMEOUT };
         let mut undoing: FuturesUnordered<_> =
             open.into_iter().map(|n| self.undo_fault(n)).collect();
         let all = async { while undoing.next().await.is_some() {} };
-        with_timeout(&self.clock, timeout, all).await;
+        with_timeout(&self.run.clock, timeout, all).await;
         if is_last_attempt {
-            if let Some(injector) = self.transport.fault_injector() {
+            if let Some(injector) = self.run.transport.fault_injector() {
                 injector.wait_for_injections().await;
             }
-            for open in self.active_faults.take() {
-                self.excuse_event_losses_at_node(open.node, open.began, Micros::MAX);
+            for open in self.state.active.take() {
+                self.run.excuse_event_losses_at_node(open.node, open.began, Micros::MAX);
                 let error = open.undo_error.clone();
                 self.record_fault_result(
                     &open.line,
@@ -376,9 +407,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 let reason =
                     open.undo_error.map(|reason| format!(": {reason}")).unwrap_or_default();
                 let detail = format!("could not be undone{reason}");
-                self.timeline.borrow_mut().end_entry(
+                self.run.timeline.borrow_mut().end_entry(
                     open.timeline_index,
-                    self.clock.now(),
+                    self.run.clock.now(),
                     Some(&detail),
                 );
             }
@@ -387,7 +418,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Prompts the user for a manual action, unless the same prompt is already pending.
     fn prompt_manual_action(&self, message: &str) {
-        let mut prompts = self.manual_actions.borrow_mut();
+        let mut prompts = self.state.manual_actions.borrow_mut();
         let open = prompts.iter().flatten();
         let (count, same) =
             open.fold((0, false), |(n, same), other| (n + 1, same || other == message));
@@ -410,8 +441,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         match fault {
             FaultId::Protocol(fault) => {
                 let request = match target {
-                    Some(target) => self.protocol.fault_request(*fault, target),
-                    None => self.protocol.undo_fault_request(*fault),
+                    Some(target) => self.run.protocol.fault_request(*fault, target),
+                    None => self.run.protocol.undo_fault_request(*fault),
                 };
                 match request {
                     Some(request) => self.send_fault_request(node, &request).await,
@@ -420,13 +451,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             FaultId::External(name) => {
                 // The name of a leader that was found elsewhere comes from the cluster.
-                let node = self.plan.cluster.nodes.get(usize::from(node));
+                let node = self.run.plan.cluster.nodes.get(usize::from(node));
                 let node = node.ok_or(FaultError::UntrustedLeader)?;
-                let Some(faults) = self.transport.fault_injector() else { return Ok(()) };
+                let Some(faults) = self.run.transport.fault_injector() else { return Ok(()) };
                 faults
                     .inject_or_undo(name, node, target.is_none())
                     .await
-                    .map_err(FaultError::External)
+                    .map_err(|output| FaultError::External(self.run.session.mask(&output)))
             }
         }
     }
@@ -434,8 +465,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The error message for the first fault in the plan that can't be injected with this
     /// transport.
     pub(crate) fn unsupported_fault_message(&self) -> Option<String> {
-        let outside = |name: &str| self.transport.fault_injector()?.can_undo(name);
-        self.plan
+        let outside = |name: &str| self.run.transport.fault_injector()?.can_undo(name);
+        self.run
+            .plan
             .unsupported_fault_problems(outside)
             .into_iter()
             .next()
@@ -448,20 +480,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         node: u16,
         request: &ProtocolRequest<'_>,
     ) -> Result<(), FaultError> {
-        let Some((address, _)) = self.topology.borrow().first_address(node) else {
+        let Some((address, _)) = self.run.topology.borrow().first_address(node) else {
             return Err(FaultError::UntrustedLeader);
         };
         let Some(base) = self.planned_node_url(node) else {
             return Err(FaultError::UntrustedLeader);
         };
         let call = TransportRequest::with_text(address, &base, request);
-        match with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.send(&call)).await {
+        match with_timeout(&self.run.clock, FAULT_REQUEST_TIMEOUT, self.run.auth().send(&call))
+            .await
+        {
             None => Err(FaultError::NoResponse("in time".into())),
-            Some(Err(error)) => Err(FaultError::NoResponse(error.0)),
+            Some(Err(error)) => Err(FaultError::NoResponse(self.run.session.mask(&error.0))),
             Some(Ok(reply)) if (200..300).contains(&reply.status) => Ok(()),
             Some(Ok(reply)) => {
                 let text = reply.text.unwrap_or_default();
-                let text: String = text.trim().chars().take(MAX_REJECTION_CHARS).collect();
+                let text =
+                    masked_excerpt(&text, MAX_REJECTION_CHARS, &|text| self.run.session.mask(text));
                 Err(FaultError::Rejected(reply.status, text))
             }
         }
@@ -469,7 +504,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// A node's own URL, if the node is in the plan.
     fn planned_node_url(&self, node: u16) -> Option<String> {
-        Some(self.plan.cluster.nodes.get(usize::from(node))?.url.to_string())
+        Some(self.run.plan.cluster.nodes.get(usize::from(node))?.url.to_string())
     }
 
     /// The node that a fault applies to. If that depends on the leader, waits for one.
@@ -478,14 +513,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         target_node: FaultTarget,
         random: &mut RandomStream,
     ) -> Option<u16> {
-        let deadline = self.clock.now() + LEADER_WAIT_TIMEOUT;
+        let deadline = self.run.clock.now() + LEADER_WAIT_TIMEOUT;
         // No faults are injected after the load.
-        while !self.permits.is_closed_to_new_requests() {
+        while !self.run.permits.is_closed_to_new_requests() {
             let node = self.resolve_fault_target(target_node, random);
-            if node.is_some() || self.clock.now() >= deadline {
+            if node.is_some() || self.run.clock.now() >= deadline {
                 return node;
             }
-            self.clock.sleep_until(self.clock.now() + LEADER_POLL_INTERVAL).await;
+            self.run.clock.sleep_until(self.run.clock.now() + LEADER_POLL_INTERVAL).await;
         }
         None
     }
@@ -497,9 +532,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         target_node: FaultTarget,
         random: &mut RandomStream,
     ) -> Option<u16> {
-        let nodes = self.plan.cluster.nodes.len() as u16;
+        let nodes = self.run.plan.cluster.nodes.len() as u16;
         let leader = || {
-            self.leadership.borrow().current_leader().or_else(|| self.leader_cache.cached_leader())
+            self.run
+                .leadership
+                .borrow()
+                .current_leader()
+                .or_else(|| self.run.leader_cache.cached_leader())
         };
         match target_node {
             FaultTarget::Node(node) => Some(node),
@@ -517,12 +556,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The id of any other node.
     async fn fetch_other_node_id(&self, node: u16) -> Option<String> {
-        let others = (0..self.plan.cluster.nodes.len() as u16).filter(|other| *other != node);
+        let others = (0..self.run.plan.cluster.nodes.len() as u16).filter(|other| *other != node);
         for other in others {
-            let status =
-                with_timeout(&self.clock, FAULT_REQUEST_TIMEOUT, self.fetch_node_status(other))
-                    .await
-                    .flatten();
+            let status = with_timeout(
+                &self.run.clock,
+                FAULT_REQUEST_TIMEOUT,
+                self.run.fetch_node_status(other),
+            )
+            .await
+            .flatten();
             if let Some(id) = status.and_then(|status| status.id) {
                 return Some(id);
             }
@@ -532,9 +574,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Records that the user has performed a manual action.
     pub(crate) fn confirm_manual_action(&self, index: usize) {
-        let message = self.manual_actions.borrow_mut().get_mut(index).and_then(Option::take);
+        let message = self.state.manual_actions.borrow_mut().get_mut(index).and_then(Option::take);
         if let Some(message) = message {
-            self.add_timeline_event(TimelineEventKind::Fault, &message);
+            self.run.add_timeline_event(TimelineEventKind::Fault, &message);
         }
     }
 }

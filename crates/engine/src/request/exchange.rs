@@ -1,0 +1,222 @@
+//! One request from its template to its result: build, authenticate, send, follow redirects,
+//! classify and capture. Responses are interpreted as they arrive, and only messages are masked.
+
+use std::pin::pin;
+
+use futures_util::future::{Either, select};
+use fwit_plan::protocol::{CapturedValues, Operation, OperationArgs, ProtocolRequest};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+
+use super::error_message::{failure_message, protocol_mismatch_message};
+use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
+use crate::load::permits::ConnectionPermit;
+use crate::run_state::SharedRunState;
+use crate::workload::request_values::{RequestValues, SharedPoolItem};
+
+/// The request of an operation, with its placeholders filled.
+#[derive(Debug)]
+pub(crate) struct OperationRequest<'a> {
+    pub operation: &'a Operation,
+    pub http: ProtocolRequest<'a>,
+    /// The load omits them if the protocol is not dynamic.
+    pub values: Option<Box<RequestValues<'a>>>,
+    /// Whether the response's text is read even if classifying and capturing don't need it.
+    pub needs_text: bool,
+}
+
+impl<'a> OperationRequest<'a> {
+    pub fn new(
+        operation: &'a Operation,
+        args: &OperationArgs,
+        values: Option<Box<RequestValues<'a>>>,
+    ) -> Self {
+        let http = operation.build_request(args, values.as_deref().map(|values| values as _));
+        OperationRequest { operation, http, values, needs_text: false }
+    }
+
+    /// The item of a named pool that it addresses.
+    pub fn item(&self) -> Option<&SharedPoolItem> {
+        self.values.as_ref()?.item.as_ref()
+    }
+}
+
+/// The transmission of a request to one node.
+#[derive(Debug)]
+pub(crate) struct Hop {
+    pub node: u16,
+    pub permit: ConnectionPermit,
+    pub sent: Micros,
+}
+
+/// What differs between measured and unmeasured requests on their way through the nodes.
+pub(crate) trait HopObserver {
+    fn record_hop(&mut self, _request: &ProtocolRequest<'_>, _reply: Option<&TransportResponse>) {}
+
+    /// The node has not executed the request, and the search for the next node begins.
+    fn record_redirect(&mut self) {}
+
+    /// Waits for a connection to the next node. `None` abandons the request.
+    async fn begin_next_hop(&mut self, node: u16) -> Option<Hop>;
+}
+
+/// The result of a request's last hop.
+#[derive(Debug)]
+pub(crate) struct Exchange {
+    pub outcome: RequestOutcome,
+    /// `Ok(None)` is a timeout.
+    pub response: Result<Option<TransportResponse>, TransportError>,
+    pub node: u16,
+    pub sent: Micros,
+    /// The reason for an error, if the response does not state it.
+    pub problem: Option<String>,
+    /// The error names the value that a successful response lacks.
+    pub captured: Result<CapturedValues, String>,
+    /// Whether the node asked for a new login.
+    pub is_token_rejected: bool,
+    /// Whether an earlier attempt may also have taken effect.
+    pub has_pending_attempt: bool,
+    /// Whether the first node named another one, instead of only rejecting the request.
+    pub was_redirected: bool,
+}
+
+impl Exchange {
+    /// A request that has no response yet.
+    pub fn new(node: u16, sent: Micros) -> Exchange {
+        Exchange {
+            outcome: RequestOutcome::Timeout,
+            response: Ok(None),
+            node,
+            sent,
+            problem: None,
+            captured: Ok(CapturedValues::default()),
+            is_token_rejected: false,
+            has_pending_attempt: false,
+            was_redirected: false,
+        }
+    }
+
+    pub fn reply(&self) -> Option<&TransportResponse> {
+        self.response.as_ref().ok()?.as_ref()
+    }
+
+    /// The HTTP status, or 0 without one.
+    pub fn status(&self) -> u16 {
+        self.reply().map_or(0, |reply| reply.status)
+    }
+
+    /// The text of a response with the outcome `Ok`.
+    pub fn success_text(&self) -> Option<&str> {
+        self.reply()?.text.as_deref().filter(|_| self.outcome == RequestOutcome::Ok)
+    }
+
+    /// Turns a success into an error, because its response lacks something.
+    pub fn reject_response(&mut self, problem: String) {
+        (self.outcome, self.problem) = (RequestOutcome::WrongAnswer, Some(problem));
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Sends a request, and follows it from node to node within the plan's timeout. `None` if the
+    /// observer has abandoned it.
+    pub(crate) async fn exchange(
+        &self,
+        request: &OperationRequest<'_>,
+        mut hop: Hop,
+        observer: &mut impl HopObserver,
+    ) -> Option<Exchange> {
+        let (issued, operation) = (hop.sent, request.operation);
+        let mut deadline = issued + self.plan.load.timeout;
+        let wants_text =
+            |status| request.needs_text || self.protocol.needs_body_text(operation, status);
+        let mut exchange = Exchange::new(hop.node, issued);
+        for redirects in 0.. {
+            let address = hop.permit.address_index();
+            let base = self.topology.borrow().addresses[address].base.clone();
+            let call = TransportRequest {
+                address,
+                base: &base,
+                request: &request.http,
+                wants_text: &wants_text,
+                follow_redirects: false,
+            };
+            exchange.response =
+                match select(pin!(self.auth().send(&call)), pin!(self.clock.sleep_until(deadline)))
+                    .await
+                {
+                    Either::Left((reply, _)) => reply.map(Some),
+                    Either::Right(_) => Ok(None),
+                };
+            observer.record_hop(&request.http, exchange.reply());
+            self.interpret_response(operation, &mut exchange);
+            if exchange.outcome != RequestOutcome::NotLeader {
+                break;
+            }
+            // The node has responded, so another request can use the permit during the search.
+            observer.record_redirect();
+            drop(hop.permit);
+            // Rare paths are boxed, so that their state is not copied for every request.
+            let node = match Box::pin(self.find_next_hop_node(&mut exchange, redirects, issued))
+                .await
+            {
+                Ok(node) if self.clock.now() < deadline => node,
+                Ok(_) => {
+                    exchange.outcome = RequestOutcome::Timeout;
+                    exchange.problem = Some("the leader was not found within the timeout".into());
+                    break;
+                }
+                Err(problem) => {
+                    exchange.problem = problem;
+                    break;
+                }
+            };
+            let queued = self.clock.now();
+            hop = observer.begin_next_hop(node).await?;
+            // The plan's timeout applies to the cluster, not to the wait for a permit.
+            deadline += hop.sent.since(queued);
+            (exchange.node, exchange.sent) = (node, hop.sent);
+        }
+        Some(exchange)
+    }
+
+    /// Sets the outcome and the captured values, and requests a login if the response asks for one.
+    fn interpret_response(&self, operation: &Operation, exchange: &mut Exchange) {
+        exchange.outcome = match &exchange.response {
+            Ok(Some(reply)) => reply.outcome(&self.protocol, operation),
+            Ok(None) => RequestOutcome::Timeout,
+            Err(error) if self.transport.is_local_resource_error(error) => RequestOutcome::Aborted,
+            Err(_) => RequestOutcome::Network,
+        };
+        let Ok(Some(reply)) = &exchange.response else { return };
+        if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
+            exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers);
+        } else if exchange.outcome.is_error()
+            && reply.status == 401
+            && self.auth().login().is_some()
+        {
+            exchange.is_token_rejected = true;
+            self.session.token.record_unauthorized(exchange.sent, self.clock.now());
+        }
+    }
+
+    /// Why a request failed, without secrets.
+    pub(crate) fn error_message(
+        &self,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+    ) -> String {
+        let mask = |text: &str| self.mask_for_request(request, text);
+        match (&exchange.problem, exchange.reply()) {
+            (Some(problem), _) => problem.clone(),
+            (_, Some(reply)) if exchange.outcome == RequestOutcome::WrongAnswer => {
+                protocol_mismatch_message(reply, &mask)
+            }
+            _ => failure_message(&exchange.response, &mask),
+        }
+    }
+
+    /// Removes the session's secrets and the request's own data from a text of its response.
+    pub(crate) fn mask_for_request(&self, request: &OperationRequest<'_>, text: &str) -> String {
+        request.values.as_ref().map_or_else(|| self.session.mask(text), |values| values.mask(text))
+    }
+}

@@ -1,0 +1,130 @@
+//! Sends the requests before and after the load. They follow the leader, and survive a token's
+//! expiry.
+
+use fwit_plan::protocol::{Operation, OperationArgs};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+
+use super::exchange::{Exchange, Hop, HopObserver, OperationRequest};
+use crate::consistency::history::may_have_taken_effect;
+use crate::environment::{Clock, Transport, TransportError};
+use crate::run_state::SharedRunState;
+use crate::workload::request_values::{RequestValues, SharedPoolItem};
+
+const MAX_ATTEMPTS: u32 = 4;
+/// The pause before the second attempt. It doubles after each further one.
+const FIRST_RETRY_PAUSE: Micros = Micros(250_000);
+/// Bounds for the requests in flight during preloading and cleanup.
+const MIN_CONCURRENCY: u32 = 4;
+const MAX_CONCURRENCY: u32 = 64;
+
+/// After which failures a request is sent again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RetryPolicy {
+    /// After any temporary failure, also if it may have taken effect.
+    Idempotent,
+    /// Only if the node has not executed it.
+    AtMostOnce,
+    /// Like `AtMostOnce`, but it always begins at the given node, even if another one leads.
+    SameNode,
+}
+
+struct UnmeasuredHops<'a, T, C>(&'a SharedRunState<T, C>);
+
+impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
+    async fn begin_next_hop(&mut self, node: u16) -> Option<Hop> {
+        let address = self.0.topology.borrow_mut().assign_next_address(node)?;
+        let permit = self.0.permits.acquire_for_next_hop(address).await?;
+        self.0.auth().wait_for_token().await;
+        Some(Hop { node, permit, sent: self.0.clock.now() })
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    pub(crate) fn build_unmeasured<'a>(
+        &'a self,
+        operation: &'a Operation,
+        args: &OperationArgs,
+        item: Option<SharedPoolItem>,
+    ) -> OperationRequest<'a> {
+        let values = RequestValues::new(
+            &self.plan,
+            &self.session,
+            &self.unmeasured_rng,
+            self.clock.unix_time_ms(),
+            item,
+        );
+        OperationRequest {
+            needs_text: true,
+            ..OperationRequest::new(operation, args, Some(Box::new(values)))
+        }
+    }
+
+    /// As many requests in flight as the load has clients, within bounds.
+    pub(crate) fn unmeasured_concurrency(&self) -> usize {
+        self.plan.load.clients.clamp(MIN_CONCURRENCY, MAX_CONCURRENCY) as usize
+    }
+
+    /// The leader, or else a node that responds.
+    pub(crate) async fn find_node_for_writes(&self) -> u16 {
+        let leader = match self.protocol.supports_leader_discovery() {
+            true => self.find_leader(self.clock.now()).await,
+            false => None,
+        };
+        match leader {
+            Some(leader) => leader,
+            None if self.plan.cluster.nodes.len() == 1 => 0,
+            None => self.find_reachable_nodes().await.first().copied().unwrap_or_default(),
+        }
+    }
+
+    /// Sends a request to the known leader, or else to `node`. Returns its last attempt.
+    pub(crate) async fn send_unmeasured(
+        &self,
+        request: &OperationRequest<'_>,
+        mut node: u16,
+        policy: RetryPolicy,
+    ) -> Exchange {
+        let follows_leader =
+            self.protocol.supports_leader_discovery() && policy != RetryPolicy::SameNode;
+        let (mut has_pending_attempt, mut attempt) = (false, 1);
+        loop {
+            node = self.leader_cache.cached_leader().filter(|_| follows_leader).unwrap_or(node);
+            let exchange = self.send_unmeasured_attempt(request, node).await;
+            let outcome = exchange.outcome;
+            let is_temporary = outcome == RequestOutcome::RateLimited
+                || outcome != RequestOutcome::WrongAnswer && may_have_taken_effect(outcome);
+            let is_retried = exchange.is_token_rejected
+                || outcome == RequestOutcome::NotLeader && follows_leader
+                || is_temporary && policy == RetryPolicy::Idempotent;
+            if !is_retried || attempt == MAX_ATTEMPTS {
+                return Exchange { has_pending_attempt, ..exchange };
+            }
+            has_pending_attempt |= may_have_taken_effect(outcome);
+            if follows_leader && !exchange.is_token_rejected {
+                self.find_leader(exchange.sent).await;
+            } else if exchange.reply().is_none() {
+                node = (node + 1) % self.plan.cluster.nodes.len().max(1) as u16;
+            }
+            self.clock
+                .sleep_until(self.clock.now() + Micros(FIRST_RETRY_PAUSE.0 << (attempt - 1)))
+                .await;
+            attempt += 1;
+        }
+    }
+
+    pub(crate) async fn send_unmeasured_attempt(
+        &self,
+        request: &OperationRequest<'_>,
+        node: u16,
+    ) -> Exchange {
+        let mut hops = UnmeasuredHops(self);
+        let attempt =
+            async { self.exchange(request, hops.begin_next_hop(node).await?, &mut hops).await };
+        Box::pin(attempt).await.unwrap_or_else(|| Exchange {
+            outcome: RequestOutcome::Network,
+            response: Err(TransportError("the node has no address".into())),
+            ..Exchange::new(node, self.clock.now())
+        })
+    }
+}
