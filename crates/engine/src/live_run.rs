@@ -299,6 +299,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             };
             self.wait_until(SUBSCRIBE_TIMEOUT, open).await;
             shared.read_initial_counters().await;
+            if let Some(time) = shared.session.rate_limit.take_recovery_time() {
+                shared.clock.sleep_until(shared.clock.now() + time).await;
+            }
             if let Some(at) = self.begin_at.get() {
                 shared.clock.sleep_until(at).await;
             }

@@ -50,7 +50,9 @@ impl ApiRequest {
     }
 }
 
-/// Replaces the response to some requests. It may change the items.
+/// Replaces the response to some requests. It may change the items. A string is sent as it is, and
+/// the members `location` and `retry_after` also become headers. On the virtual clock, the status 0
+/// means that no response is sent.
 pub type Override =
     Box<dyn FnMut(&ApiRequest, &mut BTreeMap<String, Value>) -> Option<(u16, Value)> + Send>;
 
@@ -174,7 +176,12 @@ impl RestApi {
 }
 
 fn location_of(status: u16, body: &Value) -> Option<String> {
-    (status == 201).then(|| format!("/items/{}", body["id"]))
+    let stated = body["location"].as_str().map(Into::into);
+    stated.or_else(|| (status == 201).then(|| format!("/items/{}", body["id"])))
+}
+
+fn body_text(body: &Value) -> String {
+    body.as_str().map_or_else(|| body.to_string(), Into::into)
 }
 
 fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Instant) -> Option<()> {
@@ -201,7 +208,7 @@ fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Inst
         let location = location_of(status, &body)
             .map(|path| format!("Location: {path}\r\n"))
             .unwrap_or_default();
-        let body = body.to_string();
+        let body = body_text(&body);
         let response = format!(
             "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}Access-Control-Allow-Origin: *\r\n\
              Access-Control-Allow-Methods: *\r\nAccess-Control-Allow-Headers: *, Authorization\r\n\
@@ -245,12 +252,19 @@ impl Transport for RestApi {
             body,
             status: 0,
         });
+        if status == 0 {
+            return std::future::pending().await;
+        }
+        let redirect = (300..400).contains(&status);
         one_way().await;
         let location = location_of(status, &body)
             .filter(|_| request.headers.captured.iter().any(|name| name == "Location"));
         Ok(TransportResponse {
             status,
-            text: (call.wants_text)(status).then(|| body.to_string()),
+            text: (call.wants_text)(status).then(|| body_text(&body)),
+            redirect,
+            leader: location_of(status, &body).filter(|_| redirect),
+            retry_after: body["retry_after"].as_f64().map(Micros::from_secs),
             headers: location.map(|path| ("Location".into(), path)).into_iter().collect(),
             ..TransportResponse::default()
         })

@@ -28,6 +28,8 @@ use fwit_quantities::units::Micros;
 
 /// Maximum number of characters shown of a text.
 const MAX_EXCERPT_CHARS: usize = 600;
+/// The user is waiting for the result.
+const MAX_RATE_LIMIT_WAIT: Micros = Micros(5_000_000);
 const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 
 /// One trial request and its response.
@@ -92,6 +94,7 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     // With the plan's seed, a later run would generate the same values again.
     (plan.verify, plan.keys.preload, plan.seed) =
         (false, false, plan.seed ^ hash_value(&session.id));
+    session.rate_limit.max_wait.set(MAX_RATE_LIMIT_WAIT);
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
     shared.auth().check_inputs()?;
     let mut trial = Trial { shared: &shared, node: 0, results: Vec::new() };

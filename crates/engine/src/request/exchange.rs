@@ -105,6 +105,10 @@ impl Exchange {
         self.reply().map_or(0, |reply| reply.status)
     }
 
+    pub fn retry_after(&self) -> Option<Micros> {
+        self.reply()?.retry_after
+    }
+
     /// The text of a response with the outcome `Ok`.
     pub fn success_text(&self) -> Option<&str> {
         self.reply()?.text.as_deref().filter(|_| self.outcome == RequestOutcome::Ok)

@@ -3,5 +3,6 @@
 
 pub(crate) mod error_message;
 pub(crate) mod exchange;
+pub(crate) mod rate_limit;
 mod redirects;
 pub(crate) mod unmeasured;

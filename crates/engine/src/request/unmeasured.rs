@@ -1,5 +1,5 @@
-//! Sends the requests before and after the load. They follow the leader, and survive a token's
-//! expiry.
+//! Sends the requests before and after the load. They follow the leader, obey rate limits, and
+//! survive a token's expiry.
 
 use fwit_plan::protocol::{Operation, OperationArgs};
 use fwit_quantities::sample::RequestOutcome;
@@ -88,16 +88,27 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let follows_leader =
             self.protocol.supports_leader_discovery() && policy != RetryPolicy::SameNode;
         let (mut has_pending_attempt, mut attempt) = (false, 1);
+        let rate_limit = &self.session.rate_limit;
         loop {
+            while self.clock.now() < rate_limit.paused_until() {
+                self.clock.sleep_until(rate_limit.paused_until()).await;
+            }
             node = self.leader_cache.cached_leader().filter(|_| follows_leader).unwrap_or(node);
             let exchange = self.send_unmeasured_attempt(request, node).await;
             let outcome = exchange.outcome;
-            let is_temporary = outcome == RequestOutcome::RateLimited
-                || outcome != RequestOutcome::WrongAnswer && may_have_taken_effect(outcome);
+            if outcome != RequestOutcome::RateLimited {
+                rate_limit.record_accepted_request();
+            } else if rate_limit.try_pause(exchange.retry_after(), self.clock.now()) {
+                continue;
+            }
+            let is_temporary =
+                outcome != RequestOutcome::WrongAnswer && may_have_taken_effect(outcome);
             let is_retried = exchange.is_token_rejected
                 || outcome == RequestOutcome::NotLeader && follows_leader
                 || is_temporary && policy == RetryPolicy::Idempotent;
-            if !is_retried || attempt == MAX_ATTEMPTS {
+            let backoff = Micros(FIRST_RETRY_PAUSE.0 << (attempt - 1));
+            let pause = exchange.retry_after().unwrap_or_default().max(backoff);
+            if !is_retried || attempt == MAX_ATTEMPTS || pause > rate_limit.max_wait.get() {
                 return Exchange { has_pending_attempt, ..exchange };
             }
             has_pending_attempt |= may_have_taken_effect(outcome);
@@ -106,9 +117,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             } else if exchange.reply().is_none() {
                 node = (node + 1) % self.plan.cluster.nodes.len().max(1) as u16;
             }
-            self.clock
-                .sleep_until(self.clock.now() + Micros(FIRST_RETRY_PAUSE.0 << (attempt - 1)))
-                .await;
+            self.clock.sleep_until(self.clock.now() + pause).await;
             attempt += 1;
         }
     }

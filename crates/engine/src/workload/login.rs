@@ -292,6 +292,11 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         state.record_attempt(self.clock.now());
         let (mut token, mut is_permanent) = (None, false);
         if let Ok(Some(reply)) = &response {
+            if let Some(pause) = reply.retry_after {
+                state.postpone_login(
+                    self.clock.now() + pause.min(self.session.rate_limit.max_wait.get()),
+                );
+            }
             let is_success = (200..300).contains(&reply.status);
             token = is_success.then(|| {
                 login.read_token(reply.text.as_deref(), &reply.headers, self.clock.unix_time_ms())

@@ -15,6 +15,7 @@ use fwit_run_file::workload::LoginResult;
 use super::created_keys::CreatedKeys;
 use super::secrets::SessionSecrets;
 use super::token::TokenState;
+use crate::request::rate_limit::RateLimitBackoff;
 
 pub struct WorkloadSession {
     /// The value of `${run}`.
@@ -23,6 +24,7 @@ pub struct WorkloadSession {
     pub(crate) api_key: Option<String>,
     pub(crate) secrets: RefCell<SessionSecrets>,
     pub(crate) token: TokenState,
+    pub(crate) rate_limit: RateLimitBackoff,
     /// Names and values that the setup has captured.
     pub(crate) setup_values: RefCell<Vec<(String, String)>>,
     /// The next row of each data file that is used in order.
@@ -54,6 +56,7 @@ impl WorkloadSession {
             secrets: RefCell::new(SessionSecrets::new(api_key.as_deref())),
             api_key,
             token: TokenState::default(),
+            rate_limit: RateLimitBackoff::new(),
             setup_values: RefCell::default(),
             next_rows: RefCell::default(),
             is_set_up: Cell::default(),

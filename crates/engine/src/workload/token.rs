@@ -63,7 +63,11 @@ impl TokenState {
 
     /// Also limits the rate if the attempt is cancelled.
     pub fn record_attempt(&self, now: Micros) {
-        self.not_before.set(now + MIN_LOGIN_INTERVAL);
+        self.postpone_login(now + MIN_LOGIN_INTERVAL);
+    }
+
+    pub fn postpone_login(&self, until: Micros) {
+        self.not_before.update(|earlier| earlier.max(until));
     }
 
     pub fn record_login(

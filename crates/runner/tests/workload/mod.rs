@@ -5,6 +5,7 @@ mod cleanup;
 mod data;
 mod ids;
 mod login;
+mod unmeasured;
 mod ycsb;
 
 use std::rc::Rc;
