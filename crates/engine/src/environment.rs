@@ -111,11 +111,11 @@ impl TransportResponse {
         if self.too_long {
             return RequestOutcome::Rejected;
         }
-        let text = self.text.as_deref();
-        protocol.classify_response_to(
-            Some(operation),
-            &ProtocolResponse { status: self.status, bytes: self.bytes, text },
-        )
+        protocol.classify_response_to(Some(operation), &self.as_protocol_response())
+    }
+
+    pub(crate) fn as_protocol_response(&self) -> ProtocolResponse<'_> {
+        ProtocolResponse { status: self.status, bytes: self.bytes, text: self.text.as_deref() }
     }
 }
 

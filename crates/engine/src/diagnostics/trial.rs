@@ -116,7 +116,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let Some(login) = self.shared.auth().login() else { return true };
         let sent = self.shared.clock.now();
         let LoginAttempt { base_url, response, error } =
-            self.shared.auth().attempt_login(login).await;
+            self.shared.auth().attempt_login(login, 0).await;
         let mut step = TrialRequestResult {
             op: "login".into(),
             role: TrialRole::Login,

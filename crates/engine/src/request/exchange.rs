@@ -195,8 +195,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
             exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers);
         } else if exchange.outcome.is_error()
-            && reply.status == 401
-            && self.auth().login().is_some()
+            && let Some(login) = self.auth().login()
+            && login.is_token_rejection(&reply.as_protocol_response())
         {
             exchange.is_token_rejected = true;
             self.session.token.record_unauthorized(exchange.sent, self.clock.now());

@@ -1,6 +1,6 @@
 //! Logs in before the load and whenever the token needs renewal, and adds the token to requests.
 //!
-//! Invariant: one task sends all logins, so at most one is in flight.
+//! Invariant: one task sends all logins, so several are in flight only while a renewal hangs.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -8,7 +8,9 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
 
+use futures_util::StreamExt;
 use futures_util::future::{Either, select};
+use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_plan::protocol::{
     EventStreamKind, EventSubscription, Login, LoginCredentials, Protocol, ProtocolRequest,
@@ -30,6 +32,7 @@ use crate::start_error::RunStartError;
 const FIRST_LOGIN_TIMEOUT: Micros = Micros(30_000_000);
 /// It is given up sooner if no connection can be made.
 const MIN_CONNECTION_ATTEMPTS: u32 = 3;
+const MAX_CONCURRENT_RENEWALS: usize = 3;
 const TOKEN_POLL_INTERVAL: Micros = Micros(2_000);
 
 /// One login request and its result.
@@ -202,7 +205,8 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             .filter(|due| *due <= self.clock.now() + MIN_LOGIN_INTERVAL)
         {
             self.clock.sleep_until(due).await;
-            let LoginAttempt { error: Some(error), response, .. } = self.attempt_login(login).await
+            let LoginAttempt { error: Some(error), response, .. } =
+                self.attempt_login(login, 0).await
             else {
                 break;
             };
@@ -228,7 +232,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             let due = state.next_login_at();
             if due.is_some_and(|due| due <= self.clock.now()) {
                 if let Some(LoginError { message, is_permanent: true }) =
-                    self.attempt_login(login).await.error
+                    self.renew_token(login).await
                 {
                     state.result.borrow_mut().error = Some(message);
                     return;
@@ -248,6 +252,27 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         }
     }
 
+    /// Logs in again. If that hangs, further attempts go to the next nodes. The earlier ones are
+    /// not cancelled, because the server may only be slow.
+    async fn renew_token(&self, login: &Login) -> Option<LoginError> {
+        let (state, mut attempts) = (&self.session.token, FuturesUnordered::new());
+        for sent in 0.. {
+            if sent < MAX_CONCURRENT_RENEWALS {
+                attempts.push(self.attempt_login(login, attempts.len()));
+            }
+            let delay = state.renewal_retry_delay(self.clock.now()).max(TOKEN_POLL_INTERVAL);
+            while let Some(Some(LoginAttempt { error, .. })) =
+                with_timeout(self.clock, delay, attempts.next()).await
+            {
+                if attempts.is_empty() || error.is_none() {
+                    state.result.borrow_mut().retried += attempts.len() as u32;
+                    return error;
+                }
+            }
+        }
+        None
+    }
+
     /// Runs `work` while the token is renewed. If a login is rejected, `work` continues without.
     pub(crate) async fn while_logged_in<F: Future>(
         &self,
@@ -258,9 +283,8 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             return work.await;
         }
         // In a list of its own, so that the steps of the work don't poll it.
-        let mut renewal: futures_util::stream::FuturesUnordered<_> =
-            std::iter::once(self.keep_logged_in()).collect();
-        match select(pin!(work), futures_util::StreamExt::next(&mut renewal)).await {
+        let mut renewal: FuturesUnordered<_> = std::iter::once(self.keep_logged_in()).collect();
+        match select(pin!(work), renewal.next()).await {
             Either::Left((output, _)) => output,
             Either::Right((_, work)) => {
                 on_rejected();
@@ -269,10 +293,15 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         }
     }
 
-    /// Sends one login. After a failure, the next one goes to the next node.
-    pub(crate) async fn attempt_login(&self, login: &Login) -> LoginAttempt {
+    /// Sends one login. It goes one node further for each failed or hanging attempt.
+    pub(crate) async fn attempt_login(
+        &self,
+        login: &Login,
+        hanging_attempts: usize,
+    ) -> LoginAttempt {
         let (state, nodes) = (&self.session.token, &self.plan.cluster.nodes);
-        let node = nodes.get(state.result.borrow().retried as usize % nodes.len().max(1));
+        let node = nodes
+            .get((state.result.borrow().retried as usize + hanging_attempts) % nodes.len().max(1));
         let origin = login.origin().and_then(|origin| BaseUrl::parse(origin).ok());
         let base_url = origin
             .as_ref()

@@ -21,6 +21,7 @@ pub(crate) struct Token {
     pub value: String,
     requested_at: Micros,
     received_at: Micros,
+    expires_at: Option<Micros>,
     is_rejected: Cell<bool>,
 }
 
@@ -56,6 +57,15 @@ impl TokenState {
         needed_at.map(|at| at.max(self.not_before.get()))
     }
 
+    /// How long a renewal may take before another one is sent: a third of the token's remaining
+    /// lifetime, but clearly longer than the last login.
+    pub fn renewal_retry_delay(&self, now: Micros) -> Micros {
+        let Some(token) = self.current() else { return MIN_LOGIN_INTERVAL };
+        let expiry = token.expires_at.filter(|at| *at > now && !token.is_rejected.get());
+        let delay = expiry.map_or(MIN_LOGIN_INTERVAL, |at| Micros(at.since(now).0 / 3));
+        delay.max(Micros(2 * token.received_at.since(token.requested_at).0))
+    }
+
     /// Whether requests should wait, because the token is being replaced.
     pub fn holds_requests(&self, now: Micros) -> bool {
         now < self.hold_requests_until.get()
@@ -77,13 +87,14 @@ impl TokenState {
         requested_at: Micros,
         now: Micros,
     ) {
+        let lifetime = lifetime.or(self.observed_lifetime.get());
         self.token.replace(Some(Rc::new(Token {
             value,
             requested_at,
             received_at: now,
+            expires_at: lifetime.map(|time| requested_at + time),
             is_rejected: Cell::new(false),
         })));
-        let lifetime = lifetime.or(self.observed_lifetime.get());
         self.renew_at.set(
             lifetime.map(|time| requested_at + Micros::from_secs(time.as_secs() * RENEWAL_SHARE)),
         );

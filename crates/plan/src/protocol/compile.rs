@@ -109,11 +109,12 @@ impl ProtocolCompiler {
                 );
             }
         }
-        let shared = self.compile_response_rules("answers", &file.response_rules);
+        let mut shared = self.compile_response_rules("answers", &file.response_rules);
         if file.operations.is_empty() || file.operations.len() > MAX_OPERATIONS {
             self.add_problem("operations", format!("needs 1 to {MAX_OPERATIONS} operations"));
         }
         let login = file.login.as_ref().and_then(|login| self.compile_login(login, &file));
+        shared.extend(login.iter().flat_map(|login| login.token_rejections.clone()));
         let setup = self.compile_steps("setup", &file.setup, &shared);
         self.collect_named_pools(file.operations.get(..MAX_OPERATIONS).unwrap_or(&file.operations));
         let mut names = BTreeSet::new();
@@ -284,7 +285,7 @@ impl ProtocolCompiler {
         })
     }
 
-    fn compile_response_rules(
+    pub(super) fn compile_response_rules(
         &mut self,
         field_path: &str,
         specs: &[ResponseRuleSpec],

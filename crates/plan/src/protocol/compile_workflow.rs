@@ -3,11 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use fwit_quantities::sample::RequestOutcome;
 use serde_json::Value;
 
 use super::compile::ProtocolCompiler;
 use super::file::{
-    CaptureSpec, KeySelectionSpec, LoginSpec, NO_POOL, OperationSpec, ProtocolFile, StepSpec,
+    CaptureSpec, KeySelectionSpec, LoginSpec, NO_POOL, OperationSpec, ProtocolFile,
+    ResponseRuleSpec, StepSpec,
 };
 use super::login::Login;
 use super::operation::{CleanupRule, Operation};
@@ -219,7 +221,14 @@ impl ProtocolCompiler {
             );
             self.add_problem("login.request", text);
         }
-        Some(Login { spec: spec.clone(), request })
+        let rules = spec.renew_on.iter().map(|rejection| ResponseRuleSpec {
+            status: Some(rejection.status.clone()),
+            when: rejection.when.clone(),
+            class: RequestOutcome::Rejected.name().into(),
+        });
+        let token_rejections =
+            self.compile_response_rules("login.renew_on", &rules.collect::<Vec<_>>());
+        Some(Login { spec: spec.clone(), request, token_rejections })
     }
 
     /// Decides for each operation how cleanup deletes its keys.

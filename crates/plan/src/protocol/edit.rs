@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use super::compile_workflow::is_credential_name;
 use super::file::{
     AuthSpec, CaptureSpec, KeySelectionSpec, LoginSpec, OperationSpec, ProtocolFile, RequestSpec,
+    TokenRejectionSpec,
 };
 use super::placeholder::is_identifier;
 use super::types::{HttpMethod, OperationKind};
@@ -203,8 +204,18 @@ pub(super) fn set_login(
             emptied.push(name.to_string());
         }
     });
-    file.login =
-        Some(LoginSpec { origin: None, request, token, lifetime_s: None, optional: false });
+    // Vault responds to an expired token with 403.
+    let is_vault = token == CaptureSpec::Pointer("/auth/client_token".into());
+    let renew_on =
+        Vec::from_iter(is_vault.then(|| TokenRejectionSpec { status: "403".into(), when: None }));
+    file.login = Some(LoginSpec {
+        origin: None,
+        request,
+        token,
+        lifetime_s: None,
+        optional: false,
+        renew_on,
+    });
     if file.auth.as_ref().is_none_or(|auth| auth.basic) {
         file.auth = Some(AuthSpec {
             sigv4: false,

@@ -237,6 +237,18 @@ pub struct LoginSpec {
     /// It is only sent if the key has the form `user:password`. Any other key is the token.
     #[serde(default, skip_serializing_if = "is_false")]
     pub optional: bool,
+    /// The responses besides 401 that mean that the token is no longer valid.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub renew_on: Vec<TokenRejectionSpec>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TokenRejectionSpec {
+    /// As in a [`ResponseRuleSpec`].
+    pub status: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub when: Option<BodyConditionSpec>,
 }
 
 /// A request of the setup or the teardown.

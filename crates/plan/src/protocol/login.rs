@@ -11,16 +11,19 @@ use super::placeholder::{
     DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, TemplateVariable, USER_PLACEHOLDER,
 };
 use super::request::RequestTemplate;
+use super::response_rules::{ResponseBody, ResponseRule};
 use super::template::TemplateValues;
-use super::types::ProtocolRequest;
+use super::types::{ProtocolRequest, ProtocolResponse};
 
-/// Where OAuth 2 and Vault have a token's lifetime in seconds.
-const LIFETIME_POINTERS: [&str; 3] = ["/expires_in", "/expiresIn", "/auth/lease_duration"];
+/// Where OAuth 2, Vault and Nacos have a token's lifetime in seconds.
+const LIFETIME_POINTERS: [&str; 4] =
+    ["/expires_in", "/expiresIn", "/auth/lease_duration", "/tokenTtl"];
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Login {
     pub(super) spec: LoginSpec,
     pub(super) request: RequestTemplate,
+    pub(super) token_rejections: Vec<ResponseRule>,
 }
 
 /// What a login needs in the Credentials field.
@@ -46,6 +49,16 @@ impl Login {
 
     pub fn token_place(&self) -> &CaptureSpec {
         &self.spec.token
+    }
+
+    /// Whether a response to another request means that a new token is needed.
+    pub fn is_token_rejection(&self, response: &ProtocolResponse) -> bool {
+        let body = &mut ResponseBody::new(response.bytes, response.text);
+        response.status == 401
+            || self
+                .token_rejections
+                .iter()
+                .any(|rule| rule.classify(response.status, body).is_some())
     }
 
     pub fn credentials(&self) -> LoginCredentials {

@@ -145,3 +145,32 @@ fn every_s3_request_is_signed_and_the_secret_is_never_sent() {
     scenario.key = Some("only-one-part");
     assert!(scenario.run(&api).unwrap_err().to_string().contains("ACCESS_KEY:SECRET"));
 }
+
+#[test]
+fn a_hanging_renewal_is_retried_before_the_token_expires() {
+    let (api, mut scenario) = (RestApi::with_tokens_for(5.0), Scenario::from_curl());
+    scenario.plan["load"]["duration_s"] = json!(15);
+    scenario.protocol()["login"]["lifetime_s"] = json!(5);
+    let mut hangs = [false, true, true].into_iter();
+    api.respond_instead(move |request, _| {
+        (request.path == "/login" && hangs.next()?).then_some((0, Value::Null))
+    });
+    let file = scenario.run(&api).unwrap();
+    assert_eq!(count_unauthorized(&api), 0);
+    assert_check(&file, CheckKind::Login, CheckStatus::Passed, "2 more failed temporarily");
+}
+
+#[test]
+fn only_the_responses_that_the_protocol_names_cause_a_login() {
+    for (status, text, logins) in [(403, "expired", 2), (200, "expired", 2), (403, "denied", 1)] {
+        let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+        scenario.protocol()["login"]["renew_on"] =
+            json!([{ "status": "200,403", "when": { "contains": "expired" } }]);
+        api.respond_instead(move |request, _| {
+            let has_first_token = request.headers.get("authorization")?.ends_with("-0");
+            (has_first_token && request.at.as_secs() > 1.5).then(|| (status, json!(text)))
+        });
+        scenario.run(&api).unwrap();
+        assert_eq!(login_times(&api).len(), logins, "{status} {text}");
+    }
+}
