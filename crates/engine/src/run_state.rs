@@ -1,5 +1,6 @@
 //! The state that the clients of a run share.
 
+use crate::cluster::rolling_state::proves_membership;
 use crate::cluster::write_outage::WriteOutageTracker;
 use crate::workload::login::Authenticator;
 use crate::workload::request_values::SharedPoolItem;
@@ -208,6 +209,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if let Some(seen) = self.faults.rolling.borrow_mut().as_mut() {
             seen.record_request(sample.outcome, sample.done.since(sample.issued));
             record(&mut seen.outages);
+            let operation = &self.protocol.operations()[usize::from(sample.op)];
+            if let Some(node) = sample.responding_node
+                && proves_membership(&self.protocol, operation, sample.outcome)
+            {
+                seen.record_served(node);
+            }
         }
     }
 

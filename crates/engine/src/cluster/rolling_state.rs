@@ -1,6 +1,7 @@
 //! What is observed while a rolling fault is in progress: which nodes respond, and how requests
 //! fare.
 
+use fwit_plan::protocol::{KeyPool, Operation, OperationKind, Protocol};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use hdrhistogram::Histogram;
@@ -12,6 +13,9 @@ pub(super) struct NodeAvailability {
     /// When the first of the current series of failed probes was sent.
     pub down_since: Option<Micros>,
     pub has_responded: bool,
+    /// Whether it has completed an operation that [proves its membership](proves_membership), since
+    /// all nodes respond.
+    pub has_served: bool,
     /// Of the current step, without the time since `down_since`.
     pub downtime: Micros,
 }
@@ -57,8 +61,13 @@ impl RollingObservations {
             && self.nodes.iter().all(|node| node.has_responded && node.down_since.is_none())
         {
             self.healthy_since = Some(now);
+            self.nodes.iter_mut().for_each(|node| node.has_served = false);
             self.latencies.iter_mut().for_each(Histogram::reset);
         }
+    }
+
+    pub fn record_served(&mut self, node: u16) {
+        self.nodes.get_mut(usize::from(node)).into_iter().for_each(|node| node.has_served = true);
     }
 
     pub fn record_request(&mut self, outcome: RequestOutcome, latency: Micros) {
@@ -72,4 +81,17 @@ impl RollingObservations {
     pub(super) fn median_latency_us(&self) -> Option<u64> {
         self.latencies.as_ref().filter(|all| !all.is_empty()).map(|all| all.value_at_quantile(0.5))
     }
+}
+
+/// Whether only a working member of the cluster completes an operation with this outcome. A node
+/// without a leader may still serve ordinary reads.
+pub(crate) fn proves_membership(
+    protocol: &Protocol,
+    operation: &Operation,
+    outcome: RequestOutcome,
+) -> bool {
+    let needs_leader = operation.kind != OperationKind::Read || operation.linearizable;
+    let may_be_absent = matches!(operation.read_key_pool(), Some(KeyPool::Values | KeyPool::Blobs));
+    (needs_leader || !protocol.supports_leader_discovery())
+        && (outcome == RequestOutcome::Ok || outcome == RequestOutcome::NotFound && may_be_absent)
 }

@@ -10,7 +10,7 @@ use super::request_values::{PoolItem, SharedPoolItem};
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::GeneratedRequest;
+use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
@@ -92,6 +92,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         }
         items
+    }
+
+    /// A key and a value for an operation outside the load. No other request has that value.
+    pub(crate) fn generate_unmeasured(&self, op: usize) -> GeneratedRequest {
+        // A number above those of the clients.
+        let client = self.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
+        let mut chosen = GeneratedRequest::default();
+        chosen.op = op;
+        RequestGenerator::new(&self.plan, client, &self.run_id).fill_key_and_value(
+            self.protocol.operations(),
+            &self.topic,
+            self.clock.now(),
+            &mut chosen,
+        );
+        chosen
     }
 
     /// Sends and records an operation outside the load. Also returns the new items.

@@ -108,7 +108,7 @@ impl Plan {
         operations.iter().enumerate().filter(is_sent).map(|(_, operation)| operation)
     }
 
-    fn has_weight(&self, op: usize) -> bool {
+    pub fn has_weight(&self, op: usize) -> bool {
         self.mix.get(op).is_some_and(|(_, weight)| *weight > 0)
     }
 

@@ -338,8 +338,17 @@ impl ProtocolCompiler {
         let request = self.compile_request("leader.request", &spec.request);
         let redirected = spec.redirected.as_ref();
         let redirected = redirected.map(|r| self.compile_request("leader.redirected", r));
+        // A condition that compares two values has the leader's ID at one of them.
+        let compared = spec.leads.iter().filter(|leads| leads.same_as.is_some());
+        let mut compared = compared.flat_map(|leads| [&leads.pointer, &leads.same_as]).flatten();
+        let leader_at = spec
+            .leader_at
+            .as_ref()
+            .or_else(|| compared.find(|at| at.to_ascii_lowercase().contains("leader")));
         let leader = LeaderDiscovery {
             request: request?,
+            is_following: self.compile_body_condition("leader.follows", spec.follows.as_ref()),
+            leader_id: self.compile_pointer_extractor("leader.leader_at", leader_at),
             recognized: self.compile_body_condition("leader.recognized", spec.recognized.as_ref()),
             name: self.compile_pointer_extractor("leader.name_at", spec.name_at.as_ref()),
             is_leader: self.compile_body_condition("leader.leads", spec.leads.as_ref()),
@@ -364,6 +373,8 @@ impl ProtocolCompiler {
             recognized: None,
             name: None,
             is_leader: None,
+            is_following: None,
+            leader_id: None,
             url: None,
             host: None,
             term: None,

@@ -432,6 +432,12 @@ pub struct LeaderDiscoverySpec {
     /// A condition that the leader's response meets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leads: Option<BodyConditionSpec>,
+    /// A condition that a follower's response meets only while it is connected to a leader.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follows: Option<BodyConditionSpec>,
+    /// A pointer to any name of the leader that is the same at all nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leader_at: Option<String>,
     /// A pointer to the leader's URL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url_at: Option<String>,

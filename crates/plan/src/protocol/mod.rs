@@ -92,6 +92,8 @@ struct LeaderDiscovery {
     recognized: Option<BodyCondition>,
     name: Option<ValueExtractor>,
     is_leader: Option<BodyCondition>,
+    is_following: Option<BodyCondition>,
+    leader_id: Option<ValueExtractor>,
     url: Option<ValueExtractor>,
     host: Option<ValueExtractor>,
     term: Option<ValueExtractor>,
@@ -341,8 +343,20 @@ impl Protocol {
             (extract_field(&leader.name), extract_field(&leader.url), extract_field(&leader.host));
         let term = extract_field(&leader.term).and_then(|term| term.parse().ok());
         let id = extract_field(&leader.id);
+        let leader_id = extract_field(&leader.leader_id);
+        let is_following =
+            leader.is_following.as_ref().is_some_and(|follows| follows.matches(body));
         let leads = leader.is_leader.as_ref().and_then(|leads| leads.matches_if_present(body));
-        Some(NodeStatus { name, is_leader: leads, leader_url, leader_host, term, id })
+        Some(NodeStatus {
+            name,
+            is_leader: leads,
+            is_following,
+            leader_id,
+            leader_url,
+            leader_host,
+            term,
+            id,
+        })
     }
 
     /// The request for a node's metrics, if nodes report them.

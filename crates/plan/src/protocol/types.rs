@@ -235,6 +235,10 @@ pub struct NodeStatus {
     pub name: Option<String>,
     /// Whether it leads; `None` if it does not report this.
     pub is_leader: Option<bool>,
+    /// Whether it reports a connection to a leader, without naming it.
+    pub is_following: bool,
+    /// A name of the leader that can only be compared with those from other nodes.
+    pub leader_id: Option<String>,
     /// The leader's URL, if reported.
     pub leader_url: Option<String>,
     /// An address of the leader with another port, if reported. Only its host is used.

@@ -5,6 +5,7 @@ mod cleanup;
 mod data;
 mod ids;
 mod login;
+mod rolling;
 mod unmeasured;
 mod ycsb;
 

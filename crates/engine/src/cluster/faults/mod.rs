@@ -1,5 +1,6 @@
 //! Injects the faults that a plan or the user requests during a run, and undoes them.
 
+mod membership;
 mod rolling;
 
 use futures_util::StreamExt;

@@ -1,7 +1,7 @@
 //! Applies a fault to one node after another, as in a rolling upgrade.
 //!
-//! Invariant: a node is touched only after all nodes have responded for [`STABLE_TIME`], and never
-//! after the load has ended.
+//! Invariant: a node is touched only after all nodes have responded for [`STABLE_TIME`] and are
+//! members of the cluster, and never after the load has ended.
 
 use std::pin::pin;
 
@@ -17,6 +17,7 @@ use crate::environment::{Clock, Transport, with_timeout};
 const STABLE_TIME: Micros = Micros(5_000_000);
 /// The resolution of the measured downtime.
 const PROBE_INTERVAL: Micros = Micros(100_000);
+const MEMBERSHIP_CHECK_INTERVAL: Micros = Micros(1_000_000);
 const PROBE_TIMEOUT: Micros = Micros(2_000_000);
 
 /// A rolling fault, as its line describes it.
@@ -100,6 +101,10 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
     }
 
+    fn healthy_since(&self) -> Option<Micros> {
+        self.state.rolling.borrow().as_ref()?.healthy_since
+    }
+
     fn healthy_median_us(&self) -> Option<u64> {
         self.state.rolling.borrow().as_ref()?.median_latency_us()
     }
@@ -136,8 +141,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
     }
 
-    /// Waits until all nodes have responded for [`STABLE_TIME`] from now on, and returns the
-    /// leader.
+    /// Waits until all nodes have responded for [`STABLE_TIME`] from now on and have rejoined, and
+    /// returns the leader.
     ///
     /// # Errors
     /// What was missing after the timeout.
@@ -147,8 +152,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         loop {
             self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
             let now = self.run.clock.now();
-            let healthy_since =
-                self.state.rolling.borrow().as_ref().and_then(|seen| seen.healthy_since);
+            let healthy_since = self.healthy_since();
             if healthy_since.is_some_and(|since| now.since(since) >= STABLE_TIME) {
                 // Some clusters never name a leader, such as insi on one host.
                 let has_leader = self
@@ -158,12 +162,22 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                     .leader_spans()
                     .iter()
                     .any(|span| span.leader.is_some());
-                match self.run.leadership.borrow().current_leader() {
+                let leader = self.run.leadership.borrow().current_leader();
+                match leader {
                     None if has_leader && now >= deadline => {
                         return Err(format!("no leader was elected within {timeout}"));
                     }
                     None if has_leader => {}
-                    leader => return Ok(leader),
+                    _ => match self.find_unjoined_nodes().await.as_slice() {
+                        [] if self.healthy_since() == healthy_since => return Ok(leader),
+                        nodes @ [_, ..] if now >= deadline => {
+                            return Err(format!(
+                                "{} did not rejoin within {timeout}: it responds, but neither names the other nodes' leader nor completes an operation",
+                                nodes.join(", ")
+                            ));
+                        }
+                        _ => self.run.clock.sleep_until(now + MEMBERSHIP_CHECK_INTERVAL).await,
+                    },
                 }
             } else if now >= deadline && healthy_since.is_none() {
                 let seen = self.state.rolling.borrow();
