@@ -5,6 +5,7 @@ use fwit_engine::workload::session::WorkloadSession;
 use fwit_gateway::client_certificate::ClientCertificate;
 use fwit_native_transport::transport::CertificateAdvice;
 use fwit_plan::data::SuppliedInputs;
+use fwit_plan::secret::SecretMask;
 use std::cell::{Cell, RefCell};
 use std::num::NonZero;
 use std::path::PathBuf;
@@ -234,6 +235,8 @@ pub fn run_plan_natively(
         let ended = match ended {
             Err(RunStartError::NoNodeResponds) => {
                 let detail = probe_first_node_error_text(&network, &cluster, clock).await;
+                let detail =
+                    SecretMask::for_api_key(client_config.api_key.as_deref()).apply(&detail);
                 return Err(anyhow!("{}{detail}", RunStartError::NoNodeResponds));
             }
             ended => ended.map_err(start_error_with_trust_hint)?,

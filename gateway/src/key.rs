@@ -4,22 +4,19 @@ use std::fmt;
 
 use anyhow::Context;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-
-/// Replaces the key in a text.
-const REDACTED: &str = "***";
+use fwit_plan::secret::SecretMask;
 
 /// A key and the header that carries it.
 #[derive(Clone)]
 pub struct GatewayApiKey {
     name: HeaderName,
     value: HeaderValue,
-    text: String,
-    encoded: String,
+    mask: SecretMask,
 }
 
 impl fmt::Debug for GatewayApiKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Key({}: {REDACTED})", self.name)
+        write!(f, "Key({}: ***)", self.name)
     }
 }
 
@@ -35,8 +32,7 @@ impl GatewayApiKey {
             "contains a character that is not allowed in a header, such as a line break",
         )?;
         value.set_sensitive(true);
-        let encoded = url::form_urlencoded::byte_serialize(text.as_bytes()).collect();
-        Ok(Self { name, value, text: text.to_owned(), encoded })
+        Ok(Self { name, value, mask: SecretMask::new([text]) })
     }
 
     pub fn header_name(&self) -> &HeaderName {
@@ -48,16 +44,14 @@ impl GatewayApiKey {
         headers.insert(&self.name, self.value.clone());
     }
 
-    /// Replaces the key, plain or URL-encoded, with `***`.
+    /// Replaces the key, in any encoding.
     pub fn redact(&self, text: &str) -> String {
-        text.replace(&self.text, REDACTED).replace(&self.encoded, REDACTED)
+        self.mask.apply(text)
     }
 
     /// Removes the headers of a response that contain the key.
     pub fn remove_headers_containing_key(&self, headers: &mut HeaderMap) {
-        let key = self.text.as_bytes();
-        let contains_key =
-            |value: &HeaderValue| value.as_bytes().windows(key.len()).any(|w| w == key);
+        let contains_key = |value: &HeaderValue| self.mask.is_found_in(value.as_bytes());
         if headers.values().any(contains_key) {
             let names: Vec<HeaderName> = headers
                 .iter()
@@ -83,7 +77,7 @@ mod tests {
     #[test]
     fn key_is_redacted_from_text_debug_output_and_headers() {
         let key = bearer_key("s3cret+/=").unwrap();
-        assert_eq!(key.redact("a s3cret+/= b s3cret%2B%2F%3D"), "a *** b ***");
+        assert_eq!(key.redact("a s3cret+/= b s3cret%2B%2F%3D"), "a … b …");
         assert_eq!(format!("{key:?}"), "Key(authorization: ***)");
         let mut headers = HeaderMap::new();
         key.add_to_headers(&mut headers);
@@ -101,6 +95,18 @@ mod tests {
         {
             let error = bearer_key(text).unwrap_err().to_string();
             assert!(error.contains(expected) && !error.contains("k3"), "{text:?}: {error}");
+        }
+    }
+
+    #[test]
+    fn headers_with_an_encoded_key_are_removed() {
+        let key =
+            GatewayApiKey::new(HeaderName::from_static("x-key"), "s3cret+/=", "s3cret+/=").unwrap();
+        for value in ["/login?key=s3cret%2b%2f%3d", "czNjcmV0Ky89"] {
+            let mut headers = HeaderMap::new();
+            headers.insert("x-echo", HeaderValue::from_static(value));
+            key.remove_headers_containing_key(&mut headers);
+            assert!(headers.is_empty(), "{value}");
         }
     }
 }

@@ -17,7 +17,7 @@ use super::environment::{Clock, Transport};
 use crate::cluster::fault_state::FaultState;
 use crate::cluster::leader_cache::LeaderCache;
 use crate::cluster::leadership::LeadershipTracker;
-use crate::cluster::topology::ClusterTopology;
+use crate::cluster::topology::{ClusterTopology, TopologyNode};
 use crate::cluster::trust::OriginTrust;
 use crate::cluster::unreachable_nodes::UnreachableNodes;
 use crate::consistency::history::OperationHistory;
@@ -113,6 +113,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> SharedRunState<T, C> {
         let topology = ClusterTopology::new(&plan.cluster);
         let protocol = plan.cluster.protocol.clone();
+        session.secrets.borrow_mut().add_literals(&protocol.literal_secrets());
         let limits = transport.concurrency_limits();
         let has_key = session.api_key.is_some() || protocol.login().is_some();
         let (restricts_origins, resends) =
@@ -267,6 +268,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.find_or_add_leader_node(&base, served_by, redirecting_node)
     }
 
+    /// A node's URL for results. That of a discovered node is text from a server.
+    pub fn label_for_url(&self, node: &TopologyNode, url: &BaseUrl) -> String {
+        if node.discovered { self.session.mask(&url.to_string()) } else { url.to_string() }
+    }
+
     pub fn node_name(&self, node: u16) -> String {
         let topology = self.topology.borrow();
         topology.nodes.get(usize::from(node)).map_or_else(String::new, |n| n.name.clone())
@@ -283,10 +289,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return self.topology.borrow().can_be_leader(known).then_some(known);
         }
         if !self.trust.borrow().is_allowed(base) {
-            self.trust.borrow_mut().record_untrusted_leader(base, &self.node_name(reporting_node));
+            self.trust.borrow_mut().record_untrusted_leader(
+                self.session.mask(&base.origin()),
+                &self.node_name(reporting_node),
+            );
             return None;
         }
-        let (node, new) = self.topology.borrow_mut().find_or_add_node(base, served_by)?;
+        let name =
+            served_by.filter(|name| !name.is_empty()).map_or_else(|| base.to_string(), Into::into);
+        let (node, new) =
+            self.topology.borrow_mut().find_or_add_node(base, Some(&self.session.mask(&name)))?;
         if new {
             self.permits.add_address(self.transport.concurrency_limits().per_address);
             self.recorder.borrow_mut().add_node(self.node_name(node));

@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
-use fwit_plan::secret::redact_headers_in_json_text;
+use fwit_plan::secret::redact_secrets_in_json_text;
 use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
 use fwit_view_model::document::{Block, ChartPanel, Document, DocumentTable};
 use fwit_view_model::page::view_state::ResultViewState;
@@ -38,7 +38,7 @@ pub fn pack_file_for_report(json: &str) -> String {
     let mut packed = GzEncoder::new(Vec::new(), Compression::best());
     // Writing to memory does not fail.
     let packed = packed
-        .write_all(redact_headers_in_json_text(json).as_bytes())
+        .write_all(redact_secrets_in_json_text(json).as_bytes())
         .and_then(|()| packed.finish());
     BASE64.encode(packed.unwrap_or_default())
 }

@@ -44,10 +44,9 @@ impl NativeEventStream {
         let (out, items) = channel(MAX_QUEUED_ITEMS);
         let listener = EventStreamReader { inner: client, base, stream, out };
         let task = spawn_local(async move {
-            if let Err(TransportError(error)) = listener.read_stream().await {
-                let error = listener.inner.settings.redactor.redact_owned(error);
+            if let Err(error) = listener.read_stream().await {
                 // The receiver may have been dropped.
-                let _ = listener.out.send(Err(TransportError(error))).await;
+                let _ = listener.out.send(Err(error)).await;
             }
         });
         NativeEventStream { items, task }
@@ -120,7 +119,6 @@ impl EventStreamReader {
                 status.as_u16()
             )));
         }
-        let clean = |text| inner.settings.redactor.redact_owned(text);
         self.forward_item(EventStreamItem::Open).await?;
         let position = headers::header_as_string(response.headers(), &stream.position_header);
         let mut text = BodyTextReader::new(response.headers(), &inner.settings.memory);
@@ -141,9 +139,7 @@ impl EventStreamReader {
             let now = inner.settings.clock.now();
             for part in splitter.push_chunk(&take_complete_utf8(&mut rest)) {
                 self.forward_item(match part {
-                    MessageOrResumePosition::Message(text) => {
-                        EventStreamItem::Message(clean(text), now)
-                    }
+                    MessageOrResumePosition::Message(text) => EventStreamItem::Message(text, now),
                     MessageOrResumePosition::Position(text) => EventStreamItem::Position(text),
                 })
                 .await?;
@@ -153,7 +149,7 @@ impl EventStreamReader {
             return Err(TransportError("the event stream ended: the node closed it".into()));
         }
         if let Some(message) = splitter.finish_response().map_err(TransportError)? {
-            self.forward_item(EventStreamItem::Message(clean(message), inner.settings.clock.now()))
+            self.forward_item(EventStreamItem::Message(message, inner.settings.clock.now()))
                 .await?;
         }
         if let Some(position) = position {
@@ -197,7 +193,7 @@ impl EventStreamReader {
             };
             match next {
                 Some(Ok(Message::Text(text))) => {
-                    let text = inner.settings.redactor.redact_owned(text.to_string());
+                    let text = text.to_string();
                     self.forward_item(EventStreamItem::Message(text, inner.settings.clock.now()))
                         .await?;
                 }

@@ -16,7 +16,6 @@ use fwit_engine::environment::{
 };
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
-use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
 use http_body_util::{BodyExt as _, Full};
@@ -46,8 +45,6 @@ pub(crate) struct HttpClientSettings {
     pub(crate) certificate_advice: Option<Arc<dyn CertificateAdvice>>,
     /// Counts the response bytes that all threads buffer.
     pub(crate) memory: BodyMemoryBudget,
-    /// Redacts the API key.
-    pub(crate) redactor: ApiKeyRedactor,
     /// Name and value of the header that carries the API key.
     pub(crate) auth: Option<(String, String)>,
     /// Name of the header in which nodes name the leader.
@@ -102,11 +99,7 @@ pub(crate) struct CompletedResponse {
 
 impl CompletedResponse {
     /// Takes the text of a complete body, or records the limit that it exceeded.
-    fn set_text(
-        &mut self,
-        reader: &mut BodyTextReader,
-        redactor: &ApiKeyRedactor,
-    ) -> Result<(), TransportError> {
+    fn set_text(&mut self, reader: &mut BodyTextReader) -> Result<(), TransportError> {
         reader.finish()?;
         match reader.exceeded_limit() {
             Some(ExceededBodyLimit::TooLong) => self.reply.too_long = true,
@@ -115,7 +108,6 @@ impl CompletedResponse {
                 let (bytes, memory_guard) = reader.take_decoded();
                 let text = String::from_utf8(bytes)
                     .unwrap_or_else(|invalid| String::from_utf8_lossy(invalid.as_bytes()).into());
-                let text = redactor.redact_owned(text);
                 self.reply.bytes = text.len() as u64;
                 self.reply.text = Some(text);
                 self.memory_guard = Some(memory_guard);
@@ -357,13 +349,13 @@ impl ThreadHttpClient {
         if !completed.reply.too_long {
             origin.add_idle_connection(unread.connection, response_end, found.keep_alive_timeout);
             if let Some(text) = &mut text {
-                completed.set_text(text, &self.settings.redactor)?;
+                completed.set_text(text)?;
             }
         }
         Ok(completed)
     }
 
-    /// Copies the headers that the engine needs for the reply's status, without the API key.
+    /// Copies the headers that the engine needs for the reply's status.
     fn copy_response_headers(
         &self,
         headers: &HeaderMap,
@@ -371,8 +363,7 @@ impl ThreadHttpClient {
         request: &protocol::ProtocolRequest<'_>,
         reply: &mut TransportResponse,
     ) {
-        let redact = |text: String| self.settings.redactor.redact_owned(text);
-        let header_text = |name: &str| headers::header_as_string(headers, name).map(redact);
+        let header_text = |name: &str| headers::header_as_string(headers, name);
         if reply.status >= 400 {
             reply.leader = header_text("fwit-leader");
         }
@@ -380,9 +371,9 @@ impl ThreadHttpClient {
             reply.retry_after = headers::parse_retry_after(headers);
         }
         reply.leader_hint = self.settings.leader_hint_header.as_deref().and_then(header_text);
-        reply.served_by = found.served_by.map(str::to_owned).map(redact);
+        reply.served_by = found.served_by.map(str::to_owned);
         if reply.id.is_none() {
-            reply.id = found.request_id.map(str::to_owned).map(redact);
+            reply.id = found.request_id.map(str::to_owned);
         }
         for name in &request.headers.captured {
             reply.headers.extend(header_text(name).map(|value| (name.clone(), value)));

@@ -9,7 +9,6 @@ use fwit_engine::environment::{
 };
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::EventSubscription;
-use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::sample::NetworkTiming;
 use rustls::ClientConfig;
 
@@ -74,7 +73,6 @@ impl NativeTransport {
             certificate_advice: config.certificate_advice.clone(),
             websocket_tls,
             memory: BodyMemoryBudget::default(),
-            redactor: ApiKeyRedactor::new(api_key),
             auth: auth.map(|(name, value)| (name.to_owned(), value)),
             leader_hint_header: protocol.leader_hint_header().map(ToOwned::to_owned),
             request_id_header: protocol.request_id_header().to_owned(),

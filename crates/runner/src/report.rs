@@ -399,12 +399,12 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             let with_responses = tally.filter(|t| t.sources.wire + t.sources.page_clock > 0);
             NodeRecord {
                 name: node.name.clone(),
-                url: node.url.to_string(),
+                url: self.run.shared.label_for_url(node, &node.url),
                 addresses: node
                     .addresses
                     .iter()
                     .filter_map(|l| topology.addresses.get(*l))
-                    .map(|l| l.base.to_string())
+                    .map(|l| self.run.shared.label_for_url(node, &l.url))
                     .collect(),
                 leads: leads.get(i).copied().flatten(),
                 http_version: tally.map_or(HttpVersion::Unknown, |t| t.http_version).label().into(),

@@ -61,7 +61,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
     let mut examples: Vec<String> = findings
         .iter()
         .filter(|f| f.violation == ViolationKind::Missing)
-        .map(|f| f.key.clone())
+        .map(|f| run.shared.label_for_key(&f.key))
         .collect();
     examples.sort_unstable();
     let protocol = &run.shared.protocol;
@@ -115,7 +115,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
             .iter()
             .map(|f| VerificationFinding {
                 kind: f.violation,
-                key: f.key.clone(),
+                key: run.shared.label_for_key(&f.key),
                 op: op_name(f.op),
                 node: node_name(f.node),
                 client: f.client,
@@ -168,7 +168,7 @@ fn linearizability_result<T: Transport, C: Clock>(
     let is_checked = not_checked.is_none();
     let contradictions =
         orders.violations().iter().filter(|_| is_checked).map(|c| NonLinearizableHistory {
-            key: c.key.clone(),
+            key: run.shared.label_for_key(&c.key),
             operations: c.events.iter().map(operation).collect(),
         });
     Some(LinearizabilityResult {

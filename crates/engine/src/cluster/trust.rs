@@ -69,9 +69,9 @@ impl OriginTrust {
         }
     }
 
-    /// Records that a node named a leader at a base URL that is not allowed.
-    pub fn record_untrusted_leader(&mut self, base: &BaseUrl, named_by: &str) {
-        let untrusted = UntrustedLeader { named_by: named_by.into(), origin: base.origin() };
+    /// Records that a node named a leader at an origin that is not allowed.
+    pub fn record_untrusted_leader(&mut self, origin: String, named_by: &str) {
+        let untrusted = UntrustedLeader { named_by: named_by.into(), origin };
         let known = self.untrusted_leaders.iter().any(|s| s.origin == untrusted.origin);
         if !known && self.untrusted_leaders.len() < MAX_UNTRUSTED_LEADERS {
             self.untrusted_leaders.push(untrusted.clone());
@@ -132,7 +132,7 @@ mod tests {
             trust.begin_leader_search();
             for path in ["/a", "/b"] {
                 trust.record_untrusted_leader(
-                    &parse_base_url(&format!("http://far:{port}{path}")),
+                    parse_base_url(&format!("http://far:{port}{path}")).origin(),
                     "n2",
                 );
             }

@@ -286,7 +286,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .topology
             .borrow()
             .first_address(result.node)
-            .map(|(_, base)| base.to_string())
+            .map(|(_, base)| mask(&base))
             .unwrap_or_default();
         let has_key = shared.session.api_key.is_some() || shared.auth().login().is_some();
         let reasons =

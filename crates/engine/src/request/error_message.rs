@@ -82,6 +82,8 @@ fn extract_error_message(body: &str, mask: MaskFn) -> String {
 pub fn replace_item_key_with_placeholder(message: String, key: &str) -> String {
     // A server's ID may be a short number, which must not replace the HTTP status.
     match message.split_once(": ") {
+        // The whole key is masked, like any other secret.
+        _ if key == "…" => message,
         _ if key.len() >= MIN_DISTINCTIVE_KEY_BYTES => message.replace(key, "${key}"),
         Some((status, text)) => format!("{status}: {}", replace_whole_word(text, key, "${key}")),
         None => message,

@@ -2,17 +2,14 @@
 
 use std::collections::VecDeque;
 
-use fwit_plan::secret::SecretMask;
+use fwit_plan::secret::{LiteralSecret, SecretMask};
 
-/// Shorter user names and passwords would match by chance, so they are masked only as a pair.
-const MIN_MASKED_PART_BYTES: usize = 3;
 /// A response quotes the token of its request, which may have been renewed since. There is at most
 /// one renewal per second.
 const MAX_MASKED_TOKENS: usize = 32;
 
-#[derive(Default)]
 pub(crate) struct SessionSecrets {
-    credentials: Vec<String>,
+    credentials: SecretMask,
     /// The newest comes first.
     tokens: VecDeque<String>,
     pub mask: SecretMask,
@@ -20,20 +17,16 @@ pub(crate) struct SessionSecrets {
 
 impl SessionSecrets {
     pub fn new(api_key: Option<&str>) -> SessionSecrets {
-        let parts =
-            api_key.and_then(|key| key.split_once(':')).into_iter().flat_map(|(user, password)| {
-                // A key for signatures continues with `SECRET:REGION:SESSION_TOKEN`.
-                [user, password].into_iter().chain(password.splitn(3, ':').step_by(2))
-            });
-        let parts = parts.filter(|part| part.len() >= MIN_MASKED_PART_BYTES);
-        let mut secrets = SessionSecrets::default();
-        secrets.add_credentials(parts.chain(api_key).map(Into::into).collect());
-        secrets
+        let credentials = SecretMask::for_api_key(api_key);
+        SessionSecrets { mask: credentials.clone(), credentials, tokens: VecDeque::new() }
     }
 
-    pub fn add_credentials(&mut self, mut credentials: Vec<String>) {
-        credentials.retain(|secret| !self.credentials.contains(secret));
-        self.credentials.extend(credentials);
+    pub fn add_literals(&mut self, literals: &[LiteralSecret]) {
+        // A server may quote a header's value without its scheme, such as `Bearer`.
+        let forms = literals.iter().flat_map(|LiteralSecret { value, .. }| {
+            [value.as_str(), value.split_once(' ').map_or("", |(_, token)| token)]
+        });
+        self.credentials = self.credentials.with_secrets(forms);
         self.update_mask();
     }
 
@@ -44,7 +37,6 @@ impl SessionSecrets {
     }
 
     fn update_mask(&mut self) {
-        self.mask =
-            SecretMask::new(self.credentials.iter().chain(&self.tokens).map(String::as_str));
+        self.mask = self.credentials.with_secrets(self.tokens.iter().map(String::as_str));
     }
 }

@@ -138,6 +138,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         (exchange, items)
     }
 
+    /// A verified key as results show it.
+    pub fn label_for_key(&self, key: &str) -> String {
+        let items = self.written_items.borrow();
+        let item = self.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into())));
+        item.map_or_else(|| key.into(), |item| self.label_for_item(&item.borrow()))
+    }
+
     /// An item's key as results show it.
     pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
         if item.is_cell { "…".into() } else { self.session.mask(&item.key) }

@@ -11,6 +11,8 @@ use crate::protocol::DataCell;
 const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// The delimiter of a file with one column, in which commas are text.
 const NO_DELIMITER: u8 = 0x1f;
+/// A row with one of these cells is a header, even if it has none of the used columns.
+const COMMON_COLUMN_NAMES: [&str; 5] = ["id", "name", "email", "username", "token"];
 const MAX_ROWS_BEFORE_HEADER: usize = 12;
 /// A row that is appended to the file. If a quote is not closed, it becomes a part of that cell.
 const END_ROW: &str = "\n\u{1}";
@@ -25,10 +27,15 @@ struct Header {
 
 pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String> {
     let header = find_header(text, table);
+    let used = table.columns.iter().map(|column| column.name.as_str());
+    let has_header =
+        used.chain(COMMON_COLUMN_NAMES).any(|name| find_column(&header.names, name).is_some());
     let mut positions = Vec::new();
     for column in &table.columns {
         let position = find_column(&header.names, &column.name);
-        positions.push(position.ok_or_else(|| column.missing_message("", header.names.iter()))?);
+        positions.push(
+            position.ok_or_else(|| column.missing_message("", has_header, header.names.iter()))?,
+        );
     }
     let mut reader =
         open_reader(text, if header.names.len() == 1 { NO_DELIMITER } else { header.delimiter });

@@ -31,6 +31,7 @@ pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String>
                 None => {
                     return Err(column.missing_message(
                         &format!(" in line {line}"),
+                        true,
                         members.keys().map(String::as_str),
                     ));
                 }

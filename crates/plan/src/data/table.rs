@@ -74,17 +74,23 @@ impl UsedColumn {
     pub(super) fn missing_message<'a>(
         &self,
         location: &str,
+        has_header: bool,
         present: impl Iterator<Item = &'a str>,
     ) -> String {
-        let shorten =
-            |name: &str| format!("“{}”", name.chars().take(40).collect::<String>().escape_debug());
-        let present: Vec<String> =
-            present.filter(|name| !name.is_empty()).take(MAX_LISTED_COLUMNS).map(shorten).collect();
-        format!(
-            "has no column “{}”{location}, which {} uses. It has {}",
-            self.name,
-            self.place,
-            present.join(", ")
-        )
+        let present: Vec<&str> =
+            present.filter(|name| !name.is_empty()).take(MAX_LISTED_COLUMNS).collect();
+        // Without a header, the first row is data, which may be secret.
+        let advice = match has_header && present.iter().all(|name| name.len() <= 40) {
+            true => format!(
+                "It has {}",
+                present
+                    .iter()
+                    .map(|name| format!("“{}”", name.escape_debug()))
+                    .collect::<Vec<_>>()
+                    .join(", ")
+            ),
+            false => "Its first row must have the names of the columns".into(),
+        };
+        format!("has no column “{}”{location}, which {} uses. {advice}", self.name, self.place)
     }
 }

@@ -2,14 +2,14 @@
 
 use super::{Plan, ValidationProblem, serialization};
 use crate::link_compression::{compress_for_url, decompress_from_url};
-use crate::secret::redact_headers_in_json_text;
+use crate::secret::redact_secrets_in_json_text;
 
 /// Largest size of a link's plan after decompression, bytes.
 const MAX_DECOMPRESSED_BYTES: usize = 4 * 1024 * 1024;
 
-/// The value of a `plan=` parameter. Secrets in the headers of a plan's own protocol are removed.
+/// The value of a `plan=` parameter. Secrets in a plan's own protocol are removed.
 pub fn encode_plan_link(plan: &Plan) -> String {
-    compress_for_url(&redact_headers_in_json_text(&crate::json::to_compact_string(
+    compress_for_url(&redact_secrets_in_json_text(&crate::json::to_compact_string(
         &serialization::to_plan_file(plan),
     )))
 }

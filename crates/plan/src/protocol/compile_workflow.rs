@@ -20,7 +20,7 @@ use super::placeholder::{
 use super::request::RequestTemplate;
 use super::response_rules::{JsonPointer, ResponseRule};
 use super::types::{HttpMethod, KeyPool, KeySelection, OperationKind};
-use crate::secret::is_secret_name;
+use crate::secret::is_credential_name;
 
 const MAX_STEPS: usize = 255;
 
@@ -360,18 +360,13 @@ fn find_literal_secret(login: &LoginSpec) -> Option<String> {
         }
     }
     let is_literal_secret = |(name, value): &(String, String)| {
-        is_credential_name(name) && !value.is_empty() && !value.contains("${")
+        // Plans have always been allowed these two. They get a warning instead.
+        !["jwt", "assertion"].iter().any(|end| name.to_ascii_lowercase().ends_with(end))
+            && is_credential_name(name)
+            && !value.is_empty()
+            && !value.contains("${")
     };
     fields.into_iter().find(is_literal_secret).map(|(name, _)| name)
-}
-
-/// Whether a field of a login has a secret. Fields such as `auth_type` only describe one.
-pub(super) fn is_credential_name(name: &str) -> bool {
-    let lower = name.to_ascii_lowercase();
-    is_secret_name(name)
-        && !["type", "method", "flow", "mode", "name", "url", "ttl"]
-            .iter()
-            .any(|end| lower.ends_with(end))
 }
 
 #[cfg(test)]

@@ -2,16 +2,15 @@
 //! and the form both use them.
 
 use super::file::{BLOBS_POOL, NO_POOL, VALUES_POOL};
-use serde_json::Value;
 use std::collections::BTreeSet;
 
-use super::compile_workflow::is_credential_name;
 use super::file::{
     AuthSpec, CaptureSpec, KeySelectionSpec, LoginSpec, OperationSpec, ProtocolFile, RequestSpec,
     TokenRejectionSpec,
 };
 use super::placeholder::is_identifier;
 use super::types::{HttpMethod, OperationKind};
+use crate::secret::{fields, is_credential_name};
 
 /// The fields of a login that name the user, the most specific first. They are in lower case,
 /// without `_` and `-`.
@@ -227,41 +226,10 @@ pub(super) fn set_login(
     emptied
 }
 
-/// Calls `edit` with the name and the value of each string in a JSON body, or each field of a form.
-pub(super) fn edit_body_fields(request: &mut RequestSpec, edit: &mut dyn FnMut(&str, &mut String)) {
-    let mut pending: Vec<&mut Value> = request.body.iter_mut().collect();
-    while let Some(value) = pending.pop() {
-        match value {
-            Value::Array(list) => pending.extend(list),
-            Value::Object(fields) => {
-                for (name, value) in fields {
-                    match value {
-                        Value::String(text) => edit(name, text),
-                        value => pending.push(value),
-                    }
-                }
-            }
-            Value::String(text) if is_urlencoded_form(text) => {
-                let fields = text.split('&').filter_map(|field| field.split_once('=')).map(
-                    |(name, value)| {
-                        let mut value = value.to_string();
-                        edit(name, &mut value);
-                        format!("{name}={value}")
-                    },
-                );
-                *text = fields.collect::<Vec<_>>().join("&");
-            }
-            _ => {}
-        }
-    }
-}
-
-/// Whether a text has the fields of a form: `a=b&c=d`.
-fn is_urlencoded_form(text: &str) -> bool {
-    let is_name = |name: &str| {
-        !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.%[]+".contains(c))
-    };
-    text.split('&').all(|field| field.split_once('=').is_some_and(|(name, _)| is_name(name)))
+/// Calls `edit` with the name and the value of each field in a request's body.
+pub(super) fn edit_body_fields(request: &mut RequestSpec, edit: fields::FieldEditor) {
+    request.body.iter_mut().for_each(|body| fields::edit_body_fields(body, edit));
+    request.multipart.iter_mut().for_each(|part| edit(&part.name, &mut part.value));
 }
 
 /// An unused name for an operation: that in the source, or one made from method and path.

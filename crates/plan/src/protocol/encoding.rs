@@ -168,7 +168,7 @@ fn percent_encode_unless(text: Cow<'_, str>, is_allowed: fn(char) -> bool) -> Co
 }
 
 /// Decodes `%41` to `A`. Invalid escapes stay as they are.
-pub(super) fn percent_decode(text: &str) -> String {
+pub fn percent_decode(text: &str) -> String {
     let mut parts = text.split('%');
     let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
     for part in parts {

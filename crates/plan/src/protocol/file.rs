@@ -321,9 +321,9 @@ impl RequestSpec {
         }
     }
 
-    /// Method and path: `GET /items/${key}`.
+    /// Method and path, without secrets: `GET /items/${key}`.
     pub fn label(&self) -> String {
-        format!("{} {}", self.method.name(), self.path)
+        format!("{} {}", self.method.name(), crate::secret::redact_path(&self.path))
     }
 
     /// Whether its path, headers or body contain this text.

@@ -32,6 +32,7 @@ pub mod stream_splitter;
 mod template;
 mod types;
 
+use crate::secret::{LiteralSecret, redact_plan_secrets};
 use std::fmt;
 
 use fwit_quantities::sample::RequestOutcome;
@@ -41,7 +42,7 @@ pub use capture::CapturedValues;
 pub use compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
 pub use compile_request::MULTIPART_BOUNDARY;
 use compile_workflow::NamedPool;
-pub use encoding::{encode_query_value, is_unsafe_path_segment};
+pub use encoding::{encode_query_value, is_unsafe_path_segment, percent_decode};
 use events::EventStreamConfig;
 pub use events::StreamPosition;
 pub use faults::{ProtocolFault, validate_fault_name};
@@ -125,6 +126,15 @@ impl Protocol {
     /// The file that it was compiled from.
     pub fn source_file(&self) -> &ProtocolFile {
         &self.file
+    }
+
+    /// The credentials that are written into its requests.
+    pub fn literal_secrets(&self) -> Vec<LiteralSecret> {
+        if self.name != CUSTOM_PROTOCOL {
+            return Vec::new();
+        }
+        let text = crate::json::to_compact_string(&self.file);
+        redact_plan_secrets(&mut crate::json::parse_json(text.as_bytes()).unwrap_or_default())
     }
 
     /// Its operations. Elsewhere, an operation is referred to by its index in this list.

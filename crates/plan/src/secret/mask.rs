@@ -10,6 +10,8 @@ use memchr::memmem;
 const REPLACEMENT: &str = "…";
 /// A shorter secret would match by chance, so it is not searched for in Base64 or within words.
 const MIN_DISTINCTIVE_BYTES: usize = 6;
+/// Shorter user names and passwords are masked only as a pair.
+const MIN_KEY_PART_BYTES: usize = 3;
 /// Servers truncate long values. A beginning of this length is masked too.
 const MIN_PREFIX_BYTES: usize = 16;
 /// Nested escapes that are undone, such as those of a URL in JSON that is quoted in JSON.
@@ -37,12 +39,27 @@ impl fmt::Debug for SecretMask {
 
 impl SecretMask {
     pub fn new<'a>(secrets: impl IntoIterator<Item = &'a str>) -> SecretMask {
-        let mut patterns: Vec<_> = secrets.into_iter().flat_map(secret_forms).collect();
+        SecretMask::default().with_secrets(secrets)
+    }
+
+    #[must_use]
+    pub fn with_secrets<'a>(&self, secrets: impl IntoIterator<Item = &'a str>) -> SecretMask {
+        let mut patterns = self.patterns.clone();
+        patterns.extend(secrets.into_iter().flat_map(secret_forms));
         patterns.iter_mut().for_each(|pattern| pattern.make_ascii_lowercase());
         patterns.retain(|pattern| !pattern.is_empty());
         patterns.sort_unstable();
         patterns.dedup();
         SecretMask { patterns }
+    }
+
+    pub fn for_api_key(key: Option<&str>) -> SecretMask {
+        let parts =
+            key.and_then(|key| key.split_once(':')).into_iter().flat_map(|(user, password)| {
+                // A key for signatures continues with `SECRET:REGION:SESSION_TOKEN`.
+                [user, password].into_iter().chain(password.splitn(3, ':').step_by(2))
+            });
+        SecretMask::new(parts.filter(|part| part.len() >= MIN_KEY_PART_BYTES).chain(key))
     }
 
     /// The text with “…” in place of each secret.

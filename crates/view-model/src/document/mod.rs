@@ -338,7 +338,7 @@ fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {
 /// A plan as JSON, without the secrets in its headers.
 fn plan_json_block(plan: &fwit_plan::plan::serialization::PlanFile) -> Block {
     let json = fwit_plan::json::to_pretty_string(plan);
-    Block::Text(TextStyle::Code, fwit_plan::secret::redact_headers_in_json_text(&json).into_owned())
+    Block::Text(TextStyle::Code, fwit_plan::secret::redact_secrets_in_json_text(&json).into_owned())
 }
 
 /// What the reader has selected in the page.

@@ -14,7 +14,6 @@ use web_sys::{Headers, Performance};
 use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
 use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
-use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
 // The kinds of events of body_stream.js. Any other kind is a failure.
@@ -65,7 +64,6 @@ impl HttpBodyEventStream {
         headers: Result<Option<Headers>, TransportError>,
         stream: &EventSubscription,
         performance: Performance,
-        redactor: ApiKeyRedactor,
     ) -> HttpBodyEventStream {
         let inbox = Rc::new(RefCell::new(StreamInbox::default()));
         let headers = match headers {
@@ -83,9 +81,9 @@ impl HttpBodyEventStream {
             match kind {
                 EVENT_OPENED => inbox.items.push_back(Ok(EventStreamItem::Open)),
                 EVENT_CHUNK => {
-                    let clean = splitter.push_chunk(&text).into_iter().map(|part| match part {
+                    let items = splitter.push_chunk(&text).into_iter().map(|part| match part {
                         MessageOrResumePosition::Message(text) => {
-                            Ok(EventStreamItem::Message(redactor.redact_owned(text), now))
+                            Ok(EventStreamItem::Message(text, now))
                         }
                         MessageOrResumePosition::Position(text) => {
                             Ok(EventStreamItem::Position(text))
@@ -93,7 +91,7 @@ impl HttpBodyEventStream {
                     });
                     let capacity = MAX_QUEUED_ITEMS.saturating_sub(inbox.items.len());
                     let before = inbox.items.len();
-                    inbox.items.extend(clean.take(capacity + 1));
+                    inbox.items.extend(items.take(capacity + 1));
                     if before <= MAX_QUEUED_ITEMS && inbox.items.len() > MAX_QUEUED_ITEMS {
                         let reason =
                             format!("more than {MAX_QUEUED_ITEMS} events wait to be counted");
@@ -102,7 +100,6 @@ impl HttpBodyEventStream {
                 }
                 EVENT_COMPLETE if poll => match splitter.finish_response() {
                     Ok(message) => {
-                        let message = message.map(|text| redactor.redact_owned(text));
                         inbox.items.extend(message.map(|m| Ok(EventStreamItem::Message(m, now))));
                         let position = Some(text).filter(|text| !text.is_empty());
                         inbox.items.extend(position.map(|at| Ok(EventStreamItem::Position(at))));
@@ -113,8 +110,7 @@ impl HttpBodyEventStream {
                 _ => {
                     let closed = kind == EVENT_COMPLETE || text.is_empty();
                     let reason = if closed { "the node closed it".into() } else { text };
-                    let reason =
-                        format!("the event stream ended: {}", redactor.redact_owned(reason));
+                    let reason = format!("the event stream ended: {reason}");
                     inbox.items.push_back(Err(TransportError(reason)));
                 }
             }

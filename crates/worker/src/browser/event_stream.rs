@@ -12,7 +12,6 @@ use web_sys::Performance;
 
 use super::body_events::HttpBodyEventStream;
 use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
-use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::units::Micros;
 
 /// How long a node may take to confirm the first message, ms.
@@ -44,8 +43,6 @@ pub struct WebSocketEventStream {
     /// A message that arrived while the stream was being opened.
     buffered_message: Option<String>,
     performance: Performance,
-    /// Redacts the API key.
-    redactor: ApiKeyRedactor,
 }
 
 impl WebSocketEventStream {
@@ -55,7 +52,6 @@ impl WebSocketEventStream {
         url: &str,
         subscribe_message: &str,
         performance: Performance,
-        redactor: ApiKeyRedactor,
     ) -> WebSocketEventStream {
         // The URL may contain the API key, so the error does not quote it.
         let socket = WebSocket::open(url)
@@ -66,7 +62,6 @@ impl WebSocketEventStream {
             subscribe_message: subscribe_message.to_string(),
             buffered_message: None,
             performance,
-            redactor,
         }
     }
 }
@@ -78,16 +73,13 @@ impl EventStream for WebSocketEventStream {
             // A WebSocket can be written to as soon as it is open.
             poll_fn(|cx| Pin::new(&mut *socket).poll_ready(cx))
                 .await
-                .map_err(|e| websocket_close_error(&e, &self.redactor))?;
+                .map_err(|e| websocket_close_error(&e))?;
             self.opened = true;
             // A refused connection is also ready. The loop below reads its error.
             if matches!(socket.state(), State::Open) {
                 if !self.subscribe_message.is_empty() {
                     let first = Message::Text(self.subscribe_message.clone());
-                    socket
-                        .send(first)
-                        .await
-                        .map_err(|e| websocket_close_error(&e, &self.redactor))?;
+                    socket.send(first).await.map_err(|e| websocket_close_error(&e))?;
                     // The subscription is active when the node has received this message. Most
                     // nodes confirm it.
                     let confirmation = pin!(socket.next());
@@ -103,26 +95,26 @@ impl EventStream for WebSocketEventStream {
         }
         if let Some(text) = self.buffered_message.take() {
             let now = Micros::from_millis(self.performance.now());
-            return Ok(EventStreamItem::Message(self.redactor.redact_owned(text), now));
+            return Ok(EventStreamItem::Message(text, now));
         }
         loop {
             match socket.next().await {
                 Some(Ok(Message::Text(text))) => {
                     return Ok(EventStreamItem::Message(
-                        self.redactor.redact_owned(text),
+                        text,
                         Micros::from_millis(self.performance.now()),
                     ));
                 }
                 Some(Ok(Message::Bytes(_))) => {}
-                Some(Err(error)) => return Err(websocket_close_error(&error, &self.redactor)),
+                Some(Err(error)) => return Err(websocket_close_error(&error)),
                 None => return Err(TransportError("the node closed the event stream".into())),
             }
         }
     }
 }
 
-fn websocket_close_error(error: &WebSocketError, redactor: &ApiKeyRedactor) -> TransportError {
-    TransportError(redactor.redact_owned(match error {
+fn websocket_close_error(error: &WebSocketError) -> TransportError {
+    TransportError(match error {
         WebSocketError::ConnectionClose(close) if !close.reason.is_empty() => {
             format!("the event stream closed: {} (code {})", close.reason, close.code)
         }
@@ -130,5 +122,5 @@ fn websocket_close_error(error: &WebSocketError, redactor: &ApiKeyRedactor) -> T
             format!("the event stream closed (code {})", close.code)
         }
         _ => "the event stream could not be opened, or broke".into(),
-    }))
+    })
 }

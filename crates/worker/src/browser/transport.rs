@@ -19,7 +19,6 @@ use fwit_engine::environment::{
 };
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, RequestHeaders};
-use fwit_plan::secret::ApiKeyRedactor;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::{Micros, parse_decimal};
 
@@ -34,8 +33,6 @@ struct FetchTransportState {
     bridge: FetchBridge,
     performance: Performance,
     timings: Option<ResourceTimingCollector>,
-    /// Redacts the API key.
-    redactor: ApiKeyRedactor,
     /// Name and value of the header that carries the API key.
     auth: Option<(String, String)>,
     /// A query parameter that the nodes ignore. It makes equal URLs different.
@@ -68,7 +65,6 @@ impl FetchTransport {
         api_key: Option<&str>,
     ) -> FetchTransport {
         let protocol = &*cluster.protocol;
-        let redactor = ApiKeyRedactor::new(api_key);
         let auth = api_key.and_then(|key| protocol.auth_header(key));
         let auth = auth.map(|(name, value)| (name.to_string(), value));
         let parameter = protocol.cache_busting_parameter().map(ToString::to_string);
@@ -87,7 +83,6 @@ impl FetchTransport {
                 bridge,
                 performance,
                 timings,
-                redactor,
                 auth,
                 spare_parameter: parameter,
                 headers,
@@ -214,9 +209,8 @@ impl Transport for FetchTransport {
         }
         if response.status == 0 {
             let message = response.text.unwrap_or_else(|| "the browser gave no reason".into());
-            return Err(TransportError(inner.redactor.redact_owned(message)));
+            return Err(TransportError(message));
         }
-        let clean = |text: String| inner.redactor.redact_owned(text);
         let seconds = response
             .retry_after
             .and_then(|text| parse_decimal(&text).or_else(|| seconds_until_http_date(&text)));
@@ -224,23 +218,23 @@ impl Transport for FetchTransport {
             status: response.status,
             redirect: false,
             bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
-            text: response.text.filter(|_| (call.wants_text)(response.status)).map(clean),
+            text: response.text.filter(|_| (call.wants_text)(response.status)),
             too_long: response.too_long,
-            leader: response.leader.map(clean),
-            leader_hint: response.leader_hint.map(clean),
-            id: response.id.map(clean),
+            leader: response.leader,
+            leader_hint: response.leader_hint,
+            id: response.id,
             headers: call
                 .request
                 .headers
                 .captured
                 .iter()
                 .cloned()
-                .zip(response.captured_headers.into_iter().map(clean))
+                .zip(response.captured_headers)
                 .filter(|(_, value)| !value.is_empty())
                 .collect(),
             retry_after: seconds.map(Micros::from_secs),
-            final_url: response.final_url.map(clean),
-            served_by: response.served_by.map(clean),
+            final_url: response.final_url,
+            served_by: response.served_by,
             max_age,
             preflight,
             network_timing: tracked
@@ -254,21 +248,15 @@ impl Transport for FetchTransport {
 
     fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> BrowserEventStream {
         let inner = &self.inner;
-        let (performance, redactor) = (inner.performance.clone(), inner.redactor.clone());
+        let performance = inner.performance.clone();
         if stream.kind == EventStreamKind::Websocket {
             let url = format!("{}{}", base.to_websocket_url(), stream.path);
-            let socket = WebSocketEventStream::open(&url, &stream.send, performance, redactor);
+            let socket = WebSocketEventStream::open(&url, &stream.send, performance);
             return BrowserEventStream::Socket(socket);
         }
         let url = inner.build_url(&base.to_string(), &stream.path);
         let headers = inner.cached_js_headers(&stream.headers, true);
-        BrowserEventStream::Body(HttpBodyEventStream::open(
-            &url,
-            headers,
-            stream,
-            performance,
-            redactor,
-        ))
+        BrowserEventStream::Body(HttpBodyEventStream::open(&url, headers, stream, performance))
     }
 }
 

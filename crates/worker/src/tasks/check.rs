@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 
 use futures_util::future::join_all;
+use fwit_plan::secret::SecretMask;
 use web_sys::{DedicatedWorkerGlobalScope, RequestCache, RequestMode, ResponseType};
 
 use super::PagePort;
@@ -100,7 +101,7 @@ async fn probe_all_nodes(
     // All addresses are checked at once and share the browser's timings. A check that reads the
     // timings saves them for the others.
     let timings = TimingsByTicket::default();
-    let nodes = join_all(plan.cluster.nodes.iter().map(|node| async {
+    let mut nodes = join_all(plan.cluster.nodes.iter().map(|node| async {
         let addresses = std::iter::once(&node.url)
             .chain(node.extra_addresses.iter().filter(|l| **l != node.url));
         let addresses = join_all(addresses.map(|url| {
@@ -110,6 +111,14 @@ async fn probe_all_nodes(
         NodeConnectionCheck { name: node.name.clone(), addresses }
     }))
     .await;
+    let mask = SecretMask::for_api_key(api_key.as_deref());
+    for facts in nodes.iter_mut().flat_map(|node| &mut node.addresses) {
+        for text in
+            [&mut facts.failure, &mut facts.redirects_to, &mut facts.node].into_iter().flatten()
+        {
+            *text = mask.apply(text);
+        }
+    }
     Ok(nodes)
 }
 

@@ -33,7 +33,7 @@ pub fn diff_plan_json(plans: &[&str]) -> Vec<PlanDifference> {
     let fields = |plan: &&str| {
         let mut fields = Vec::new();
         if let Ok(mut value) = fwit_plan::json::parse_json::<Value>(plan.as_bytes()) {
-            fwit_plan::secret::redact_secret_headers(&mut value);
+            fwit_plan::secret::redact_plan_secrets(&mut value);
             flatten_json(&value, "", &mut fields);
         }
         fields

@@ -15,7 +15,7 @@ mod omissions;
 use flate2::Crc;
 use fwit_plan::json;
 use fwit_plan::link_compression::{DecompressError, compress_for_url, decompress_from_url};
-use fwit_plan::secret::redact_secret_headers;
+use fwit_plan::secret::redact_plan_secrets;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -189,7 +189,7 @@ fn encode_link_at_resolution(
     // Converts via text, in which 32-bit numbers have no superfluous digits.
     let mut run = json::parse_json(json::to_compact_string(&bare).as_bytes())
         .map_err(|_| LinkError::NoRun)?;
-    redact_secret_headers(&mut run);
+    redact_plan_secrets(&mut run);
     let data = compress_for_url(&json::to_compact_string(&LinkPayload {
         run: columnar_json::to_columnar(run),
         cells,

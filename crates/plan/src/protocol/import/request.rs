@@ -11,7 +11,7 @@ use super::auth::{AuthHeaderCounts, auth_spec_from_header};
 use crate::protocol::file::RequestSpec;
 use crate::protocol::headers::is_forbidden_header;
 use crate::protocol::types::HttpMethod;
-use crate::secret::is_secret_name;
+use crate::secret::{is_literal_secret, is_secret_name};
 
 /// Headers that a browser sends itself. Conditional headers are included, because their responses
 /// have no content.
@@ -91,10 +91,10 @@ pub(super) fn to_redacted_request_spec(
     request
 }
 
-/// Removes the values of secrets from a body: from members of JSON, or fields of a form.
+/// Removes the values of secrets from a body.
 fn redact_body_secrets(request: &mut RequestSpec, notes: &mut Vec<String>) {
     edit_body_fields(request, &mut |name, value| {
-        if is_secret_name(name) && !value.is_empty() && !value.contains("${") {
+        if is_literal_secret(name, value) {
             value.clear();
             notes.push(format!(
                 "The value of {name} in a body was left out: everybody who gets the plan can read \

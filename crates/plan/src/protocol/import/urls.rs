@@ -3,7 +3,7 @@
 use super::VARIABLE_MARKERS;
 use crate::protocol::encoding::encode_query_value;
 use crate::protocol::encoding::is_url_safe_char;
-use crate::secret::is_secret_name;
+use crate::secret::is_secret_parameter;
 
 /// Maximum number of requests generated from one URL with lists or ranges.
 const MAX_GLOB_EXPANSIONS: usize = 10;
@@ -102,16 +102,11 @@ pub(super) fn looks_like_url(word: &str) -> bool {
 /// Placeholders `${…}` are kept.
 pub(super) fn encode_and_redact_path(path: &str, notes: &mut Vec<String>) -> String {
     let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
-    // InfluxDB 1 has user and password in `u` and `p`.
-    let has_user = query.is_some_and(|query| query.split('&').any(|pair| pair.starts_with("u=")));
-    let is_secret = |name: &str, value: &str| {
-        is_secret_name(name) || has_user && name == "p" || looks_like_api_key(name, value)
-    };
     let mut out = percent_encode_url(path);
     for (i, pair) in query.into_iter().flat_map(|q| q.split('&')).enumerate() {
         out.push(if i == 0 { '?' } else { '&' });
         match pair.split_once('=') {
-            Some((name, value)) if is_secret(name, value) && !value.is_empty() => {
+            Some((name, value)) if is_secret_parameter(query.unwrap_or_default(), name, value) => {
                 notes.push(format!(
                     "The value of {name} in an address was left out: an API key goes into a header."
                 ));
@@ -121,22 +116,6 @@ pub(super) fn encode_and_redact_path(path: &str, notes: &mut Vec<String>) -> Str
         }
     }
     out
-}
-
-/// Whether a parameter with an ambiguous name has an API key as its value: a long mix of letters
-/// and digits. IDs have letters of only one case.
-fn looks_like_api_key(name: &str, value: &str) -> bool {
-    let has = |is: fn(&u8) -> bool| value.bytes().any(|b| is(&b));
-    let is_random = value.len() >= 24
-        && value.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b))
-        && has(u8::is_ascii_digit)
-        && has(u8::is_ascii_lowercase);
-    is_random
-        && match name.to_ascii_lowercase().as_str() {
-            "key" => has(u8::is_ascii_uppercase),
-            "appid" | "app_id" | "jwt" => true,
-            _ => false,
-        }
 }
 
 /// Whether a path variable names a container of keys, such as a table. Substituting the key there
