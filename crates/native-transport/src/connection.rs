@@ -210,6 +210,16 @@ impl HttpConnection {
     }
 }
 
+/// Whether the server has guaranteed that it did not process a request (RFC 9113, 8.7).
+pub(crate) fn is_unprocessed(error: &hyper::Error) -> bool {
+    let cause =
+        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<h2::Error>());
+    cause.filter(|cause| cause.is_remote()).is_some_and(|cause| {
+        // h2 reports a GOAWAY only for the streams beyond its last stream ID.
+        cause.is_go_away() || cause.reason() == Some(h2::Reason::REFUSED_STREAM)
+    })
+}
+
 pub(crate) fn to_transport_error(error: &hyper::Error) -> TransportError {
     TransportError(format_error_chain(error))
 }

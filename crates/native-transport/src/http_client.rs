@@ -4,7 +4,7 @@ use crate::body::{BodyMemoryBudget, BodyTextReader, BudgetedBuffer, ExceededBody
 use crate::clock::NativeClock;
 use crate::connection::IdleConnection;
 use crate::connection::OriginEndpoint;
-use crate::connection::{HttpConnection, HttpRequest, to_transport_error};
+use crate::connection::{HttpConnection, HttpRequest, is_unprocessed, to_transport_error};
 use crate::headers::ResponseHeaders;
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::transport::CertificateAdvice;
@@ -30,6 +30,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 const MAX_REDIRECTS: usize = 5;
+/// How often a request is sent again after the server has left it unprocessed.
+const MAX_RESENDS: u32 = 3;
 
 /// After this time without a request, the runtime may not have noticed yet that the node has closed
 /// a connection.
@@ -263,7 +265,7 @@ impl ThreadHttpClient {
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<UnreadResponse, TransportError> {
         let explain = |error| self.add_certificate_advice(outgoing.origin, error);
-        let mut reuses = true;
+        let (mut reuses, mut resends) = (true, 0);
         loop {
             let idle = if reuses { self.take_idle_connection(outgoing.origin).await } else { None };
             let (mut connection, connect) = match idle {
@@ -291,6 +293,9 @@ impl ThreadHttpClient {
                         sent_at,
                         first_byte_at,
                     });
+                }
+                Err(failure) if resends < MAX_RESENDS && is_unprocessed(failure.error()) => {
+                    (reuses, resends) = (false, resends + 1);
                 }
                 Err(failure) => {
                     let was_sent = failure.message().is_none();

@@ -321,6 +321,36 @@ impl ServerCertVerifier for AcceptAnyCertificate {
 
 #[tokio::test]
 async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
+    let (listener, acceptor, node, transport) = listen_with_tls().await;
+
+    tokio::spawn(async move {
+        let (stream, _) = listener.accept().await.unwrap();
+        let secure = acceptor.accept(stream).await.unwrap();
+        if secure.get_ref().1.alpn_protocol() == Some(b"http/1.1") {
+            let mut socket = tokio_tungstenite::accept_async(secure).await.unwrap();
+            socket.send("one".into()).await.unwrap();
+            std::future::pending::<()>().await;
+        }
+    });
+
+    let work = async {
+        let stream = event_subscription(EventStreamKind::Websocket, "/", "");
+        let mut events = transport.subscribe(&BaseUrl::parse(&node).unwrap(), &stream);
+        assert_eq!(events.next().await, Ok(EventStreamItem::Open));
+        assert!(
+            matches!(events.next().await, Ok(EventStreamItem::Message(text, _)) if text == "one")
+        );
+    };
+    LocalSet::new().run_until(work).await;
+}
+
+/// A node that offers HTTP/2, its URL, and a transport for it.
+async fn listen_with_tls() -> (
+    TcpListener,
+    tokio_rustls::TlsAcceptor,
+    String,
+    fwit_native_transport::transport::NativeTransport,
+) {
     let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let key = PrivateKeyDer::Pkcs8(certified.signing_key.serialize_der().into());
     let provider = Arc::new(ring::default_provider());
@@ -334,15 +364,6 @@ async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
     let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(server));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let node = format!("https://localhost:{}", listener.local_addr().unwrap().port());
-    tokio::spawn(async move {
-        let (stream, _) = listener.accept().await.unwrap();
-        let secure = acceptor.accept(stream).await.unwrap();
-        if secure.get_ref().1.alpn_protocol() == Some(b"http/1.1") {
-            let mut socket = tokio_tungstenite::accept_async(secure).await.unwrap();
-            socket.send("one".into()).await.unwrap();
-            std::future::pending::<()>().await;
-        }
-    });
     let mut tls = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()
@@ -351,13 +372,40 @@ async fn a_websocket_opens_at_a_node_that_prefers_http_2() {
         .with_no_client_auth();
     tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     let transport = common::single_node_transport_with_tls(&node, None, 0, Some(Arc::new(tls)));
-    let work = async {
-        let stream = event_subscription(EventStreamKind::Websocket, "/", "");
-        let mut events = transport.subscribe(&BaseUrl::parse(&node).unwrap(), &stream);
-        assert_eq!(events.next().await, Ok(EventStreamItem::Open));
-        assert!(
-            matches!(events.next().await, Ok(EventStreamItem::Message(text, _)) if text == "one")
-        );
-    };
-    LocalSet::new().run_until(work).await;
+    (listener, acceptor, node, transport)
+}
+
+#[tokio::test]
+async fn a_write_is_sent_again_only_if_a_goaway_excludes_its_stream() {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    for (last_stream, error_code, is_resent) in
+        [(0, 0, true), (0, 2, true), (1, 0, false), (1, 2, false)]
+    {
+        let (listener, acceptor, node, transport) = listen_with_tls().await;
+        let settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        let goaway = vec![0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, last_stream, 0, 0, 0, error_code];
+        let status_200 = vec![0, 0, 1, 1, 5, 0, 0, 0, 1, 0x88];
+        tokio::spawn(async move {
+            for frame in [goaway, status_200] {
+                let mut socket = acceptor.accept(listener.accept().await.unwrap().0).await.unwrap();
+                let mut received = Vec::new();
+                while !received.ends_with(b"the body") {
+                    received.push(socket.read_u8().await.unwrap());
+                }
+                socket.write_all(&[&settings[..], &frame].concat()).await.unwrap();
+                socket.shutdown().await.unwrap();
+                tokio::spawn(async move { socket.read_to_end(&mut received).await });
+            }
+        });
+        let method = fwit_plan::protocol::HttpMethod::Post;
+        let write = ProtocolRequest {
+            method,
+            body: "the body".into(),
+            safe: false,
+            ..ProtocolRequest::get("/")
+        };
+        let reply =
+            LocalSet::new().run_until(common::send_request(&transport, &node, &write, false)).await;
+        assert_eq!(reply.is_ok(), is_resent, "{last_stream} {error_code}: {reply:?}");
+    }
 }
