@@ -376,7 +376,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 shared.permits.close_to_new_requests();
                 let finished = async {
                     FaultController::new(shared).undo_all_faults(false).await;
-                    let empty = || shared.recorder.borrow().requests_in_system() == 0;
+                    let empty = || shared.is_drained();
                     self.wait_until(shared.plan.load.timeout + FINISH_GRACE_PERIOD, empty).await;
                 };
                 let over = async {
@@ -385,7 +385,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 select(load, pin!(over)).await;
             } else if shared.plan.cleanup {
                 shared.permits.close_to_new_requests();
-                let is_empty = || shared.recorder.borrow().requests_in_system() == 0;
+                let is_empty = || shared.is_drained();
                 select(load, pin!(self.wait_until(STOP_DRAIN_TIMEOUT, is_empty))).await;
             }
             ended

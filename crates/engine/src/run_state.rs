@@ -219,6 +219,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
+    /// Whether no client has a request waiting or in flight.
+    pub(crate) fn is_drained(&self) -> bool {
+        self.recorder.borrow().requests_in_system() == 0
+            && self.session.items.borrow().repeating.is_empty()
+    }
+
     /// Starts the load now. Earlier records are removed.
     pub fn start_load(&self) {
         let start = self.clock.now();
@@ -229,6 +235,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         self.leadership.borrow_mut().reset_at_load_start(start);
         self.timeline.borrow_mut().clear();
         self.session.progress.set(None);
+        self.session.items.borrow_mut().withheld.clear();
         self.server_metrics.borrow_mut().clear();
         self.disturbances.borrow_mut().reset_for_load_start(start, (from, to));
         self.resource_errors.borrow_mut().clear();

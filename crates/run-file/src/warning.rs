@@ -52,6 +52,8 @@ pub enum WarningKind {
     BrowserClockSkew,
     /// The writes of a browser were not read back.
     NotReadBack,
+    /// Updates or deletes were not sent, because their records may have existed before.
+    RequestsWithheld,
     /// A warning of an older file, which has only its text, or a kind of a newer release.
     #[serde(other)]
     Unknown,

@@ -60,11 +60,18 @@ pub enum RemainingReason {
     NoResponse,
     /// More keys were created than fwit remembers.
     KeyLimit,
-    /// The key may be a real record: a number, or a cell of a data file.
+    /// The key may be a real record: a number, or a cell or literal of the request.
     MayBeRealRecord,
     /// The operation has no key.
     UnknownKeys,
     NoDeleteOperation,
+    /// The create request may have returned an existing record, or a counter could not be read
+    /// before the load.
+    NotProvenNew,
+    /// A counter that existed before the run.
+    ExistedBefore,
+    /// The keys were deleted, but the bucket has versioning.
+    OldVersions,
 }
 
 impl LoginResult {

@@ -27,6 +27,7 @@ use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::measurements::RunPhase;
 use fwit_run_file::slowest::SlowRequest;
 use fwit_run_file::warning::WarningKind;
+use fwit_run_file::warning::WarningLevel;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 use fwit_stats::slowest::SlowRequestRecord;
 use std::collections::BTreeMap;
@@ -129,6 +130,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             vitals: cluster_events::collect_server_metrics(self.run, to),
             ..run
         };
+        for text in shared.describe_withheld_requests() {
+            file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
+        }
         file.checks = checks::evaluate_checks(&file);
         file
     }

@@ -30,6 +30,8 @@ pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
     let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
     let is_uncertain = has(RemainingReason::NoResponse)
         || has(RemainingReason::KeyLimit)
+        || has(RemainingReason::NotProvenNew)
+        || has(RemainingReason::OldVersions)
         || cleanup.deleted == 0 && cleanup.not_found > 0;
     let mut parts = Vec::new();
     let status = match cleanup.skipped {
@@ -68,12 +70,22 @@ pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
 fn describe_remaining(remaining: &RemainingData) -> String {
     let RemainingData { op, count, examples, .. } = remaining;
     let writes = format!("the data of {} of “{op}”", format_count_with_noun(*count, "write"));
+    let examples = if examples.is_empty() {
+        String::new()
+    } else {
+        format!(", such as {}", examples.join(", "))
+    };
+    let keys = format!("{} of “{op}”{examples}", format_count_with_noun(*count, "key"));
     match remaining.reason {
-        RemainingReason::NotDeleted => format!(
-            "remaining: {} of “{op}”, such as {}",
-            format_count_with_noun(*count, "key"),
-            examples.join(", ")
-        ),
+        RemainingReason::NotDeleted => format!("remaining: {keys}"),
+        RemainingReason::NotProvenNew => format!("kept: {keys}, which may have existed before"),
+        RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),
+        RemainingReason::OldVersions => {
+            format!("remaining: the old versions of {keys}, in a bucket with versioning")
+        }
+        RemainingReason::MayBeRealRecord if !examples.is_empty() => {
+            format!("kept: {keys}, which the request named and may be real records")
+        }
         RemainingReason::NoResponse => format!("may remain: {writes}, for which no ID arrived"),
         RemainingReason::KeyLimit => {
             format!("remaining: {writes}, beyond the limit of a million keys")

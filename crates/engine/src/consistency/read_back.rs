@@ -100,12 +100,12 @@ enum ItemVerdict {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Reads the counters before the load, if they will be checked.
+    /// Reads the counters before the load, if they will be checked or cleaned up.
     pub async fn read_initial_counters(&self) {
         let mut mix = self.plan.operations_in_mix();
         let increments =
             mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
-        if !increments || !self.history.borrow().is_enabled() {
+        if !increments || !self.plan.verify && !self.plan.cleanup {
             return;
         }
         let node = if self.protocol.supports_leader_discovery() {
@@ -113,21 +113,36 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         } else {
             self.find_reachable_nodes().await.first().copied()
         };
-        let Some(node) = node else { return };
+        // Any node can show that a counter exists, but only the leader has its newest value.
+        let (node, is_verified) = (node.unwrap_or_default(), node.is_some() && self.plan.verify);
+        if !self.any_node_responded.get() && self.protocol.supports_leader_discovery()
+            || !is_verified && !self.plan.cleanup
+        {
+            return;
+        }
         let numbers = 0..self.plan.keys.space.min(MAX_COUNTERS);
         let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
-        let mut concurrency = (self.plan.load.clients as usize).clamp(1, MAX_CONCURRENCY);
+        keys.retain(|key| {
+            is_verified || !self.session.created.borrow().counters_existed.contains_key(key)
+        });
+        let (mut concurrency, mut last_response) =
+            (self.unmeasured_concurrency(), self.clock.now());
         for _ in 0..MAX_ATTEMPTS {
             let count = keys.len();
             let reads = stream::iter(std::mem::take(&mut keys))
-                .map(|key| async move { (self.read_key(node, KeyPool::Values, &key).await, key) });
+                .map(|key| async move { (self.read_initial_counter(node, &key).await, key) });
             let mut reads = pin!(reads.buffer_unordered(concurrency));
             while let Some((read, key)) = reads.next().await {
-                match read.map(|(_, found, text)| parse_counter_value(found, text.as_deref())) {
-                    Ok(Some(value)) => {
-                        self.history.borrow_mut().set_initial_counter_value(&key, value);
+                match read {
+                    Ok(value) => {
+                        last_response = self.clock.now();
+                        if let Some(value) = value.filter(|_| is_verified) {
+                            self.history.borrow_mut().set_initial_counter_value(&key, value);
+                        }
                     }
-                    Ok(None) => {}
+                    Err(_) if self.clock.now().since(last_response) >= self.plan.load.timeout => {
+                        return;
+                    }
                     Err(_) => keys.push(key),
                 }
             }
@@ -136,6 +151,22 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             concurrency = concurrency.div_ceil(BACKOFF_FACTOR);
         }
+    }
+
+    /// Records whether a counter exists, and returns its value if that is a number.
+    pub(crate) async fn read_initial_counter(
+        &self,
+        node: u16,
+        key: &str,
+    ) -> Result<Option<i64>, String> {
+        let (_, found, text) = self.read_key(node, KeyPool::Values, key).await?;
+        self.session
+            .created
+            .borrow_mut()
+            .counters_existed
+            .entry(key.into())
+            .or_insert(found != ObservedValue::Absent);
+        Ok(parse_counter_value(found, text.as_deref()))
     }
 
     /// Reads back what the run wrote, at most until `stop` resolves. `None` if the plan does not

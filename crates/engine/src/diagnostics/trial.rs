@@ -11,6 +11,7 @@ use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::created_items::{MIN_REFUSALS, Permission, SharedPoolItem};
 use crate::workload::login::LoginAttempt;
 use crate::workload::session::WorkloadSession;
 use crate::workload::setup::StepResult;
@@ -97,7 +98,8 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     session.rate_limit.max_wait.set(MAX_RATE_LIMIT_WAIT);
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
     shared.auth().check_inputs()?;
-    let mut trial = Trial { shared: &shared, node: 0, results: Vec::new() };
+    let mut trial =
+        Trial { shared: &shared, node: 0, results: Vec::new(), additional_items: Vec::new() };
     if trial.log_in().await {
         shared.auth().while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
@@ -108,6 +110,8 @@ struct Trial<'a, T, C> {
     shared: &'a SharedRunState<T, C>,
     node: u16,
     results: Vec<TrialRequestResult>,
+    /// The pool of each item that was created only to detect an upsert.
+    additional_items: Vec<Option<u8>>,
 }
 
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
@@ -190,7 +194,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         });
         let keys = ClientKeys::new(shared.plan.seed, 0);
         let mut generator = RequestGenerator::new(&shared.plan, 0, &shared.run_id);
-        for op in order {
+        for &op in &order {
             let mut reserved = keys.reserve(shared, || op);
             let provider = reserved.op;
             let has_failed = |results: &[TrialRequestResult]| {
@@ -199,10 +203,26 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                         && (step.is_error || step.captured.is_none())
                 })
             };
-            if reserved.sent_for.is_some() && !has_failed(&self.results) {
+            if reserved.sent_for.is_some()
+                && reserved.permission.is_none()
+                && !has_failed(&self.results)
+            {
                 self.send_operation(&keys, &mut generator, &reserved).await;
                 reserved = keys.reserve(shared, || op);
             }
+            for _ in 0..MIN_REFUSALS {
+                if reserved.permission == Some(Permission::Undecided) {
+                    let items = shared.send_additional_create(reserved.op, self.node).await;
+                    self.adopt_additional_items(&keys, items);
+                    reserved = keys.reserve(shared, || op);
+                }
+            }
+            let problem = match reserved.permission {
+                None => "it needs an ID from",
+                Some(_) => {
+                    "it may change an existing record, because there is no evidence for a new ID from"
+                }
+            };
             match reserved.sent_for {
                 None => self.send_operation(&keys, &mut generator, &reserved).await,
                 Some(_) => self.results.push(TrialRequestResult {
@@ -210,11 +230,29 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                     role: TrialRole::Operation(op),
                     class: "not sent".into(),
                     is_error: true,
-                    problem: Some(format!("it needs an ID from “{}”", operations[provider].name)),
+                    problem: Some(format!("{problem} “{}”", operations[provider].name)),
                     ..TrialRequestResult::default()
                 }),
             }
         }
+        // The items of additional creates are deleted too. Only failures of that are shown.
+        for pool in std::mem::take(&mut self.additional_items) {
+            let delete = order
+                .iter()
+                .find(|op| operations[**op].is_delete() && operations[**op].named_pool() == pool);
+            if let Some(reserved) = delete
+                .map(|op| keys.reserve(shared, || *op))
+                .filter(|reserved| reserved.sent_for.is_none())
+            {
+                self.send_operation(&keys, &mut generator, &reserved).await;
+                self.results.pop_if(|step| !step.is_error);
+            }
+        }
+    }
+
+    fn adopt_additional_items(&mut self, keys: &ClientKeys, items: Vec<SharedPoolItem>) {
+        self.additional_items.extend(items.iter().map(|item| item.borrow().id.pool));
+        keys.adopt_items(items, u32::MAX);
     }
 
     async fn send_operation(
@@ -228,6 +266,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
         generator.fill_key_and_value(operations, &shared.topic, shared.clock.now(), &mut chosen);
+        if shared.plan.cleanup && operations[op].key == KeySelection::Counter {
+            // If the read fails, cleanup keeps the counter.
+            let _ = shared.read_initial_counter(self.node, &chosen.key).await;
+        }
         let values = keys.prepare(shared, reserved, &mut chosen);
         let mut request = OperationRequest::new(
             &operations[op],
@@ -238,9 +280,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let may_return_id =
             protocol.name() == CUSTOM_PROTOCOL && request.http.method == HttpMethod::Post;
         if may_return_id {
-            let headers = request.http.headers.to_mut();
-            headers.index = None;
-            headers.captured.push("Location".into());
+            request.capture_header("Location");
         }
         let (mut result, items) = shared
             .send_unmeasured_operation(&chosen, &request, self.node, RetryPolicy::AtMostOnce)
@@ -269,6 +309,10 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             step.fields.clear();
         }
         self.results.push(step);
+        if let Some(item) = items.first().filter(|item| shared.must_repeat_create(op, item)) {
+            let repeated = shared.repeat_create(&mut chosen, request, item, result.node).await;
+            self.adopt_additional_items(keys, repeated);
+        }
     }
 
     fn excerpt(&self, text: &str) -> String {

@@ -253,6 +253,13 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         self.finish_request(&mut pending, &chosen, &request, &exchange, items.last());
         shared.record_in_history(&pending.sample, &chosen, history_entry, &exchange);
+        if let (Some(keys), Some(item)) = (&self.keys, items.first())
+            && shared.must_repeat_create(op, item)
+        {
+            let repeated =
+                Box::pin(shared.repeat_create(&mut chosen, request, item, exchange.node)).await;
+            keys.adopt_items(repeated, shared.plan.keys.known);
+        }
         self.reusable_request.replace(chosen);
     }
 

@@ -23,6 +23,8 @@ pub(crate) struct OperationRequest<'a> {
     pub values: Option<Box<RequestValues<'a>>>,
     /// Whether the response's text is read even if classifying and capturing don't need it.
     pub needs_text: bool,
+    /// The item whose create it repeats, to detect an upsert.
+    pub repeats: Option<SharedPoolItem>,
 }
 
 impl<'a> OperationRequest<'a> {
@@ -32,7 +34,14 @@ impl<'a> OperationRequest<'a> {
         values: Option<Box<RequestValues<'a>>>,
     ) -> Self {
         let http = operation.build_request(args, values.as_deref().map(|values| values as _));
-        OperationRequest { operation, http, values, needs_text: false }
+        OperationRequest { operation, http, values, needs_text: false, repeats: None }
+    }
+
+    /// Makes the transport return another header of the response.
+    pub fn capture_header(&mut self, name: &str) {
+        let headers = self.http.headers.to_mut();
+        headers.index = None;
+        headers.captured.push(name.into());
     }
 
     /// The item of a named pool that it addresses.

@@ -1,24 +1,29 @@
 //! Deletes what a run has created, and sends the protocol's teardown requests.
 //!
-//! Invariant: only the keys in [`CreatedKeys`](super::created_keys::CreatedKeys) are deleted. They
-//! have fwit's generated names, or were returned by a create request of this run.
+//! Invariant: a key is deleted only if it has a name that fwit generated, or if there is
+//! [evidence](super::created_items) that this run has created it.
 
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_plan::protocol::OperationArgs;
+use fwit_plan::protocol::{CleanupRule, KeySelection, OperationArgs};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
+use super::created_items::{CreatedItem, ItemOrigin, Permission};
 use super::created_keys::{CreatedKey, CreatedKeys};
 use crate::environment::{Clock, Transport, with_timeout};
+use crate::request::exchange::Exchange;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
 /// Keys that are not deleted within this time remain.
 const CLEANUP_TIMEOUT: Micros = Micros(600_000_000);
+
+/// S3 sends it if a delete has only hidden the object's versions.
+const DELETE_MARKER_HEADER: &str = "x-amz-delete-marker";
 
 /// A key, and the operation that deletes it.
 type KeyToDelete = (usize, String, CreatedKey);
@@ -28,7 +33,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn keep_evidence_of_violations(&self) {
         let history = self.history.borrow();
         let is_violated = history.findings.as_slice().iter().any(|finding| !finding.is_allowed)
-            || history.duplicate_keys > 0
             || self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
                 && history.linearizability.violating_key_count() > 0
             || self.plan.verify && self.ledger.borrow().has_unexcused_missing_events();
@@ -72,13 +76,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     pub(crate) async fn delete_created_keys(&self) -> CleanupResult {
-        let CreatedKeys { keys, other_writes } = self.session.created.take();
-        let each = keys.into_iter().flat_map(|(delete, keys)| {
-            keys.into_iter().map(move |(key, created)| (delete, key, created))
-        });
-        let mut keys: Vec<KeyToDelete> = each.collect();
-        keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
+        if self.plan.cleanup && !self.session.keeps_evidence.get() {
+            Box::pin(self.decide_about_created_items()).await;
+        }
         let mut result = CleanupResult::default();
+        let keys = self.take_deletable_keys(&mut result);
         let mut is_deleted = vec![false; keys.len()];
         if self.session.keeps_evidence.get() {
             result.skipped = Some(CleanupSkipReason::VerificationFailed);
@@ -93,26 +95,79 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         {
             result.errors.push("the time limit of ten minutes was reached".into());
         }
-        let name = |op: usize| self.protocol.operations()[op].name.clone();
-        for ((_, key, created), _) in
-            keys.into_iter().zip(is_deleted).filter(|(_, is_deleted)| !is_deleted)
-        {
-            result.add_remaining(RemainingData {
-                op: name(created.op),
-                reason: RemainingReason::NotDeleted,
-                count: 1,
-                examples: vec![key],
-            });
+        for (key, _) in keys.iter().zip(is_deleted).filter(|(_, is_deleted)| !is_deleted) {
+            self.add_remaining_key(&mut result, key, RemainingReason::NotDeleted);
         }
+        result.remaining.sort_by_key(|remaining| remaining.reason);
+        result
+    }
+
+    /// Adds everything else that the run has written to the result.
+    fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<KeyToDelete> {
+        let CreatedKeys { keys, other_writes, counters_existed } = self.session.created.take();
+        let (operations, mut created) =
+            (self.protocol.operations(), self.session.items.borrow_mut());
+        let keys = keys.into_iter().flat_map(|(delete, keys)| {
+            keys.into_iter().map(move |(key, created)| (delete, key, created))
+        });
+        let items = std::mem::take(&mut created.items)
+            .into_values()
+            .filter(|_| self.plan.cleanup)
+            .filter_map(|CreatedItem { item, op, node, .. }| {
+                let CleanupRule::DeleteWith(delete) = operations[op].cleanup else { return None };
+                let key = item.borrow().key.clone();
+                Some((delete, key, CreatedKey { op, node, item: Some(item), writes: 1 }))
+            });
+        let mut keys: Vec<KeyToDelete> = keys.chain(items).collect();
+        keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
+        let reason_to_keep = |(_, key, CreatedKey { op, item, .. }): &KeyToDelete| match item
+            .as_ref()
+            .map(|item| item.borrow())
+        {
+            Some(item)
+                if matches!(item.origin, ItemOrigin::Returned { is_literal_or_cell: true, .. }) =>
+            {
+                Some(RemainingReason::MayBeRealRecord)
+            }
+            Some(item) => (created.permission_by_evidence(&item) != Permission::Allowed)
+                .then_some(RemainingReason::NotProvenNew),
+            None if operations[*op].key != KeySelection::Counter => None,
+            None => {
+                counters_existed.get(key).map_or(Some(RemainingReason::NotProvenNew), |existed| {
+                    existed.then_some(RemainingReason::ExistedBefore)
+                })
+            }
+        };
+        keys.retain(|key| {
+            reason_to_keep(key)
+                .inspect(|reason| self.add_remaining_key(result, key, *reason))
+                .is_none()
+        });
         for ((op, reason), count) in other_writes {
             result.add_remaining(RemainingData {
-                op: name(op),
+                op: operations[op].name.clone(),
                 reason,
                 count,
                 examples: Vec::new(),
             });
         }
-        result
+        keys
+    }
+
+    fn add_remaining_key(
+        &self,
+        result: &mut CleanupResult,
+        (_, key, created): &KeyToDelete,
+        reason: RemainingReason,
+    ) {
+        let is_cell = created.item.as_ref().is_some_and(|item| item.borrow().is_cell);
+        let examples = Vec::from_iter((!is_cell).then(|| self.session.mask(key)));
+        result.add_remaining(RemainingData {
+            op: self.protocol.operations()[created.op].name.clone(),
+            reason,
+            count: 1,
+            examples,
+        });
     }
 
     /// Ends early if no delete has succeeded for the plan's timeout.
@@ -131,8 +186,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut last_success = self.clock.now();
         while let Some((index, response)) = deletes.next().await {
             match response {
-                Ok(RequestOutcome::NotFound) => result.not_found += 1,
-                Ok(_) => result.deleted += 1,
+                Ok(Exchange { outcome: RequestOutcome::NotFound, .. }) => result.not_found += 1,
+                Ok(exchange) => {
+                    result.deleted += 1;
+                    let mut headers = exchange.reply().into_iter().flat_map(|reply| &reply.headers);
+                    if headers.any(|(name, value)| name == DELETE_MARKER_HEADER && value == "true")
+                    {
+                        self.add_remaining_key(result, &keys[index], RemainingReason::OldVersions);
+                    }
+                }
                 Err(error) => {
                     let name = &self.protocol.operations()[keys[index].0].name;
                     result.errors = vec![format!("“{name}” failed: {error}")];
@@ -153,20 +215,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Without a leader, the delete goes to the node that created the key. Others may not have it
     /// yet.
-    async fn delete_key(
-        &self,
-        (delete, key, created): &KeyToDelete,
-    ) -> Result<RequestOutcome, String> {
+    async fn delete_key(&self, (delete, key, created): &KeyToDelete) -> Result<Exchange, String> {
         let operation = &self.protocol.operations()[*delete];
         let version = match &created.item {
             Some(item) => Some(item.borrow().version.clone()),
             None => self.session.blob_versions.borrow().get(key).cloned(),
         };
         let args = OperationArgs { key, value: "", version: version.as_deref().unwrap_or("0") };
-        let request = self.build_unmeasured(operation, &args, created.item.clone());
+        let mut request = self.build_unmeasured(operation, &args, created.item.clone());
+        if self.protocol.signs_requests() {
+            request.capture_header(DELETE_MARKER_HEADER);
+        }
         let exchange = self.send_unmeasured(&request, created.node, RetryPolicy::Idempotent).await;
         match exchange.outcome {
-            RequestOutcome::Ok | RequestOutcome::NotFound => Ok(exchange.outcome),
+            RequestOutcome::Ok | RequestOutcome::NotFound => Ok(exchange),
             _ => Err(self.error_message(&request, &exchange)),
         }
     }

@@ -4,6 +4,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 
+use super::created_items::Permission;
 use crate::request::exchange::Exchange;
 use fwit_plan::protocol::{KeySelection, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
@@ -14,6 +15,9 @@ use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
 use crate::run_state::SharedRunState;
+
+/// How many of its newest items a client considers if it may not use the one that it has drawn.
+const MAX_ALTERNATIVE_ITEMS: usize = 16;
 
 /// The state of one client of a [dynamic](fwit_plan::protocol::Protocol::is_dynamic) protocol.
 #[derive(Debug)]
@@ -33,6 +37,8 @@ pub(crate) struct ReservedOperation {
     item: Option<SharedPoolItem>,
     /// The operation that was picked, if `op` is sent first to get a key for it.
     pub sent_for: Option<usize>,
+    /// Whether the picked operation may use the client's keys. `None` if it has none.
+    pub permission: Option<Permission>,
 }
 
 impl ClientKeys {
@@ -46,7 +52,8 @@ impl ClientKeys {
         }
     }
 
-    /// Takes a key for the next operation. Without one, returns the operation that provides it.
+    /// Takes a key for the next operation. Without one that it may use, returns the operation that
+    /// provides it.
     pub fn reserve<T, C>(
         &self,
         shared: &SharedRunState<T, C>,
@@ -55,19 +62,34 @@ impl ClientKeys {
         let op = self.deferred.take().unwrap_or_else(pick);
         let operation = &shared.protocol.operations()[op];
         let Some(pool) = operation.named_pool().filter(|_| !operation.fills_pool) else {
-            return ReservedOperation { op, item: None, sent_for: None };
+            return ReservedOperation { op, item: None, sent_for: None, permission: None };
         };
         let mut pools = self.pools.borrow_mut();
         let items = pools.entry(pool).or_default();
-        let index = self.item_rng.borrow_mut().uniform_below(items.len() as u32);
-        match items.remove(index as usize) {
-            Some(item) => ReservedOperation { op, item: Some(item), sent_for: None },
-            None => ReservedOperation {
-                op: shared.plan.key_provider(pool).unwrap_or(op),
-                item: None,
-                sent_for: Some(op),
-            },
+        let drawn = self.item_rng.borrow_mut().uniform_below(items.len() as u32) as usize;
+        let mut created = shared.session.items.borrow_mut();
+        let permission_at =
+            |index: usize| Some(created.permission_in_load(operation, &items.get(index)?.borrow()));
+        let mut candidates =
+            [drawn].into_iter().chain((0..items.len()).rev().take(MAX_ALTERNATIVE_ITEMS));
+        if let Some(index) =
+            candidates.find(|index| permission_at(*index) == Some(Permission::Allowed))
+        {
+            return ReservedOperation {
+                op,
+                item: items.remove(index),
+                sent_for: None,
+                permission: Some(Permission::Allowed),
+            };
         }
+        let (provider, permission) = (
+            shared.plan.key_provider(pool).unwrap_or(op),
+            permission_at(items.len().saturating_sub(1)),
+        );
+        if permission == Some(Permission::Denied) {
+            *created.withheld.entry((op, provider)).or_default() += 1;
+        }
+        ReservedOperation { op: provider, item: None, sent_for: Some(op), permission }
     }
 
     /// Puts the reserved key into the request, and returns the request's other values.
@@ -124,8 +146,17 @@ impl ClientKeys {
                 Some(place) => exchange.reject_response(format!(
                     "the list at {place} is empty, and other operations need an ID from it"
                 )),
+                None if reserved.permission == Some(Permission::Denied) => {}
                 None => self.deferred.set(reserved.sent_for),
             }
+        }
+    }
+
+    /// Adds the items of unmeasured creates, so that the load uses and deletes them too.
+    pub fn adopt_items(&self, items: Vec<SharedPoolItem>, capacity: u32) {
+        for item in items {
+            let pool = item.borrow().id.pool;
+            pool.into_iter().for_each(|pool| self.add_item(pool, item.clone(), capacity));
         }
     }
 

@@ -1,32 +1,17 @@
-//! The keys that a run has created and not yet deleted, for its cleanup.
+//! The keys with fwit's own names that a run has written and not yet deleted, and the writes that
+//! cleanup can't undo.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
-use std::rc::Rc;
 
 use fwit_plan::protocol::{CleanupRule, KeyPool, KeySelection, Operation};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
+use super::created_items::SharedPoolItem;
 use crate::consistency::history::may_have_taken_effect;
 
 /// Maximum number of keys that are remembered: about 200 MB if all have captured values.
-const MAX_CREATED_KEYS: usize = 1_000_000;
-
-/// A key of a named pool, with everything that later requests for it need.
-#[derive(Debug, Default)]
-pub(crate) struct PoolItem {
-    pub key: String,
-    /// Whether the key came from a data file, whose cells no result may contain.
-    pub is_cell: bool,
-    pub version: String,
-    /// Names and values.
-    pub captured: Vec<(String, String)>,
-    /// The data files and rows that were in the path or the headers when it was created.
-    pub rows: Vec<(String, usize)>,
-}
-
-pub(crate) type SharedPoolItem = Rc<RefCell<PoolItem>>;
+pub(super) const MAX_CREATED_KEYS: usize = 1_000_000;
 
 #[derive(Debug)]
 pub(crate) struct CreatedKey {
@@ -35,7 +20,7 @@ pub(crate) struct CreatedKey {
     pub node: u16,
     pub item: Option<SharedPoolItem>,
     /// Writes that were not rejected.
-    writes: u64,
+    pub writes: u64,
 }
 
 #[derive(Debug, Default)]
@@ -44,6 +29,8 @@ pub(crate) struct CreatedKeys {
     pub keys: BTreeMap<usize, HashMap<String, CreatedKey>>,
     /// Writes whose data can't be deleted, by operation and reason.
     pub other_writes: BTreeMap<(usize, RemainingReason), u64>,
+    /// Whether each counter existed when it was first read.
+    pub counters_existed: HashMap<String, bool>,
 }
 
 impl CreatedKeys {
@@ -68,6 +55,7 @@ impl CreatedKeys {
         outcome: RequestOutcome,
     ) {
         let is_ok = outcome == RequestOutcome::Ok;
+        let may_exist = is_ok || may_have_taken_effect(outcome);
         match operation.cleanup {
             CleanupRule::DeleteWith(_) if may_have_taken_effect(outcome) => {}
             CleanupRule::DeleteWith(_) if operation.fills_pool => {
@@ -84,11 +72,16 @@ impl CreatedKeys {
                     }
                 }
             }
-            CleanupRule::NumberedKeys if is_ok => {
+            CleanupRule::NumberedKeys if may_exist => {
                 self.count_write(op, RemainingReason::MayBeRealRecord);
             }
-            CleanupRule::UnknownKeys if is_ok => self.count_write(op, RemainingReason::UnknownKeys),
-            CleanupRule::NoDeleteOperation if is_ok => {
+            CleanupRule::UnknownKeys if may_exist => {
+                self.count_write(op, RemainingReason::UnknownKeys);
+            }
+            CleanupRule::NoDeleteOperation if may_exist && !is_ok && operation.fills_pool => {
+                self.count_write(op, RemainingReason::NoResponse);
+            }
+            CleanupRule::NoDeleteOperation if may_exist => {
                 self.count_write(op, RemainingReason::NoDeleteOperation);
             }
             _ => {}
@@ -99,34 +92,10 @@ impl CreatedKeys {
     /// of such a key may be in flight.
     pub fn record_deleted(&mut self, operations: &[Operation], op: usize, key: &str) {
         let selection = operations[op].key;
-        if matches!(selection, KeySelection::Forget(KeyPool::Blobs | KeyPool::Named(_))) {
+        if matches!(selection, KeySelection::Forget(KeyPool::Blobs)) {
             let same_pool =
                 self.keys.iter_mut().filter(|(delete, _)| operations[**delete].key == selection);
             same_pool.for_each(|(_, keys)| drop(keys.remove(key)));
-        }
-    }
-
-    /// Records an item that a create request has returned.
-    pub fn record_item(
-        &mut self,
-        op: usize,
-        operation: &Operation,
-        item: &SharedPoolItem,
-        node: u16,
-        is_from_data: bool,
-    ) {
-        match operation.cleanup {
-            CleanupRule::DeleteWith(_) if is_from_data => {
-                self.count_write(op, RemainingReason::MayBeRealRecord);
-            }
-            CleanupRule::DeleteWith(delete) => {
-                self.insert(
-                    delete,
-                    &item.borrow().key,
-                    CreatedKey { op, node, item: Some(item.clone()), writes: 1 },
-                );
-            }
-            _ => {}
         }
     }
 
@@ -140,7 +109,7 @@ impl CreatedKeys {
         }
     }
 
-    fn count_write(&mut self, op: usize, reason: RemainingReason) {
+    pub fn count_write(&mut self, op: usize, reason: RemainingReason) {
         *self.other_writes.entry((op, reason)).or_default() += 1;
     }
 }

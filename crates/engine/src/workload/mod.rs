@@ -3,6 +3,7 @@
 
 pub(crate) mod cleanup;
 pub(crate) mod client_keys;
+pub(crate) mod created_items;
 mod created_keys;
 pub(crate) mod login;
 pub(crate) mod request_values;
@@ -12,3 +13,4 @@ pub(crate) mod setup;
 mod signature;
 mod token;
 mod tracking;
+mod upsert_check;

@@ -6,17 +6,20 @@ use std::sync::Arc;
 
 use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{
-    DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
+    DataCell, DynamicValues, GeneratedValue, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER,
+    USER_PLACEHOLDER,
 };
 use fwit_plan::secret::SecretMask;
 use fwit_stats::random::RandomStream;
 
-pub(crate) use super::created_keys::{PoolItem, SharedPoolItem};
+pub(crate) use super::created_items::SharedPoolItem;
 use super::session::WorkloadSession;
 
 /// Maximum number of a request's cells that are masked in its error. Those of its headers and its
 /// path come first.
 const MAX_MASKED_CELLS: usize = 256;
+/// Further unique values of a request are treated like literals.
+const MAX_UNIQUE_VALUES: usize = 1_000;
 /// Only the beginning of a longer cell or file is masked, bytes.
 const MAX_MASKED_VALUE_BYTES: usize = 4_096;
 
@@ -28,6 +31,8 @@ pub(crate) struct RequestValues<'a> {
     pub item: Option<SharedPoolItem>,
     /// The data files that the request has used, and their rows.
     pub rows: RefCell<Vec<(String, usize)>>,
+    /// The UUIDs and long random texts that it has generated.
+    pub unique_values: RefCell<Vec<String>>,
     cells: RefCell<Vec<&'a str>>,
     files: RefCell<Vec<&'a [u8]>>,
 }
@@ -46,8 +51,9 @@ impl<'a> RequestValues<'a> {
         unix_time_ms: i64,
         item: Option<SharedPoolItem>,
     ) -> RequestValues<'a> {
-        let rows =
-            RefCell::new(item.as_ref().map(|item| item.borrow().rows.clone()).unwrap_or_default());
+        let rows = RefCell::new(
+            item.as_ref().map(|item| item.borrow().id.rows.clone()).unwrap_or_default(),
+        );
         RequestValues {
             plan,
             session,
@@ -56,6 +62,7 @@ impl<'a> RequestValues<'a> {
             item,
             rows,
             cells: RefCell::default(),
+            unique_values: RefCell::default(),
             files: RefCell::default(),
         }
     }
@@ -102,12 +109,16 @@ impl<'a> RequestValues<'a> {
 }
 
 impl DynamicValues for RequestValues<'_> {
-    fn random_bits(&self) -> u64 {
-        self.rng.borrow_mut().next_u64()
-    }
-
-    fn unix_time_ms(&self) -> i64 {
-        self.unix_time_ms
+    fn generate(&self, value: &GeneratedValue) -> String {
+        let text = value.generate(&|| self.rng.borrow_mut().next_u64(), self.unix_time_ms);
+        let mut unique_values = self.unique_values.borrow_mut();
+        if value.is_unique()
+            && unique_values.len() < MAX_UNIQUE_VALUES
+            && text.len() <= MAX_MASKED_VALUE_BYTES
+        {
+            unique_values.push(text.clone());
+        }
+        text
     }
 
     fn cell(&self, file: &str, column: &str) -> Option<DataCell<'_>> {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use fwit_plan::data::RunInputs;
 use fwit_run_file::workload::LoginResult;
 
+use super::created_items::CreatedItems;
 use super::created_keys::CreatedKeys;
 use super::secrets::SessionSecrets;
 use super::token::TokenState;
@@ -35,6 +36,7 @@ pub struct WorkloadSession {
     /// The last known versions of preloaded blobs, which all clients share.
     pub(crate) blob_versions: RefCell<HashMap<String, String>>,
     pub(crate) created: RefCell<CreatedKeys>,
+    pub(crate) items: RefCell<CreatedItems>,
     /// Whether a verification has failed, so nothing may be deleted.
     pub(crate) keeps_evidence: Cell<bool>,
     /// The task before or after the load that is in progress, and how many of its keys are done.
@@ -63,6 +65,7 @@ impl WorkloadSession {
             preloaded: Cell::default(),
             blob_versions: RefCell::default(),
             created: RefCell::default(),
+            items: RefCell::default(),
             keeps_evidence: Cell::default(),
             progress: Cell::default(),
         })

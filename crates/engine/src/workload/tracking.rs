@@ -3,10 +3,11 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use fwit_plan::protocol::{Operation, OperationKind};
+use fwit_plan::protocol::{Operation, OperationKind, percent_decode};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::workload::RemainingReason;
 
-use super::request_values::{PoolItem, SharedPoolItem};
+use super::created_items::{ItemId, ItemOrigin, PoolItem, SharedPoolItem};
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
@@ -26,6 +27,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let operation = request.operation;
         if let Some(item) = request.item() {
             self.remember_for_read_back(operation, item);
+            if operation.is_delete() {
+                self.session.items.borrow_mut().record_delete_start(&item.borrow().id);
+            }
         }
         if self.plan.cleanup {
             self.session.created.borrow_mut().record_write_start(
@@ -59,12 +63,61 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             exchange.reject_response(problem.clone());
         }
         let operation = request.operation;
-        let items = match exchange.outcome == RequestOutcome::Ok && operation.named_pool().is_some()
-        {
-            true => self.store_captured_values(chosen, request, exchange),
-            false => Vec::new(),
+        let items = match operation.named_pool() {
+            Some(_) => self.record_items(chosen, request, write, exchange),
+            None => Vec::new(),
         };
-        for item in &items {
+        if self.plan.cleanup {
+            let mut created = self.session.created.borrow_mut();
+            // After a POST, these redirects often lead to the new item. A browser hides their
+            // status.
+            let may_have_created =
+                exchange.reply().is_some_and(|reply| reply.redirect && reply.status < 307)
+                    && !self.protocol.supports_leader_discovery();
+            let outcome = if may_have_created {
+                RequestOutcome::WrongAnswer
+            } else {
+                write_outcome(exchange)
+            };
+            created.record_write_end(chosen.op, operation, &chosen.key, outcome);
+            if exchange.outcome == RequestOutcome::Ok {
+                created.record_deleted(self.protocol.operations(), chosen.op, &chosen.key);
+            }
+        }
+        items
+    }
+
+    /// Records the result of an operation with a named pool, and returns the new items.
+    fn record_items(
+        &self,
+        chosen: &GeneratedRequest,
+        request: &OperationRequest<'_>,
+        write: TimedOperation,
+        exchange: &Exchange,
+    ) -> Vec<SharedPoolItem> {
+        let (operation, mut created) = (request.operation, self.session.items.borrow_mut());
+        let items = match exchange.outcome {
+            RequestOutcome::Ok => self.store_captured_values(chosen, request, exchange),
+            _ => Vec::new(),
+        };
+        if let Some(item) = request.item().filter(|_| operation.is_delete()) {
+            created.record_delete_end(&item.borrow().id, exchange.outcome);
+        }
+        if operation.fills_pool && operation.kind == OperationKind::Write {
+            for item in items.iter().filter(|_| self.plan.deletes_items_of(operation)) {
+                if !created.try_insert(chosen.op, exchange.node, item) {
+                    self.session
+                        .created
+                        .borrow_mut()
+                        .count_write(chosen.op, RemainingReason::KeyLimit);
+                }
+            }
+            created.record_create(chosen.op, request, exchange, &items);
+        }
+        // A repetition that returns the same record has written the same value again.
+        for item in
+            items.iter().filter(|item| request.repeats.is_none() || !item.borrow().is_duplicate)
+        {
             self.remember_for_read_back(operation, item);
             if operation.key_source().is_some() {
                 self.history.borrow_mut().record_created_key(
@@ -73,22 +126,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     write,
                     self.clock.now(),
                 );
-            }
-        }
-        if self.plan.cleanup {
-            let mut created = self.session.created.borrow_mut();
-            for item in &items {
-                created.record_item(
-                    chosen.op,
-                    operation,
-                    item,
-                    exchange.node,
-                    item.borrow().is_cell,
-                );
-            }
-            created.record_write_end(chosen.op, operation, &chosen.key, write_outcome(exchange));
-            if exchange.outcome == RequestOutcome::Ok {
-                created.record_deleted(self.protocol.operations(), chosen.op, &chosen.key);
             }
         }
         items
@@ -174,13 +211,25 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let mut rows = values.rows.borrow().clone();
         rows.retain(|(file, _)| request.operation.addresses_row_of(file));
-        let new_item = |key: &String| PoolItem {
-            key: key.clone(),
-            is_cell: values.has_cell(key),
-            version: version.clone().unwrap_or_else(|| "0".into()),
-            captured: captured.values.clone(),
-            rows: rows.clone(),
+        let id_captures = &request.operation.create.id_captures;
+        let ids = captured.values.iter().filter(|(name, _)| id_captures.contains(name));
+        let captured_id = ids.map(|(_, value)| value.clone()).reduce(|a, b| a + "/" + &b);
+        let new_item = |key: &String| {
+            let text = captured_id.as_ref().unwrap_or(key).clone();
+            PoolItem {
+                key: key.clone(),
+                origin: item_origin(&text, chosen, request, exchange.status()),
+                id: ItemId { pool: request.operation.named_pool(), text, rows: rows.clone() },
+                is_duplicate: false,
+                is_cell: values.has_cell(key),
+                version: version.clone().unwrap_or_else(|| "0".into()),
+                captured: captured.values.clone(),
+            }
         };
+        // Of a list, a client remembers only the last keys.
+        let is_list = request.operation.kind == OperationKind::Read;
+        let keys = &keys
+            [if is_list { keys.len().saturating_sub(self.plan.keys.known as usize) } else { 0 }..];
         keys.iter().map(|key| Rc::new(RefCell::new(new_item(key)))).collect()
     }
 
@@ -199,4 +248,31 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 /// An earlier attempt without a response may still overwrite a later value.
 fn write_outcome(exchange: &Exchange) -> RequestOutcome {
     if exchange.has_pending_attempt { RequestOutcome::Timeout } else { exchange.outcome }
+}
+
+fn item_origin(
+    id: &str,
+    chosen: &GeneratedRequest,
+    request: &OperationRequest<'_>,
+    status: u16,
+) -> ItemOrigin {
+    let OperationRequest { operation, http, values, .. } = request;
+    let Some(values) = values.as_ref().filter(|_| operation.kind == OperationKind::Write) else {
+        return ItemOrigin::Listed;
+    };
+    if values.unique_values.borrow().iter().chain([&chosen.key]).any(|value| id.contains(value)) {
+        return ItemOrigin::Generated;
+    }
+    let is_in_request = || {
+        values.has_cell(id)
+            || [&percent_decode(&http.path), &*http.body].iter().any(|text| {
+                text.split(|c: char| !c.is_alphanumeric() && !id.contains(c)).any(|word| word == id)
+            })
+    };
+    ItemOrigin::Returned {
+        op: chosen.op,
+        has_status_201: status == 201,
+        is_supplied: operation.create.supplies_id && is_in_request(),
+        is_literal_or_cell: values.has_cell(id) || operation.has_literal(id),
+    }
 }

@@ -47,7 +47,7 @@ pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
 pub use validate::validate_plan;
 
-use crate::protocol::{KeyPool, OperationKind};
+use crate::protocol::{ExistingRecords, KeyPool, OperationKind};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -106,6 +106,32 @@ impl Plan {
         let is_sent =
             move |(op, _): &(usize, &Operation)| self.has_weight(*op) || providers.contains(op);
         operations.iter().enumerate().filter(is_sent).map(|(_, operation)| operation)
+    }
+
+    /// The names of the load's operations that may update or delete existing records.
+    pub fn operations_changing_existing_records(&self) -> Vec<(&str, ExistingRecords)> {
+        let (protocol, sent) = (&self.cluster.protocol, Vec::from_iter(self.operations_in_mix()));
+        let operations = protocol
+            .operations()
+            .iter()
+            .enumerate()
+            .filter(|(_, operation)| sent.iter().any(|other| other.name == operation.name));
+        operations
+            .filter_map(|(op, operation)| {
+                Some((operation.name.as_str(), protocol.existing_records_changed_by(op, &sent)?))
+            })
+            .collect()
+    }
+
+    /// Whether the load or the cleanup deletes the items that an operation creates.
+    pub fn deletes_items_of(&self, create: &Operation) -> bool {
+        let mut operations = self.cluster.protocol.operations().iter().enumerate();
+        self.cleanup && matches!(create.cleanup, crate::protocol::CleanupRule::DeleteWith(_))
+            || operations.any(|(op, other)| {
+                other.is_delete()
+                    && other.named_pool() == create.named_pool()
+                    && self.has_weight(op)
+            })
     }
 
     pub fn has_weight(&self, op: usize) -> bool {

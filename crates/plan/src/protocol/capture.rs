@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::edit::is_literal_id;
 use super::encoding::{is_unsafe_path_segment, percent_decode};
 use super::file::CaptureSpec;
 use super::response_rules::{JsonPointer, ResponseBody};
@@ -39,12 +40,17 @@ impl<'a> CaptureSource<'a> {
         found.filter(is_usable).ok_or_else(|| missing_value_message(place, purpose))
     }
 
-    /// The keys at a place. An empty list is no error.
-    pub fn capture_keys(&mut self, place: &CaptureSpec) -> Result<Vec<String>, String> {
+    /// The keys at a place. An empty list is no error. `collections` are the path segments that
+    /// precede a key.
+    pub fn capture_keys(
+        &mut self,
+        place: &CaptureSpec,
+        collections: &[String],
+    ) -> Result<Vec<String>, String> {
         let mut keys = self.find_all(place).ok_or_else(|| missing_value_message(place, "ID"))?;
         if matches!(place, CaptureSpec::Header(name) if name.to_ascii_lowercase().ends_with("location"))
         {
-            keys = keys.iter().map(|url| last_url_segment(url)).collect();
+            keys = keys.iter().map(|url| id_in_url(url, collections)).collect();
         }
         // Such a key could change the meaning of the path or the body that it is inserted into.
         let is_unusable = |key: &String| {
@@ -91,10 +97,15 @@ fn missing_value_message(place: &CaptureSpec, purpose: &str) -> String {
     }
 }
 
-/// `17` for `https://api.test/items/17/?a=b`.
-fn last_url_segment(url: &str) -> String {
-    let path = url.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/');
-    percent_decode(path.rsplit('/').next().unwrap_or_default())
+/// `17` for `https://api.test/items/17/?a=b`, and for `/items/17/_history/1`.
+fn id_in_url(url: &str, collections: &[String]) -> String {
+    let path = url.split(['?', '#']).next().unwrap_or_default();
+    let path = path.split("/_history/").next().unwrap_or_default().trim_end_matches('/');
+    let segments: Vec<&str> = path.rsplit('/').collect();
+    let in_collection =
+        segments.windows(2).find(|pair| collections.iter().any(|name| name == pair[1]));
+    let id = in_collection.map(|pair| pair[0]).filter(|id| is_literal_id(id));
+    percent_decode(id.or(segments.first().copied()).unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -102,7 +113,7 @@ mod tests {
     use super::*;
 
     fn keys_at(pointer: &str, body: &str) -> Result<Vec<String>, String> {
-        CaptureSource::new(Some(body), &[]).capture_keys(&CaptureSpec::Pointer(pointer.into()))
+        CaptureSource::new(Some(body), &[]).capture_keys(&CaptureSpec::Pointer(pointer.into()), &[])
     }
 
     #[test]
@@ -116,7 +127,10 @@ mod tests {
         assert_eq!(keys_at("", "\"a-1\"\n").unwrap(), ["a-1"]);
         let headers = [("location".into(), "http://a/items/x%20y/?new=1".into())];
         let location = CaptureSpec::Header("Location".into());
-        assert_eq!(CaptureSource::new(None, &headers).capture_keys(&location).unwrap(), ["x y"]);
+        assert_eq!(
+            CaptureSource::new(None, &headers).capture_keys(&location, &[]).unwrap(),
+            ["x y"]
+        );
     }
 
     #[test]

@@ -11,6 +11,7 @@ use super::file::{
 };
 use super::operation::{CleanupRule, Operation};
 use super::placeholder::{PlaceholderScope, TemplateVariable, is_identifier};
+use super::record_ids::{CreateTraits, assign_create_traits};
 use super::response_rules::{BodyCondition, ResponseRule, ValueExtractor};
 use super::template::TextTemplate;
 use super::types::{
@@ -130,6 +131,7 @@ impl ProtocolCompiler {
             operations.extend(self.compile_operation(&field_path, operation, &shared));
         }
         self.assign_cleanup_rules(&file.operations, &mut operations);
+        assign_create_traits(&file.operations, &mut operations);
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
         let hint = file.hint.as_ref().and_then(|hint| {
             match (&hint.pointer, &hint.header) {
@@ -275,6 +277,7 @@ impl ProtocolCompiler {
             linearizable: spec.linearizable,
             fills_pool: spec.fills_named_pool(),
             cleanup: CleanupRule::CreatesNothing,
+            create: CreateTraits::default(),
             key_from: spec.key_from.clone(),
             captures: spec.capture.clone(),
             request,

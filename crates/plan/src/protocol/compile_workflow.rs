@@ -240,13 +240,9 @@ impl ProtocolCompiler {
         if specs.len() != operations.len() {
             return;
         }
-        let deletes = |operation: &Operation| {
-            operation.kind == OperationKind::Write
-                && matches!(operation.key, KeySelection::Forget(_))
-        };
         for (i, spec) in specs.iter().enumerate() {
             let named = |name: &String| {
-                operations.iter().position(|other| other.name == *name && deletes(other))
+                operations.iter().position(|other| other.name == *name && other.is_delete())
             };
             let explicit = spec.deleted_by.as_ref().map(named);
             if explicit == Some(None) {
@@ -263,7 +259,9 @@ impl ProtocolCompiler {
             };
             let is_candidate = |(index, other): &(usize, &Operation)| match explicit {
                 Some(explicit) => explicit == Some(*index),
-                None => deletes(other) && other.key.pool() == pool && pool != Some(KeyPool::None),
+                None => {
+                    other.is_delete() && other.key.pool() == pool && pool != Some(KeyPool::None)
+                }
             };
             let candidates: Vec<_> = operations.iter().enumerate().filter(is_candidate).collect();
             let pool_captures = writer
@@ -277,7 +275,7 @@ impl ProtocolCompiler {
                 OperationKind::Read => false,
                 OperationKind::Publish => explicit.is_some(),
                 OperationKind::Write => {
-                    !deletes(writer)
+                    !writer.is_delete()
                         && writer.request.method != HttpMethod::Delete
                         && (writer.fills_pool || writer.named_pool().is_none())
                 }

@@ -28,7 +28,7 @@ const USER_FIELDS: [&str; 11] = [
     "accesskeyid",
 ];
 /// Final path segments of requests that remove an item without the method DELETE.
-const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
+pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
 
 /// Whether a path segment looks like one item's ID: a number, a UUID, or a long hexadecimal text.
 pub(super) fn is_literal_id(segment: &str) -> bool {
@@ -92,7 +92,7 @@ pub(super) fn use_pool(spec: &mut OperationSpec, pool: &str) {
     spec.request.path = spec.request.path.replace("${key|number}", "${key}");
 }
 
-fn strip_query(path: &str) -> &str {
+pub(super) fn strip_query(path: &str) -> &str {
     path.split('?').next().unwrap_or_default()
 }
 

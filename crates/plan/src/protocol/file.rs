@@ -159,6 +159,9 @@ pub struct OperationSpec {
     /// Where a successful response has the key, such as the ID of a new item.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_from: Option<CaptureSpec>,
+    /// The user's statement that it never returns the ID of an existing record.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub always_creates: bool,
     /// Other values of the response that stay with the key, by the names of their placeholders.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
@@ -187,6 +190,7 @@ impl OperationSpec {
             linearizable: false,
             version_at: None,
             key_from: None,
+            always_creates: false,
             capture: BTreeMap::new(),
             deleted_by: None,
         }

@@ -82,6 +82,11 @@ impl GeneratedValue {
         Some(parsed.ok_or_else(|| format!("“${{{text}}}” has invalid arguments: write {usage}")))
     }
 
+    /// Whether it is too random to occur in an existing record.
+    pub fn is_unique(&self) -> bool {
+        matches!(self, GeneratedValue::Uuid | GeneratedValue::Text { min_chars: 12.., .. })
+    }
+
     /// Whether JSON has it as a number.
     pub fn is_number(&self) -> bool {
         match self {

@@ -25,6 +25,7 @@ mod json_lookup;
 mod login;
 mod operation;
 mod placeholder;
+mod record_ids;
 mod request;
 mod response_rules;
 mod server_metrics;
@@ -48,11 +49,13 @@ pub use events::StreamPosition;
 pub use faults::{ProtocolFault, validate_fault_name};
 pub use features::{DataFileUse, ProtocolFeature};
 use file::{AuthSpec, ProtocolFile};
+pub use generated::GeneratedValue;
 pub use login::{Login, LoginCredentials};
 pub use operation::{CleanupRule, Operation};
 pub use placeholder::{
     DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
 };
+pub use record_ids::{CreateTraits, ExistingRecords};
 use request::RequestTemplate;
 pub use response_rules::ValueExtractor;
 use response_rules::{BodyCondition, ResponseBody};

@@ -6,6 +6,7 @@ use super::capture::{CaptureSource, CapturedValues};
 use super::encoding::PlaceholderEncoding;
 use super::file::CaptureSpec;
 use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
+use super::record_ids::CreateTraits;
 use super::request::RequestTemplate;
 use super::response_rules::{ResponseRule, ValueExtractor};
 use super::template::TemplateValues;
@@ -35,6 +36,7 @@ pub struct Operation {
     pub fills_pool: bool,
     /// What cleanup can do about the keys that it writes.
     pub cleanup: CleanupRule,
+    pub create: CreateTraits,
     pub(super) request: RequestTemplate,
     pub(super) rules: Vec<ResponseRule>,
     /// Statuses whose responses can only be classified with their body text.
@@ -91,6 +93,19 @@ impl Operation {
         }
     }
 
+    pub fn is_delete(&self) -> bool {
+        self.kind == OperationKind::Write && matches!(self.key, KeySelection::Forget(_))
+    }
+
+    /// Whether its method replaces, changes or removes what it addresses.
+    pub fn overwrites(&self) -> bool {
+        self.is_delete()
+            || matches!(
+                self.request.method,
+                HttpMethod::Put | HttpMethod::Patch | HttpMethod::Delete
+            )
+    }
+
     /// Whether it writes to a key that need not exist.
     pub(super) fn may_create_key(&self) -> bool {
         self.kind != OperationKind::Read
@@ -133,7 +148,11 @@ impl Operation {
         headers: &[(String, String)],
     ) -> Result<CapturedValues, String> {
         let mut response = CaptureSource::new(text, headers);
-        let keys = self.key_from.as_ref().map(|place| response.capture_keys(place)).transpose()?;
+        let keys = self
+            .key_from
+            .as_ref()
+            .map(|place| response.capture_keys(place, &self.create.collections))
+            .transpose()?;
         let values = self.captures.iter().map(|(name, place)| {
             Ok((name.clone(), response.capture_value(place, &format!("“{name}”"))?))
         });

@@ -62,8 +62,7 @@ pub struct DataCell<'a> {
 
 /// The source of one request's generated values, rows and captured values.
 pub trait DynamicValues: Debug {
-    fn random_bits(&self) -> u64;
-    fn unix_time_ms(&self) -> i64;
+    fn generate(&self, value: &GeneratedValue) -> String;
     /// All cells of one file come from the same row.
     fn cell(&self, file: &str, column: &str) -> Option<DataCell<'_>>;
     fn file_content(&self, file: &str) -> Option<&Arc<[u8]>>;

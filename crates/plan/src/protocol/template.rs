@@ -398,9 +398,7 @@ fn append_placeholder(
     let text: Option<Cow<str>> = match (placeholder, values.dynamic) {
         (Placeholder::Variable(variable), _) => Some(values.value_of(*variable).into()),
         (_, None) => None,
-        (Placeholder::Generated(value), Some(dynamic)) => {
-            Some(value.generate(&|| dynamic.random_bits(), dynamic.unix_time_ms()).into())
-        }
+        (Placeholder::Generated(value), Some(dynamic)) => Some(dynamic.generate(value).into()),
         (Placeholder::Column { file, column }, Some(dynamic)) => {
             dynamic.cell(file, column).map(|cell| cell.text.into())
         }

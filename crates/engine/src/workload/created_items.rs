@@ -1,0 +1,261 @@
+//! The items of named pools: where each came from, and whether it may be updated or deleted.
+//!
+//! A create request may be an upsert, which returns an existing record. So its IDs count as new
+//! only after a second request has shown that the server does not return the same ID again.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashMap};
+use std::rc::Rc;
+
+use fwit_plan::protocol::Operation;
+use fwit_quantities::sample::RequestOutcome;
+
+use super::created_keys::MAX_CREATED_KEYS;
+use crate::consistency::history::may_have_taken_effect;
+use crate::request::exchange::{Exchange, OperationRequest};
+
+/// A server that refuses this many duplicates does not upsert. One refusal may have another cause.
+pub(crate) const MIN_REFUSALS: u32 = 3;
+/// After this many failed repetitions, no more are sent.
+const MAX_FAILED_REPETITIONS: u32 = 10;
+
+/// A key of a named pool, with everything that later requests for it need.
+#[derive(Debug)]
+pub(crate) struct PoolItem {
+    pub key: String,
+    pub id: ItemId,
+    pub origin: ItemOrigin,
+    /// Whether two creates have returned its ID while it existed.
+    pub is_duplicate: bool,
+    /// Whether the key came from a data file, whose cells no result may contain.
+    pub is_cell: bool,
+    pub version: String,
+    /// Names and values.
+    pub captured: Vec<(String, String)>,
+}
+
+pub(crate) type SharedPoolItem = Rc<RefCell<PoolItem>>;
+
+/// What distinguishes a record from all others.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct ItemId {
+    pub pool: Option<u8>,
+    /// The key, or the captured values by which a delete addresses the record.
+    pub text: String,
+    /// The data files and rows that were in the path or the headers when it was created.
+    pub rows: Vec<(String, usize)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ItemOrigin {
+    /// A read has returned it. The plan asks for what the load does with it.
+    Listed,
+    /// Its ID has a name or a UUID that fwit generated.
+    Generated,
+    Returned {
+        op: usize,
+        has_status_201: bool,
+        /// The request has chosen the ID, with a cell or a number.
+        is_supplied: bool,
+        is_literal_or_cell: bool,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Permission {
+    Allowed,
+    /// Another create will decide.
+    Undecided,
+    Denied,
+}
+
+/// What the responses to one create operation have shown.
+#[derive(Debug, Default)]
+struct CreateEvidence {
+    first_id: String,
+    successes: u64,
+    has_distinct_ids: bool,
+    has_status_201: bool,
+    has_duplicate: bool,
+    has_duplicate_with_201: bool,
+    /// An equivalent second request has succeeded or was refused, so an upsert would have shown.
+    is_tested: bool,
+    refusals: u32,
+    failed_repetitions: u32,
+}
+
+#[derive(Debug)]
+pub(crate) struct CreatedItem {
+    pub item: SharedPoolItem,
+    pub op: usize,
+    pub node: u16,
+    /// A delete was sent and not rejected, so the server may assign the ID again.
+    may_be_deleted: bool,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct CreatedItems {
+    /// Those that exist, if the plan deletes such items.
+    pub items: HashMap<ItemId, CreatedItem>,
+    evidence: BTreeMap<usize, CreateEvidence>,
+    /// The operations whose repetition is in flight.
+    pub repeating: Vec<usize>,
+    /// The number of the current load's requests that were not sent, by their operation and the one
+    /// that provides its keys.
+    pub withheld: BTreeMap<(usize, usize), u64>,
+}
+
+impl CreatedItems {
+    /// Returns `false` if there are too many to remember it.
+    pub fn try_insert(&mut self, op: usize, node: u16, item: &SharedPoolItem) -> bool {
+        let id = item.borrow().id.clone();
+        if let Some(known) = self.items.get(&id).filter(|known| !known.may_be_deleted) {
+            [&known.item, item].iter().for_each(|item| item.borrow_mut().is_duplicate = true);
+        } else if self.items.len() < MAX_CREATED_KEYS {
+            self.items
+                .insert(id, CreatedItem { item: item.clone(), op, node, may_be_deleted: false });
+        } else {
+            return false;
+        }
+        true
+    }
+
+    /// Call it after the response's items were inserted.
+    pub fn record_create(
+        &mut self,
+        op: usize,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+        items: &[SharedPoolItem],
+    ) {
+        let exists = |item: &SharedPoolItem| {
+            self.items
+                .get(&item.borrow().id)
+                .is_some_and(|known| !known.may_be_deleted && Rc::ptr_eq(&known.item, item))
+        };
+        let is_valid_repetition = request.repeats.as_ref().is_some_and(exists);
+        let evidence = self.evidence.entry(op).or_default();
+        let is_equivalent =
+            is_valid_repetition || evidence.successes > 0 && !needs_repetition(request.operation);
+        if let Some(first) = items.first().map(|item| item.borrow()) {
+            if evidence.successes == 0 {
+                evidence.first_id.clone_from(&first.id.text);
+            }
+            let has_duplicate = !request.operation.create.always_creates
+                && items.iter().any(|item| item.borrow().is_duplicate);
+            let has_status_201 =
+                exchange.status() == 201 && !request.operation.create.always_creates;
+            evidence.successes += 1;
+            evidence.has_distinct_ids |= evidence.first_id != first.id.text;
+            evidence.has_status_201 |= has_status_201;
+            evidence.has_duplicate |= has_duplicate;
+            evidence.has_duplicate_with_201 |= has_duplicate && has_status_201;
+            evidence.is_tested |= is_equivalent;
+        } else if is_equivalent && is_refusal(exchange) {
+            evidence.refusals += 1;
+            evidence.is_tested |= evidence.refusals >= MIN_REFUSALS;
+        }
+        let is_useful = is_equivalent && (!items.is_empty() || is_refusal(exchange));
+        evidence.failed_repetitions += u32::from(request.repeats.is_some() && !is_useful);
+    }
+
+    pub fn record_delete_start(&mut self, id: &ItemId) {
+        self.items.get_mut(id).into_iter().for_each(|known| known.may_be_deleted = true);
+    }
+
+    pub fn record_delete_end(&mut self, id: &ItemId, outcome: RequestOutcome) {
+        let Some(known) = self.items.get_mut(id).filter(|known| known.may_be_deleted) else {
+            return;
+        };
+        match outcome {
+            RequestOutcome::Ok => drop(self.items.remove(id)),
+            _ => {
+                known.may_be_deleted =
+                    outcome == RequestOutcome::NotFound || may_have_taken_effect(outcome);
+            }
+        }
+    }
+
+    /// Whether the evidence shows that this run has created the item.
+    pub fn permission_by_evidence(&self, item: &PoolItem) -> Permission {
+        let (op, has_status_201) = match item.origin {
+            ItemOrigin::Listed => return Permission::Denied,
+            ItemOrigin::Generated => return Permission::Allowed,
+            ItemOrigin::Returned { op, has_status_201, .. } => (op, has_status_201),
+        };
+        let Some(evidence) = self.evidence.get(&op) else { return Permission::Undecided };
+        // An upsert may respond with 201 for new records, and with 200 for others.
+        let may_have_existed = match has_status_201 {
+            true => evidence.has_duplicate_with_201,
+            false => evidence.has_duplicate || evidence.has_status_201,
+        };
+        // Some servers respond to a duplicate with 500.
+        let relies_on_status = has_status_201
+            && evidence.has_distinct_ids
+            && evidence.failed_repetitions >= MIN_REFUSALS;
+        if item.is_duplicate || may_have_existed {
+            Permission::Denied
+        } else if evidence.is_tested || relies_on_status {
+            Permission::Allowed
+        } else if evidence.failed_repetitions < MAX_FAILED_REPETITIONS {
+            Permission::Undecided
+        } else {
+            Permission::Denied
+        }
+    }
+
+    /// Whether the load may send an operation for an item.
+    pub fn permission_in_load(&self, operation: &Operation, item: &PoolItem) -> Permission {
+        let ItemOrigin::Returned { op, is_supplied: false, is_literal_or_cell, .. } = item.origin
+        else {
+            return Permission::Allowed;
+        };
+        if operation.is_delete() {
+            return self.permission_by_evidence(item);
+        }
+        // An upsert has overwritten its record already. But an “ID” that never changes is probably
+        // another value, such as a version, and addresses an unrelated record.
+        match self.evidence.get(&op) {
+            Some(evidence)
+                if operation.overwrites()
+                    && !is_literal_or_cell
+                    && !evidence.has_distinct_ids
+                    && evidence.refusals < MIN_REFUSALS =>
+            {
+                if evidence.successes < 2 {
+                    Permission::Undecided
+                } else {
+                    Permission::Denied
+                }
+            }
+            _ => Permission::Allowed,
+        }
+    }
+
+    /// The operations with items about which another create would decide.
+    pub fn undecided_operations(&self) -> Vec<usize> {
+        let has_undecided_item = |op: &usize| {
+            self.items.values().any(|known| {
+                known.op == *op
+                    && self.permission_by_evidence(&known.item.borrow()) == Permission::Undecided
+            })
+        };
+        self.evidence
+            .iter()
+            .filter(|(_, evidence)| !evidence.is_tested)
+            .map(|(op, _)| *op)
+            .filter(has_undecided_item)
+            .collect()
+    }
+}
+
+/// Whether only a request with the same values can reveal an upsert.
+pub(super) fn needs_repetition(operation: &Operation) -> bool {
+    operation.create.has_supplied_values && !operation.create.always_creates
+}
+
+/// Whether the response is one with which servers refuse a duplicate.
+pub(super) fn is_refusal(exchange: &Exchange) -> bool {
+    exchange.outcome == RequestOutcome::Conflict
+        || [400, 422].contains(&exchange.status()) && !exchange.is_token_rejected
+}

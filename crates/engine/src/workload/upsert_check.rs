@@ -1,0 +1,126 @@
+//! Sends the additional, unmeasured creates that show whether an operation is an upsert.
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+
+use fwit_run_file::count_format::format_count_with_noun;
+
+use super::created_items::{
+    CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem, is_refusal, needs_repetition,
+};
+use crate::environment::{Clock, Transport};
+use crate::load::request_generator::GeneratedRequest;
+use crate::request::exchange::OperationRequest;
+use crate::request::unmeasured::RetryPolicy;
+use crate::run_state::SharedRunState;
+
+/// Ends an operation's repetition, also if it is cancelled.
+struct RepetitionGuard<'a>(&'a RefCell<CreatedItems>, usize);
+
+impl Drop for RepetitionGuard<'_> {
+    fn drop(&mut self) {
+        self.0.borrow_mut().repeating.retain(|op| *op != self.1);
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Whether the create that has returned this item must be repeated before any is deleted.
+    pub(crate) fn must_repeat_create(&self, op: usize, item: &SharedPoolItem) -> bool {
+        let (operation, created) = (&self.protocol.operations()[op], self.session.items.borrow());
+        needs_repetition(operation)
+            && created.permission_by_evidence(&item.borrow()) == Permission::Undecided
+            && !created.repeating.contains(&op)
+            && self.plan.deletes_items_of(operation)
+    }
+
+    /// Sends the create of an item again, with the same rows and numbers. Returns the new items.
+    pub(crate) async fn repeat_create(
+        &self,
+        chosen: &mut GeneratedRequest,
+        mut request: OperationRequest<'_>,
+        item: &SharedPoolItem,
+        node: u16,
+    ) -> Vec<SharedPoolItem> {
+        self.session.items.borrow_mut().repeating.push(chosen.op);
+        let _guard = RepetitionGuard(&self.session.items, chosen.op);
+        request.repeats = Some(item.clone());
+        for _ in 0..MIN_REFUSALS {
+            self.renew_unique_values(&mut chosen.key, &mut request);
+            let (exchange, items) = self
+                .send_unmeasured_operation(chosen, &request, node, RetryPolicy::AtMostOnce)
+                .await;
+            if !is_refusal(&exchange) {
+                return items;
+            }
+        }
+        Vec::new()
+    }
+
+    /// No existing record has the key or the UUIDs, but a server may recognize the first request by
+    /// them, for example in an `Idempotency-Key`.
+    fn renew_unique_values(&self, key: &mut String, request: &mut OperationRequest<'_>) {
+        let mut unique_values =
+            request.values.as_ref().map(|values| values.unique_values.borrow_mut());
+        let (http, suffix) = (
+            &mut request.http,
+            format!("{:06x}", self.unmeasured_rng.borrow_mut().next_u64() >> 40),
+        );
+        for value in unique_values.iter_mut().flat_map(|values| values.iter_mut()).chain([key]) {
+            let new = format!(
+                "{}{suffix}",
+                &value[..value.floor_char_boundary(value.len().saturating_sub(suffix.len()))]
+            );
+            let headers = match &mut http.headers {
+                Cow::Owned(headers) => &mut headers.list[..],
+                Cow::Borrowed(_) => &mut [],
+            };
+            for text in headers
+                .iter_mut()
+                .map(|(_, text)| text)
+                .chain([http.path.to_mut(), http.body.to_mut()])
+            {
+                *text = text.replace(value.as_str(), &new);
+            }
+            *value = new;
+        }
+    }
+
+    /// Sends another create of an operation, and its repetition if that is needed. Returns the new
+    /// items.
+    pub(crate) async fn send_additional_create(&self, op: usize, node: u16) -> Vec<SharedPoolItem> {
+        let mut chosen = self.generate_unmeasured(op);
+        let request = self.build_unmeasured(
+            &self.protocol.operations()[op],
+            &chosen.as_operation_args(),
+            None,
+        );
+        let (_, mut items) =
+            self.send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce).await;
+        if let Some(first) = items.first().filter(|first| self.must_repeat_create(op, first)) {
+            items.extend(self.repeat_create(&mut chosen, request, first, node).await);
+        }
+        items
+    }
+
+    /// Gets the missing evidence for the cleanup, for example if the load has sent only one create.
+    pub(super) async fn decide_about_created_items(&self) {
+        for _ in 0..MIN_REFUSALS {
+            let undecided = self.session.items.borrow().undecided_operations();
+            for op in undecided {
+                self.send_additional_create(op, self.find_node_for_writes().await).await;
+            }
+        }
+    }
+
+    /// A warning for each operation whose requests the load has withheld.
+    pub fn describe_withheld_requests(&self) -> Vec<String> {
+        let describe = |((op, provider), count): (&(usize, usize), &u64)| {
+            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[*op].name);
+            format!(
+                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. Check its “key_from”, and give each record a unique value such as ${{uuid}}.",
+                format_count_with_noun(*count, "request")
+            )
+        };
+        self.session.items.borrow().withheld.iter().map(describe).collect()
+    }
+}
