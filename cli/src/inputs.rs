@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow, ensure};
 use fwit_plan::data::{MAX_DATA_FILE_BYTES, RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::plan::Plan;
-use fwit_view_model::run::messages::describe_unmeasured_requests;
+use fwit_view_model::run::messages;
 
 use crate::flags::BrowserFlags;
 use crate::progress::ProgressReporter;
@@ -41,9 +41,18 @@ pub fn load_plan_inputs(plan: &mut Plan, supplied: SuppliedInputs) -> Result<Run
     Ok(inputs)
 }
 
-/// Lists the login, the setup and the teardown before the start.
-pub fn announce_unmeasured_requests(plan: &Plan, progress: &ProgressReporter) {
-    describe_unmeasured_requests(plan).iter().for_each(|line| progress.line_printer()(line));
+/// Lists the login, the setup and the teardown before the start, and warns of risks. `plans` has
+/// one plan, or the variants of an experiment.
+pub fn announce_plans(plans: &[&Plan], progress: &ProgressReporter) {
+    let Some(first) = plans.first() else { return };
+    let warnings =
+        [messages::existing_records_warning(plans), messages::literal_secrets_warning(first)];
+    for line in messages::describe_unmeasured_requests(first)
+        .into_iter()
+        .chain(warnings.into_iter().flatten())
+    {
+        progress.line_printer()(&line);
+    }
 }
 
 /// The nodes' API key.

@@ -192,7 +192,7 @@ pub fn run_plan_natively(
 ) -> Result<RunFile> {
     add_trusted_origins(&mut plan.cluster, &client_config.trusted_origins)?;
     let inputs = inputs::load_plan_inputs(&mut plan, client_config.inputs.clone())?;
-    inputs::announce_unmeasured_requests(&plan, progress);
+    inputs::announce_plans(&[&plan], progress);
     let (started_at, id, stop) =
         (run_metadata::now_rfc3339(), run_metadata::new_run_id()?, StopHandle::default());
     let transport = client_config.transport_for(&plan.cluster)?;
@@ -296,11 +296,7 @@ pub fn run_experiment_natively(
     }
     let inputs =
         experiment.load_inputs(client_config.inputs.clone()).map_err(|message| anyhow!(message))?;
-    experiment
-        .variants
-        .iter()
-        .take(1)
-        .for_each(|variant| inputs::announce_unmeasured_requests(&variant.plan, progress));
+    inputs::announce_plans(&experiment.plans(), progress);
     let cpu_monitor = CpuMonitor::default();
     let setup = PeriodRunnerSetup {
         transports: experiment

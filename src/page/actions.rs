@@ -112,7 +112,8 @@ impl PageActions {
         validate_api_key(api_key.as_deref())?;
         let plan = plan.with_generated_name_if_unnamed();
         let skip_tab_check = allow_concurrent || plan.cluster.sim.is_some();
-        self.start_unless_other_tab_busy(skip_tab_check, on_end, move |on_end| {
+        let warning = messages::existing_records_warning(&[&plan]);
+        self.start_or_ask(skip_tab_check, warning, on_end, move |on_end| {
             self.launch_run(mode.clone(), plan.clone(), api_key.clone(), on_end)
         });
         Ok(())
@@ -151,10 +152,11 @@ impl PageActions {
     }
 
     /// Calls `begin` after checking that no other tab is running a load, unless `skip_tab_check` is
-    /// set.
-    fn start_unless_other_tab_busy(
+    /// set. A user must also confirm the `warning`; a script, which has `on_end`, is never asked.
+    fn start_or_ask(
         self,
         skip_tab_check: bool,
+        warning: Option<String>,
         on_end: Option<RunEndCallback>,
         begin: impl Fn(Option<RunEndCallback>) -> Result<(), String> + Send + Sync + 'static,
     ) {
@@ -168,7 +170,7 @@ impl PageActions {
                 None => self.notices.show_error(message),
             };
             match other_tab_run {
-                None => match begin(on_end.clone()) {
+                None if warning.is_none() || on_end.is_some() => match begin(on_end.clone()) {
                     Ok(()) if stop_requested => self.engine.stop(),
                     Ok(()) => {}
                     Err(message) => report_failure(message),
@@ -177,12 +179,13 @@ impl PageActions {
                     "{} Stop it there first, or give the option `beside: true`.",
                     messages::other_tab_running_warning(&name)
                 )),
-                Some(name) => {
+                name => {
                     let yes = Callback::new(move |()| {
                         self.notices.ok_or_show_error(begin(None));
                     });
                     let no = ("Cancel".to_string(), Callback::new(|()| {}));
-                    let text = messages::other_tab_running_warning(&name);
+                    let busy = name.map(|name| messages::other_tab_running_warning(&name));
+                    let text = Vec::from_iter(warning.into_iter().chain(busy)).join(" ");
                     self.notices.show_question(text, vec![("Start anyway".into(), yes), no]);
                 }
             }
@@ -276,7 +279,8 @@ impl PageActions {
         validate_api_key(api_key.as_deref())?;
         let skip_tab_check = allow_concurrent
             || experiment.variants.iter().any(|variant| variant.plan.cluster.sim.is_some());
-        self.start_unless_other_tab_busy(skip_tab_check, on_end, move |on_end| {
+        let warning = messages::existing_records_warning(&experiment.plans());
+        self.start_or_ask(skip_tab_check, warning, on_end, move |on_end| {
             self.launch_experiment(experiment.clone(), periods.clone(), api_key.clone(), on_end)
         });
         Ok(())

@@ -53,7 +53,7 @@ pub fn run_plan_in_browsers(
     serve::block_on_multi_thread(async {
         let (mut plan, supplied) = (plan.clone(), inputs::read_supplied_inputs(flags)?);
         inputs::load_plan_inputs(&mut plan, supplied.clone())?;
-        inputs::announce_unmeasured_requests(&plan, progress);
+        inputs::announce_plans(&[&plan], progress);
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &plan.name, progress).await?;
         let mut on_progress =
@@ -73,8 +73,8 @@ pub fn run_experiment_in_browsers(
 ) -> Result<(ExperimentFile, BrowserOutcomes)> {
     serve::block_on_multi_thread(async {
         let supplied = inputs::read_supplied_inputs(flags)?;
-        if let Ok(plan) = fwit_plan::plan::validate_plan(&file.base) {
-            inputs::announce_unmeasured_requests(&plan, progress);
+        if let Ok(experiment) = fwit_analysis::experiment::Experiment::from_file(file) {
+            inputs::announce_plans(&experiment.plans(), progress);
         }
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &file.name, progress).await?;

@@ -79,7 +79,12 @@ pub fn PlanActionBar(
         Memo::new(move |_| form.draft.with(|d| d.protocol != CUSTOM_PROTOCOL || has_leader(d)));
     let unmeasured_requests = Memo::new(move |_| {
         let plan = form.draft.with(PlanDraft::to_plan);
-        plan.map(|plan| messages::describe_unmeasured_requests(&plan).join(" ")).unwrap_or_default()
+        plan.map(|plan| {
+            let mut lines = messages::describe_unmeasured_requests(&plan);
+            lines.extend(messages::literal_secrets_warning(&plan));
+            lines.join(" ")
+        })
+        .unwrap_or_default()
     });
     let has_key = Memo::new(move |_| form.api_key.with(|key| !key.trim().is_empty()));
     let preflight_warning = Memo::new(move |_| {
@@ -115,7 +120,7 @@ pub fn PlanActionBar(
         }
     };
     let is_trial_running = Memo::new(move |_| engine.trial.get() == TrialState::Running);
-    let run_trial = move |_| super::trial::start_trial(form, engine);
+    let run_trial = move |_| super::trial::start_trial(form, engine, notices);
     let copy = move |_| {
         let Some(plan) = plan_or_show_problems(form) else { return };
         actions.copy_plan_link(&plan);

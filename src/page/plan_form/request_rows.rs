@@ -16,6 +16,7 @@ use crate::page::state::{EngineClient, PlanFormState, TrialState};
 pub fn RequestRows(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let protocol = Memo::new(move |_| form.draft.with(parse_draft_protocol));
+    let notices = expect_context::<crate::page::state::NoticeQueue>();
     view! {
         <fieldset class="requests">
             <legend>"Requests"</legend>
@@ -31,7 +32,7 @@ pub fn RequestRows(form: PlanFormState) -> impl IntoView {
                     type="button"
                     class="button"
                     disabled=move || engine.trial.with(|trial| *trial == TrialState::Running)
-                    on:click=move |_| start_trial(form, engine)
+                    on:click=move |_| start_trial(form, engine, notices)
                 >
                     <Icon name="check" />
                     "Send one of each"

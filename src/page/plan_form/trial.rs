@@ -6,19 +6,32 @@ use fwit_engine::diagnostics::response_fields::ResponseField;
 use fwit_engine::diagnostics::trial::TrialRole;
 use fwit_page_forms::request_rows::{is_picked_as_token, pick_response_field};
 use fwit_quantities::units::capitalize;
+use fwit_view_model::run::messages::existing_records_warning;
 use leptos::prelude::*;
 
 use crate::page::components::{Badge, BadgeTone};
-use crate::page::state::{EngineClient, PlanFormState, TrialState};
+use crate::page::state::{EngineClient, NoticeQueue, PlanFormState, TrialState};
 use fwit_engine::diagnostics::trial::TrialRequestResult;
 use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 
 /// Starts a trial, and moves the focus to its report.
-pub(super) fn start_trial(form: PlanFormState, engine: EngineClient) {
-    if let Some(plan) = super::plan_or_show_problems(form) {
+pub(super) fn start_trial(form: PlanFormState, engine: EngineClient, notices: NoticeQueue) {
+    let Some(plan) = super::plan_or_show_problems(form) else { return };
+    let warning = existing_records_warning(&[&plan]);
+    let start = move |()| {
         engine.run_protocol_trial(&plan, form.entered_api_key());
         request_animation_frame(|| document::reveal_and_focus("trial"));
+    };
+    match warning {
+        Some(text) => notices.show_question(
+            text,
+            vec![
+                ("Send anyway".into(), Callback::new(start)),
+                ("Cancel".into(), Callback::new(|()| {})),
+            ],
+        ),
+        None => start(()),
     }
 }
 
@@ -85,6 +98,7 @@ fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
 /// The values of a response. A click uses one as the ID or the token, and repeats the trial.
 fn render_response_fields(role: TrialRole, fields: Vec<ResponseField>) -> impl IntoView {
     let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let notices = expect_context::<NoticeQueue>();
     let button = move |field: ResponseField| {
         let action =
             if is_picked_as_token(role, &field) { "Use as the token" } else { "Use as the ID" };
@@ -92,7 +106,7 @@ fn render_response_fields(role: TrialRole, fields: Vec<ResponseField>) -> impl I
         let pick = move |_| {
             form.edit_draft(|draft| pick_response_field(draft, role, &field));
             // The change discards the current report first.
-            request_animation_frame(move || start_trial(form, engine));
+            request_animation_frame(move || start_trial(form, engine, notices));
         };
         view! {
             <button type="button" class="response-field" on:click=pick>

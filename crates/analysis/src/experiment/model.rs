@@ -41,6 +41,11 @@ pub struct ExperimentVariant {
 }
 
 impl Experiment {
+    /// The plan of each variant.
+    pub fn plans(&self) -> Vec<&Plan> {
+        self.variants.iter().map(|variant| &variant.plan).collect()
+    }
+
     /// Reads the data files of all variants, and records them in the base plan.
     ///
     /// # Errors

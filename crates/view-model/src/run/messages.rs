@@ -41,10 +41,12 @@ pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
         Some(origin) => format!("log in with {} at {origin}", login.label()),
         None => format!("log in with {}", login.label()),
     });
-    let preload = plan
-        .keys
-        .preload
-        .then(|| format!("preload {}", format_count_and_noun(plan.keys.space, "key", "keys")));
+    let preload = plan.keys.preload.then(|| {
+        let size = crate::number_format::format_bytes(
+            u64::from(plan.keys.space) * u64::from(plan.keys.value_bytes),
+        );
+        format!("preload {} ({size})", format_count_and_noun(plan.keys.space, "key", "keys"))
+    });
     let setup = protocol.setup_requests().iter().map(|step| step.name.clone());
     let teardown = protocol.teardown_requests().iter().map(|step| step.name.clone());
     let lists: [(&str, Vec<String>); 2] = [
@@ -56,6 +58,31 @@ pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
         .filter(|(_, list)| !list.is_empty())
         .map(|(when, list)| format!("{when} the load: {}.", list.join("; ")))
         .collect()
+}
+
+/// Names the operations of these plans that may update or delete existing records.
+pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
+    let operations = plans.iter().flat_map(|plan| plan.operations_changing_existing_records());
+    let mut names: Vec<String> =
+        operations.map(|(name, records)| format!("“{name}” ({})", records.label())).collect();
+    names.sort_unstable();
+    names.dedup();
+    (!names.is_empty()).then(|| {
+        format!(
+            "The load may update or delete records that it did not create: {}.",
+            names.join(", ")
+        )
+    })
+}
+
+/// Names the headers and fields of a plan that seem to have a credential.
+pub fn literal_secrets_warning(plan: &Plan) -> Option<String> {
+    let secrets = plan.cluster.protocol.literal_secrets().into_iter();
+    let mut names: Vec<String> =
+        secrets.map(|secret| format!("“{}”", secret.name.escape_debug())).collect();
+    names.sort_unstable();
+    names.dedup();
+    (!names.is_empty()).then(|| format!("The value of {} looks like a credential. Saved plans and runs contain it; reports and links don't. Supply it as the API key or in a data file instead.", names.join(", ")))
 }
 
 /// A plan in one sentence.
