@@ -35,10 +35,18 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     let json = if flags.plan {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").context("quick")?);
         apply_import_to_draft(&mut draft, &imported);
+        // If all weights are 0, the plan is written for the user to correct.
+        draft.mix.iter_mut().for_each(|(_, weight)| *weight = "1".into());
         let mut plan =
             draft.to_plan().map_err(|problems| files::validation_error("the plan", &problems))?;
         // Without a name, each run is named after the load that the plan has at that time.
         plan.name.clear();
+        plan.mix = imported
+            .file
+            .operations
+            .iter()
+            .map(|spec| (spec.name.clone(), spec.default_weight()))
+            .collect();
         serialization::plan_to_json(&plan)
     } else {
         fwit_plan::json::to_pretty_string(&imported.file)
@@ -52,7 +60,7 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
     if flags.plan && imported.file.operations.len() > 1 {
-        let note = "All operations have the same weight. Edit “mix” before you run the plan, and \
+        let note = "The weights are equal, unless noted above. Edit “mix” before you run the plan, and \
                     remove operations that change the cluster's configuration or delete real data.";
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }

@@ -51,6 +51,8 @@ pub fn apply_import_to_draft(draft: &mut PlanDraft, imported: &ImportedProtocol)
         if draft.protocol != CUSTOM_PROTOCOL {
             plan_form::select_protocol(draft, CUSTOM_PROTOCOL);
         }
+        // An earlier operation of the same name must not pass on its weight.
+        draft.mix.clear();
         draft.adapt_to_new_protocol();
         added = add_missing_nodes(&mut draft.nodes, &imported.nodes);
     });

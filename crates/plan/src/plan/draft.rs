@@ -183,8 +183,9 @@ impl PlanDraft {
         let same_count = old.len() == protocol.operations().len();
         let weight = |(index, name): (usize, &str)| {
             let known = old.iter().find(|(other, _)| other == name);
-            let known = known.or_else(|| old.get(index).filter(|_| same_count));
-            known.map_or_else(|| "1".to_string(), |(_, weight)| weight.clone())
+            let default = protocol.source_file().operations[index].default_weight();
+            let known = known.or_else(|| old.get(index).filter(|_| same_count && default > 0));
+            known.map_or_else(|| default.to_string(), |(_, weight)| weight.clone())
         };
         let names = protocol.operations().iter().map(|o| o.name.as_str()).enumerate();
         self.mix = names.map(|o| (o.1.to_string(), weight(o))).collect();

@@ -314,9 +314,6 @@ fn validate_mix(
 ) -> Vec<(String, u32)> {
     let Some(protocol) = protocol else { return Vec::new() };
     let operations = protocol.operations();
-    if file.mix.is_empty() {
-        return operations.iter().map(|op| (op.name.clone(), 1)).collect();
-    }
     for (name, weight) in &file.mix {
         if !operations.iter().any(|op| op.name == *name) {
             let known: Vec<_> = operations.iter().map(|op| op.name.as_str()).collect();
@@ -326,10 +323,11 @@ fn validate_mix(
         }
         problems.check_field_range(&format!("mix.{name}"), f64::from(*weight));
     }
-    let weights: Vec<_> = operations
-        .iter()
-        .map(|op| (op.name.clone(), file.mix.get(&op.name).copied().unwrap_or_default()))
-        .collect();
+    let weights = protocol.source_file().operations.iter().map(|op| match file.mix.is_empty() {
+        true => (op.name.clone(), op.default_weight()),
+        false => (op.name.clone(), file.mix.get(&op.name).copied().unwrap_or_default()),
+    });
+    let weights: Vec<_> = weights.collect();
     if weights.iter().all(|(_, weight)| *weight == 0) {
         problems.add("mix", "every weight is 0: give at least one operation a weight");
     }

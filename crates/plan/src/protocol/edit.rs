@@ -74,7 +74,7 @@ pub(super) fn make_key_provider(
     Some(pool)
 }
 
-fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
+pub(super) fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
     let last = strip_query(path).rsplit('/').find(|segment| is_identifier(segment));
     let base = last.filter(|name| !["values", "blobs", "none"].contains(name)).unwrap_or("items");
     let mut names =
@@ -121,7 +121,8 @@ pub(super) fn link_item_operations(file: &mut ProtocolFile, provider: usize) {
         spec.request.path.replace_range(start..start + id.len(), "${key}");
         match spec.request.body.as_mut().and_then(|body| body.get_mut("id")) {
             Some(value) if value.is_number() => *value = "${key|typed}".into(),
-            Some(value) if *value == id => *value = "${key}".into(),
+            // Another example ID would address another record.
+            Some(value) if value.is_string() => *value = "${key}".into(),
             _ => {}
         }
         use_pool(spec, &provider.pool);

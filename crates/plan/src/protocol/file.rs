@@ -168,6 +168,9 @@ pub struct OperationSpec {
     /// The operation with which cleanup deletes this one's keys, if they are in no pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_by: Option<String>,
+    /// Why its weight is 0, unless a plan's mix gives it another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub off_by_default: Option<String>,
 }
 
 impl OperationSpec {
@@ -193,7 +196,13 @@ impl OperationSpec {
             always_creates: false,
             capture: BTreeMap::new(),
             deleted_by: None,
+            off_by_default: None,
         }
+    }
+
+    /// Its weight in a plan without a mix.
+    pub fn default_weight(&self) -> u32 {
+        self.off_by_default.is_none().into()
     }
 
     /// Whether its pool has a name that the protocol chose.

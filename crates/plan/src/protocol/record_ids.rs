@@ -3,10 +3,10 @@
 
 use super::edit::{REMOVING_ENDPOINTS, edit_body_fields, is_literal_id, strip_query};
 use super::encoding::PlaceholderEncoding;
-use super::file::{CaptureSpec, OperationSpec, RequestSpec};
+use super::file::{CaptureSpec, KeySelectionSpec, OperationSpec, RequestSpec};
 use super::placeholder::{Placeholder, TemplateVariable, parse_dynamic};
 use super::template::TextTemplate;
-use super::{Operation, OperationKind, Protocol};
+use super::{HttpMethod, Operation, OperationKind, Protocol};
 
 /// Final path segments of requests that change an item with POST.
 const UPDATING_ENDPOINTS: [&str; 8] =
@@ -97,6 +97,11 @@ fn id_field_source(spec: &OperationSpec) -> Option<ValueSource> {
     source
 }
 
+fn supplies_id(spec: &OperationSpec) -> bool {
+    [Some(source_of(last_segment(&spec.request.path))), id_field_source(spec)]
+        .contains(&Some(ValueSource::Supplied))
+}
+
 pub(super) fn assign_create_traits(specs: &[OperationSpec], operations: &mut [Operation]) {
     for (op, spec) in specs.iter().enumerate().take(operations.len()) {
         let pool = || specs.iter().zip(&*operations).filter(|(other, _)| other.pool == spec.pool);
@@ -115,13 +120,12 @@ pub(super) fn assign_create_traits(specs: &[OperationSpec], operations: &mut [Op
         let collections = pool().filter_map(|(other, _)| {
             Some(last_segment(other.request.path.split_once("/${key")?.0).into())
         });
-        let id_sources = [Some(source_of(last_segment(&spec.request.path))), id_field_source(spec)];
         let traits = CreateTraits {
             always_creates: spec.always_creates,
             has_supplied_values: operations[op].request.placeholders().any(|(found, encoder)| {
                 is_supplied(found) || encoder == PlaceholderEncoding::Number
             }),
-            supplies_id: id_sources.contains(&Some(ValueSource::Supplied)),
+            supplies_id: supplies_id(spec),
             id_captures: id_captures.collect(),
             collections: collections.collect(),
         };
@@ -154,7 +158,7 @@ impl Protocol {
         sent: &[&Operation],
     ) -> Option<ExistingRecords> {
         let (operation, spec) = (self.operations.get(op)?, self.file.operations.get(op)?);
-        if operation.kind != OperationKind::Write || operation.create.always_creates {
+        if operation.kind != OperationKind::Write {
             return None;
         }
         let uses_items = operation.named_pool().is_some() && !operation.fills_pool;
@@ -165,30 +169,57 @@ impl Protocol {
             OperationKind::Read => Some(ExistingRecords::Listed),
             _ => provider.create.supplies_id.then_some(ExistingRecords::Supplied),
         });
-        let RequestSpec { path, body, .. } = &spec.request;
-        let action = last_segment(path).trim_start_matches('_');
-        let removes = operation.is_delete()
-            || spec.request.method == super::HttpMethod::Delete
-            || REMOVING_ENDPOINTS.contains(&action);
-        let changes = operation.overwrites()
-            || removes
-            || UPDATING_ENDPOINTS.contains(&action)
-            || is_literal_id(action);
-        let body = body.as_ref().map(crate::json::to_compact_string).unwrap_or_default();
-        let has_own_id = body.contains("${key")
-            || id_field_source(spec) == Some(ValueSource::Own)
-            || (uses_items || removes) && source_of(&body) == ValueSource::Own;
-        by_pool.or(match source_of(path) {
-            ValueSource::Own => None,
-            _ if operation.uses_key_number() => Some(ExistingRecords::Numbered),
-            _ if operation.create.supplies_id => Some(ExistingRecords::Supplied),
-            _ if !changes => None,
-            ValueSource::Supplied => Some(ExistingRecords::Supplied),
-            _ if has_own_id && !is_literal_id(action) => None,
-            _ if removes && source_of(&body) == ValueSource::Supplied => {
-                Some(ExistingRecords::Supplied)
-            }
-            ValueSource::Literal => Some(ExistingRecords::Fixed),
+        by_pool.or_else(|| existing_records_addressed_by(spec))
+    }
+}
+
+/// Whether an operation's own request may update or delete existing records.
+pub(super) fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRecords> {
+    let RequestSpec { method, path, body, .. } = &spec.request;
+    if spec.kind != OperationKind::Write || spec.always_creates || path.contains("${run") {
+        return None;
+    }
+    let segments: Vec<&str> =
+        strip_query(path).split(['/', ':']).filter(|segment| !segment.is_empty()).collect();
+    let is_foreign_id = |segment: &str| {
+        is_literal_id(segment.trim_end_matches(".json"))
+            || source_of(segment) == ValueSource::Supplied
+    };
+    let last = segments.last().map_or("", |last| last.trim_start_matches('_'));
+    let has_word = |words: &[&str]| {
+        last.split(['_', '-', '.']).any(|word| {
+            words
+                .iter()
+                .any(|known| word.to_ascii_lowercase().starts_with(known) && !word.ends_with('s'))
         })
+    };
+    // `/users/5/ban` changes the user, but `/users/5/notes` adds a note.
+    let is_action = matches!(segments[..], [.., collection, id, _] if collection != "api" && is_foreign_id(id))
+        && !spec.fills_named_pool()
+        && (!last.ends_with('s') || last == "status");
+    let removes = spec.key == KeySelectionSpec::Forget
+        || *method == HttpMethod::Delete
+        || has_word(&REMOVING_ENDPOINTS);
+    let overwrites = matches!(method, HttpMethod::Put | HttpMethod::Patch) && last != "create";
+    let changes =
+        removes || overwrites || is_action || has_word(&UPDATING_ENDPOINTS) || is_foreign_id(last);
+    let body = body.as_ref().map(crate::json::to_compact_string).unwrap_or_default();
+    let uses_items = spec.has_named_pool() && !spec.fills_named_pool();
+    let has_own_id = body.contains("${key")
+        || id_field_source(spec) == Some(ValueSource::Own)
+        || (uses_items || removes) && source_of(&body) == ValueSource::Own;
+    // A server may ignore the parent in `/owners/${key}/pets/5`.
+    let target = if (removes || overwrites) && is_foreign_id(last) { last } else { path };
+    match source_of(target) {
+        ValueSource::Own => None,
+        _ if spec.request.contains("${key|number") => Some(ExistingRecords::Numbered),
+        _ if supplies_id(spec) => Some(ExistingRecords::Supplied),
+        _ if !changes => None,
+        ValueSource::Supplied => Some(ExistingRecords::Supplied),
+        _ if has_own_id && !is_foreign_id(last) => None,
+        _ if source_of(&body) == ValueSource::Supplied && !is_foreign_id(last) => {
+            Some(ExistingRecords::Supplied)
+        }
+        ValueSource::Literal => Some(ExistingRecords::Fixed),
     }
 }

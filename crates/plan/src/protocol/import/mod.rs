@@ -5,6 +5,7 @@
 
 mod auth;
 mod curl;
+mod existing_records;
 mod har;
 mod login;
 mod multipart;
@@ -80,6 +81,10 @@ struct ImportedRequest {
     outputs: Vec<ResponseVariable>,
     /// For a login, where its response has the token.
     token: Option<CaptureSpec>,
+    /// For a create, where an API description has the new ID in its response.
+    id_pointer: Option<String>,
+    /// Whether fwit has chosen its values, from an API description.
+    is_generated: bool,
     /// The indices of the notes about it, while the commands are read.
     notes: std::ops::Range<usize>,
 }
@@ -224,7 +229,8 @@ fn build_protocol(
     let mut keys = auth::AuthHeaderCounts::default();
     let (mut names, mut seen) = (BTreeSet::new(), BTreeSet::new());
     let mut operations: Vec<OperationSpec> = Vec::new();
-    let mut outputs = Vec::new();
+    let (mut outputs, mut id_pointers) = (Vec::new(), BTreeMap::new());
+    let is_generated = requests.iter().any(|raw| raw.is_generated);
     for raw in requests {
         if !raw.origin.is_empty() && !nodes.contains(&raw.origin) {
             nodes.push(raw.origin.clone());
@@ -271,6 +277,7 @@ fn build_protocol(
         let kind = if reads { OperationKind::Read } else { OperationKind::Write };
         let pool = if uses("${key") { VALUES_POOL } else { NO_POOL };
         let name = unique_operation_name(&raw.name, &request, &mut names);
+        id_pointers.extend(raw.id_pointer.map(|pointer| (name.clone(), pointer)));
         operations.push(OperationSpec::new(name, kind, key, pool, request));
         outputs.push(raw.outputs);
     }
@@ -299,7 +306,12 @@ fn build_protocol(
         faults: Vec::new(),
     };
     response_variables::connect_operations(&mut file, outputs, &mut notes);
-    response_variables::connect_collections(&mut file, &mut notes);
+    if !is_generated {
+        existing_records::replace_client_chosen_ids(&mut file, &mut notes);
+    }
+    let id_pointer =
+        |name: &str| if is_generated { id_pointers.get(name).cloned() } else { Some("/id".into()) };
+    response_variables::connect_collections(&mut file, &id_pointer, &mut notes);
     if let Some(key) = find_hard_coded_item_key(&file.operations) {
         let text = format!(
             "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
@@ -311,6 +323,7 @@ fn build_protocol(
         login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
     }
     response_variables::replace_unresolved_markers(&mut file, &variables, &mut notes);
+    existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
     if needs_version_2(&file) {
         file.version = 2;
     }

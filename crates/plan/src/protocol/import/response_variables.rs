@@ -212,9 +212,13 @@ fn replace_in_request(spec: &mut OperationSpec, from: &str, to: &str) {
     }
 }
 
-/// Where a POST creates items of a collection and other requests address one, assumes that the
-/// response has the item's ID in `id`.
-pub(super) fn connect_collections(file: &mut ProtocolFile, notes: &mut Vec<String>) {
+/// Where a POST creates items of a collection and other requests address one, takes the item's ID
+/// from the response. `id_pointer` returns its place for an operation's name.
+pub(super) fn connect_collections(
+    file: &mut ProtocolFile,
+    id_pointer: &dyn Fn(&str) -> Option<String>,
+    notes: &mut Vec<String>,
+) {
     let mut candidates: Vec<usize> = (0..file.operations.len()).collect();
     // The items of a nested collection are also below the outer one.
     candidates.sort_by_key(|op| std::cmp::Reverse(file.operations[*op].request.path.len()));
@@ -226,12 +230,15 @@ pub(super) fn connect_collections(file: &mut ProtocolFile, notes: &mut Vec<Strin
             && !spec.has_named_pool()
             && !spec.request.contains("${key")
             && !last_path_segment(&spec.request.path).starts_with('_');
-        if creates && file.operations.iter().any(|other| item_id_in_path(spec, other).is_some()) {
+        if creates
+            && file.operations.iter().any(|other| item_id_in_path(spec, other).is_some())
+            && let Some(pointer) = id_pointer(&spec.name)
+        {
             notes.push(format!(
-                "Requests for one item use the ID that {} returns. fwit expects it at /id: change “key_from” if it is elsewhere.",
+                "Requests for one item use the ID that {} returns. fwit expects it at {pointer}: change “key_from” if it is elsewhere.",
                 spec.request.label()
             ));
-            make_key_provider(file, provider, CaptureSpec::Pointer("/id".into()));
+            make_key_provider(file, provider, CaptureSpec::Pointer(pointer));
             link_item_operations(file, provider);
         }
     }

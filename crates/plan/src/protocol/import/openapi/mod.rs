@@ -3,6 +3,7 @@
 //! is made from its schema.
 
 mod body;
+mod collections;
 mod parameter;
 mod refs;
 mod schema;
@@ -16,7 +17,7 @@ use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, service_filter,
 };
-use parameter::{has_location, is_required, parameter_name};
+use parameter::{KeyParameter, has_location, is_required, parameter_name};
 pub use selection::OperationChoice;
 use selection::{DocumentedOperation, find_operations, select_operations};
 
@@ -32,9 +33,19 @@ pub(super) fn collect_openapi_requests(
 ) -> Result<RequestsAndNotes, String> {
     let (mut requests, mut notes) = (Vec::new(), refs::external_ref_notes(document));
     let all = find_operations(document, &mut notes)?;
-    for DocumentedOperation { method, path, item, operation, .. } in
-        select_operations(all, only, &mut notes)?
-    {
+    let selected = select_operations(all, only, &mut notes)?;
+    let (collections, mut examples) =
+        (collections::find_collections(document, &selected), Vec::new());
+    for DocumentedOperation { method, path, item, operation, .. } in selected {
+        let created = collections.iter().find(|collection| collection.path == path);
+        let parents = collections
+            .iter()
+            .filter(|collection| collections::item_parameter(collection.path, path).is_some());
+        let key = match parents.max_by_key(|collection| collection.path.len()) {
+            _ if created.is_some() => KeyParameter::None,
+            Some(parent) => KeyParameter::At(parent.path.matches('{').count()),
+            None => KeyParameter::LastIfSuitable,
+        };
         let parameters = parameter::merge_path_and_operation_parameters(
             document,
             item.get("parameters"),
@@ -69,13 +80,26 @@ pub(super) fn collect_openapi_requests(
         requests.push(ImportedRequest {
             method: Some(method),
             origin,
-            path: format!("{base}{}", parameter::fill_path_and_query(document, path, &parameters)),
+            path: format!(
+                "{base}{}",
+                parameter::fill_path_and_query(document, path, &parameters, key, &mut examples)
+            ),
             headers,
             body: text,
             auth: security::operation_auth(document, operation, &mut notes),
             name: name.to_string(),
+            id_pointer: created.map(|collection| collection.id_pointer.clone()),
+            is_generated: true,
             ..ImportedRequest::default()
         });
+    }
+    examples.sort_unstable();
+    examples.dedup();
+    if !examples.is_empty() {
+        notes.push(format!(
+            "Replace these example values in the paths by your own: {}.",
+            examples.join(", ")
+        ));
     }
     Ok((service_filter::keep_main_service_requests(requests, &mut notes), notes))
 }

@@ -89,9 +89,25 @@ pub(super) fn example_text(document: &Value, parameter: &Value) -> String {
     }
 }
 
-/// The path with examples for its parameters. The last one becomes the key, unless it names a
-/// container, or keys don't fit its schema. Required query parameters are appended.
-pub(super) fn fill_path_and_query(document: &Value, path: &str, parameters: &[&Value]) -> String {
+/// Which parameter of a path becomes the key.
+#[derive(Clone, Copy)]
+pub(super) enum KeyParameter {
+    None,
+    /// The one with this index, whose values a create returns.
+    At(usize),
+    /// The last one, unless it names a container, or keys don't fit its schema.
+    LastIfSuitable,
+}
+
+/// The path with the key, and with examples for its other parameters, which are added to
+/// `examples`. Required query parameters are appended.
+pub(super) fn fill_path_and_query(
+    document: &Value,
+    path: &str,
+    parameters: &[&Value],
+    key_parameter: KeyParameter,
+    examples: &mut Vec<String>,
+) -> String {
     let mut out = path.to_string();
     let variables: Vec<&str> =
         path.split('{').skip(1).filter_map(|part| part.split('}').next()).collect();
@@ -100,13 +116,17 @@ pub(super) fn fill_path_and_query(document: &Value, path: &str, parameters: &[&V
             .iter()
             .find(|p| has_location(p, "path") && parameter_name(p) == Some(variable));
         let key = known.map_or(Some("${key}"), |p| key_placeholder(document, p));
-        let is_key = i + 1 == variables.len() && !is_key_container_name(variable);
-        let text = match key.filter(|_| is_key) {
-            Some(key) => key.to_string(),
-            None => {
-                known.map_or_else(|| "1".into(), |p| encode_query_value(&example_text(document, p)))
+        let key = match key_parameter {
+            KeyParameter::None => None,
+            KeyParameter::At(index) => (index == i).then(|| key.unwrap_or("${key}")),
+            KeyParameter::LastIfSuitable => {
+                key.filter(|_| i + 1 == variables.len() && !is_key_container_name(variable))
             }
         };
+        let example =
+            || known.map_or_else(|| "1".into(), |p| encode_query_value(&example_text(document, p)));
+        let text = key.map_or_else(example, Into::into);
+        examples.extend(key.is_none().then(|| format!("{variable} = {text}")));
         out = out.replacen(&format!("{{{variable}}}"), &text, 1);
     }
     for parameter in parameters.iter().filter(|p| has_location(p, "query") && is_required(p)) {

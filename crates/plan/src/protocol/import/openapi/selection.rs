@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::refs::resolve_ref;
 use crate::protocol::MAX_OPERATIONS;
+use crate::protocol::import::existing_records::find_account_risk;
 use crate::protocol::import::urls::is_key_container_name;
 use crate::protocol::types::HttpMethod;
 
@@ -138,7 +139,7 @@ fn find_risk(method: HttpMethod, path: &str, operation: &Value) -> Option<&'stat
     {
         Some("administers the system")
     } else {
-        None
+        find_account_risk(method, &path)
     }
 }
 
