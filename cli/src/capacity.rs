@@ -7,6 +7,7 @@ use fwit_quantities::units::Micros;
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::run::capacity;
 
+use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
 use crate::flags::CapacityFlags;
@@ -31,6 +32,7 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
         request.prepare_search(plan).map_err(|error| anyhow!("--limit: {error}"))?;
     run::check_outputs_writable(&flags.sim_and_save.save, [&None, &None])?;
     run::check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
+    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
     let progress = ProgressReporter::new();
     let interrupt = InterruptFlag::install_handler(progress.line_printer(), || (), || ())?;
     let file = if plan.cluster.sim.is_some() {
@@ -46,7 +48,7 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
         native::run_plan_natively(
             plan,
             Some(search),
-            &NativeClientConfig::new(&native, &browsers)?,
+            &NativeClientConfig::new(&native, &browsers)?.with_checkpoint(&checkpoint),
             &interrupt,
             &progress,
         )?
@@ -61,8 +63,12 @@ pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view);
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
-    let saved =
-        run::save_result(&flags.sim_and_save.save, &name, &json::to_compact_string(&run.file));
+    let saved = run::save_result(
+        &flags.sim_and_save.save,
+        &checkpoint,
+        &name,
+        &json::to_compact_string(&run.file),
+    );
     let result = run.view.file.capacity.as_ref();
     if let Some(result) = result {
         sheet.add_blank_line();

@@ -201,10 +201,23 @@ pub fn expect_runs(path: &Path, items: Vec<OpenedItem>) -> Result<Vec<LoadedRun>
     Ok(runs)
 }
 
+/// Like [`write_output`], for a measurement that exists nowhere else. So a closed pipe is an error.
+pub fn write_result(path: &Path, text: &str) -> Result<()> {
+    if path.as_os_str() != STDIO_PATH {
+        return write_output(path, text);
+    }
+    write_stdout(text).context("cannot write to standard output")
+}
+
+fn write_stdout(text: &str) -> io::Result<()> {
+    let mut out = io::stdout().lock();
+    out.write_all(text.as_bytes()).and_then(|()| out.flush())
+}
+
 /// Writes a text to a file, or to standard output for `-`.
 pub fn write_output(path: &Path, text: &str) -> Result<()> {
     if path.as_os_str() == STDIO_PATH {
-        return match io::stdout().lock().write_all(text.as_bytes()) {
+        return match write_stdout(text) {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
             _ => Ok(()),
         };

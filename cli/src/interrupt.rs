@@ -1,13 +1,26 @@
 //! Handles Ctrl-C during a run: the first one stops and saves the run, the second one exits
-//! immediately. SIGTERM and SIGHUP have the same effect.
+//! immediately. SIGTERM and SIGHUP only ever stop the run, because a closing terminal or a
+//! supervisor sends several.
 
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use tokio::runtime::Builder;
+
+/// A SIGINT that follows another one this quickly is a copy, forwarded by a wrapper such as
+/// `timeout` or `npm`.
+const MIN_KEY_PRESS_INTERVAL: Duration = Duration::from_millis(100);
+
+#[derive(PartialEq, Eq)]
+enum StopSignal {
+    CtrlC,
+    #[cfg(unix)]
+    Other,
+}
 
 /// Whether Ctrl-C was pressed. Clones share the state.
 #[derive(Clone, Debug, Default)]
@@ -30,11 +43,17 @@ impl InterruptFlag {
         let mut signals = signals.context("cannot install the Ctrl-C handler")?;
         thread::spawn(move || {
             runtime.block_on(async {
+                let mut first_ctrl_c = None;
                 loop {
-                    signals.wait_for_signal().await;
-                    if requested.swap(true, Ordering::Relaxed) {
+                    if signals.wait_for_signal().await == StopSignal::CtrlC
+                        && first_ctrl_c.get_or_insert_with(Instant::now).elapsed()
+                            >= MIN_KEY_PRESS_INTERVAL
+                    {
                         before_exit();
                         std::process::exit(130);
+                    }
+                    if requested.swap(true, Ordering::Relaxed) {
+                        continue;
                     }
                     print(
                         "Stopping, and saving what was measured. Press Ctrl-C again to exit \
@@ -67,12 +86,15 @@ impl InterruptSignals {
         kinds.into_iter().map(signal).collect::<io::Result<_>>().map(InterruptSignals)
     }
 
-    async fn wait_for_signal(&mut self) {
-        std::future::poll_fn(|cx| match self.0.iter_mut().any(|s| s.poll_recv(cx).is_ready()) {
-            true => std::task::Poll::Ready(()),
-            false => std::task::Poll::Pending,
+    async fn wait_for_signal(&mut self) -> StopSignal {
+        std::future::poll_fn(|cx| {
+            match self.0.iter_mut().position(|s| s.poll_recv(cx).is_ready()) {
+                Some(0) => std::task::Poll::Ready(StopSignal::CtrlC),
+                Some(_) => std::task::Poll::Ready(StopSignal::Other),
+                None => std::task::Poll::Pending,
+            }
         })
-        .await;
+        .await
     }
 }
 
@@ -93,7 +115,8 @@ impl InterruptSignals {
         Ok(InterruptSignals)
     }
 
-    async fn wait_for_signal(&mut self) {
+    async fn wait_for_signal(&mut self) -> StopSignal {
         let _ = tokio::signal::ctrl_c().await;
+        StopSignal::CtrlC
     }
 }

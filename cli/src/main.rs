@@ -14,6 +14,7 @@
 mod ab;
 mod browsers;
 mod capacity;
+mod checkpoint;
 mod compare;
 mod convert;
 #[cfg(feature = "cluster")]

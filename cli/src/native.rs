@@ -1,5 +1,6 @@
 //! Runs plans and experiments without a browser: the CLI sends the load itself.
 
+use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
 use crate::inputs;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_gateway::client_certificate::ClientCertificate;
@@ -21,7 +22,7 @@ use fwit_engine::environment::{
     Clock as _, FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
-use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
+use fwit_engine::live_run::{LiveRun, LiveRunPhase, RunStartError, StopHandle};
 use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_gateway::tls;
@@ -67,6 +68,7 @@ pub struct NativeClientConfig {
     /// Origins that requests may go to, besides the plan's nodes.
     trusted_origins: Vec<String>,
     inputs: SuppliedInputs,
+    checkpoint: CheckpointFile,
 }
 
 #[derive(Debug)]
@@ -99,10 +101,15 @@ impl NativeClientConfig {
             certificates: (flags.ca.clone(), flags.insecure),
             client_certificate,
             tls: OnceLock::new(),
+            checkpoint: CheckpointFile::default(),
             api_key: inputs::read_api_key_from_env(browser_flags)?,
             trusted_origins: browser_flags.trust.clone(),
             inputs: inputs::read_supplied_inputs(browser_flags)?,
         })
+    }
+
+    pub fn with_checkpoint(self, checkpoint: &CheckpointFile) -> NativeClientConfig {
+        NativeClientConfig { checkpoint: checkpoint.clone(), ..self }
     }
 
     /// Adds an injector for faults that the protocol does not define.
@@ -204,6 +211,13 @@ pub fn run_plan_natively(
         run.capacity.replace(search.map(Rc::new));
         let (interim_analyses, cpu_monitor) =
             (RefCell::new(ThresholdCheckHistory::default()), CpuMonitor::default());
+        let checkpoints = RefCell::new(RunCheckpointWriter::new(client_config.checkpoint.clone()));
+        let environment = describe_native_environment();
+        let metadata = || RunMetadata {
+            started_at: started_at.clone(),
+            finished_at: run_metadata::now_rfc3339(),
+            environment: environment.clone(),
+        };
         let last_update = Cell::new(Micros::ZERO);
         let ended = runs::execute_native_run(&run, &|run| {
             cpu_monitor.sample_utilization(&mut run.shared.disturbances.borrow_mut(), clock.now());
@@ -220,14 +234,15 @@ pub fn run_plan_natively(
             report.enforce_abort_thresholds(&snapshot, &mut interim_analyses.borrow_mut());
             progress.metrics.publish_run(|| {
                 Some(report.to_recovery_file(
-                    &RunMetadata {
-                        started_at: started_at.clone(),
-                        environment: describe_native_environment(),
-                        ..RunMetadata::default()
-                    },
+                    &RunMetadata { finished_at: String::new(), ..metadata() },
                     usize::MAX,
                 ))
             });
+            if run.phase.get() != LiveRunPhase::Starting {
+                checkpoints
+                    .borrow_mut()
+                    .write_if_due(|from| report.to_recovery_file(&metadata(), from));
+            }
             let status_line = StatusLine::from(&snapshot);
             progress.update(status_line.progress_fraction(), &status_line.to_text());
         })
@@ -241,12 +256,7 @@ pub fn run_plan_natively(
             }
             ended => ended.map_err(start_error_with_trust_hint)?,
         };
-        let about = RunMetadata {
-            started_at,
-            finished_at: run_metadata::now_rfc3339(),
-            environment: describe_native_environment(),
-        };
-        Ok(RunReporter::new(&run).to_run_file(ended, &about))
+        Ok(RunReporter::new(&run).to_run_file(ended, &metadata()))
     })?
 }
 
@@ -307,6 +317,7 @@ pub fn run_experiment_natively(
         clock: client_config.network.clock,
         api_key: client_config.api_key.clone(),
         inputs: inputs.into(),
+        checkpoint: client_config.checkpoint.clone(),
         on_tick: &|disturbances, now| cpu_monitor.sample_utilization(disturbances, now),
         before_period,
         environment: describe_native_environment(),

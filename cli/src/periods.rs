@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use anyhow::{Context as _, Result};
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{
-    Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
+    Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome, assemble_experiment_result,
 };
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{RunStartError, StopHandle};
@@ -14,6 +14,7 @@ use fwit_quantities::units::Micros;
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_view_model::experiment::experiment_progress_message;
 
+use crate::checkpoint::{CheckpointFile, INTERRUPTION_CAUSE};
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
 use crate::run_metadata;
@@ -24,6 +25,8 @@ pub struct PeriodRunnerSetup<'a, T, C> {
     /// A transport for each variant.
     pub transports: Vec<T>,
     pub clock: C,
+    /// It is written after each pair.
+    pub checkpoint: CheckpointFile,
     /// For the login and for subscribers.
     pub api_key: Option<String>,
     pub inputs: std::sync::Arc<fwit_plan::data::RunInputs>,
@@ -54,6 +57,7 @@ pub async fn run_remaining_periods<T: Transport + Clone, C: Clock + Clone>(
     let PeriodRunnerSetup {
         transports,
         clock,
+        checkpoint,
         api_key,
         inputs,
         on_tick: watch,
@@ -89,6 +93,17 @@ pub async fn run_remaining_periods<T: Transport + Clone, C: Clock + Clone>(
         }
         if let ExperimentEvent::PairFinished(periods) = event {
             progress.metrics.publish_variant_totals(&file.variants, periods);
+            if checkpoint.is_enabled() {
+                let outcome =
+                    ExperimentOutcome::interrupted(experiment, periods, INTERRUPTION_CAUSE);
+                let metadata = ExperimentMetadata {
+                    finished_at: run_metadata::now_rfc3339(),
+                    ..about.clone()
+                };
+                if let Ok((file, _)) = assemble_experiment_result(experiment, outcome, metadata) {
+                    checkpoint.write(&file.id, &fwit_plan::json::to_compact_string(&file));
+                }
+            }
         }
         if let ExperimentEvent::PeriodStarted(period) = event {
             let done = f64::from(period.done) / f64::from(period.planned.max(1));

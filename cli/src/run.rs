@@ -14,6 +14,7 @@ use fwit_plan::plan::{PLAN_PRESETS, Plan, SIM_PRESETS, preset_plan, serializatio
 use fwit_view_model::library::run_file_name;
 
 use crate::browsers::{BrowserOutcomes, BrowserStopHandle};
+use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::faults::ShellFaultInjector;
 use crate::files::{self, LoadedRun, OpenedItem};
@@ -75,6 +76,7 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
         .with_timeout(flags.native.fault_timeout);
     faults.validate_for_plans([&plan])?;
     check_outputs_writable(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
+    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
     let (progress, stop) =
         (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
     if let Some(warning) = baselines.short_run_warning(plan.load.duration) {
@@ -93,8 +95,9 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
             BrowserOutcomes::default(),
         )
     } else if flags.native.native {
-        let client_config =
-            NativeClientConfig::new(&flags.native, &flags.browsers)?.with_faults(faults);
+        let client_config = NativeClientConfig::new(&flags.native, &flags.browsers)?
+            .with_checkpoint(&checkpoint)
+            .with_faults(faults);
         (
             native::run_plan_natively(plan, None, &client_config, &interrupt, &progress)?,
             BrowserOutcomes::default(),
@@ -105,7 +108,12 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     progress.finish_and_clear();
     let mut run = LoadedRun::new("the run", file)?;
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
-    let saved = save_result(&flags.sim_and_save.save, &name, &json::to_compact_string(&run.file));
+    let saved = save_result(
+        &flags.sim_and_save.save,
+        &checkpoint,
+        &name,
+        &json::to_compact_string(&run.file),
+    );
     let is_interrupted = interrupt.is_interrupted() && run.view.file.ended == RunEndReason::Stopped;
     let exit =
         flags.gate.apply_gate_to_run(&baselines, &mut run).override_if_interrupted(is_interrupted);
@@ -168,6 +176,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
         &flags.sim_and_save.save,
         [&flags.verdict.junit, &flags.verdict.markdown],
     )?;
+    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
     let (progress, stop) =
         (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
     let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
@@ -181,8 +190,9 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
         let (file, view) = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
         (file, view, BrowserOutcomes::default())
     } else if flags.native.native {
-        let client_config =
-            NativeClientConfig::new(&flags.native, &flags.browsers)?.with_faults(faults);
+        let client_config = NativeClientConfig::new(&flags.native, &flags.browsers)?
+            .with_checkpoint(&checkpoint)
+            .with_faults(faults);
         let (file, view) = native::run_experiment_natively(
             &file,
             &client_config,
@@ -200,6 +210,7 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     progress.finish_and_clear();
     let saved = save_result(
         &flags.sim_and_save.save,
+        &checkpoint,
         &run_file_name(&view.name, &view.id),
         &json::to_compact_string(&file),
     );
@@ -210,8 +221,9 @@ pub fn run_experiment(flags: &ExperimentFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
+    let written = flags.verdict.write_reports(&view);
     let saved = print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
-    flags.verdict.write_reports(&view)?;
+    written?;
     if flags.json {
         let file = saved.map(|path| path.display().to_string());
         let fields = serde_json::json!({
@@ -258,16 +270,23 @@ pub fn check_outputs_writable(save_flags: &SaveFlags, others: [&Option<PathBuf>;
 
 /// Saves the result where the flags specify. If that fails, saves it in the system's temporary
 /// folder and returns an error that says so.
-pub fn save_result(save_flags: &SaveFlags, name: &str, text: &str) -> Result<Option<PathBuf>> {
+pub fn save_result(
+    save_flags: &SaveFlags,
+    checkpoint: &CheckpointFile,
+    name: &str,
+    text: &str,
+) -> Result<Option<PathBuf>> {
     if save_flags.no_save {
         return Ok(None);
     }
     let path = save_flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
-    if let Err(error) = files::write_output(&path, text) {
+    if let Err(error) = files::write_result(&path, text) {
         let fallback_path = std::env::temp_dir().join(name);
         files::write_output(&fallback_path, text).context("the result is not saved")?;
+        checkpoint.remove();
         bail!("{error:#}. The result is in {} instead", fallback_path.display());
     }
+    checkpoint.remove();
     Ok(Some(path).filter(|path| path.as_os_str() != "-"))
 }
 

@@ -112,6 +112,7 @@ pub fn run_simulated_experiment(
         experiment.variants.iter().filter_map(|a| a.plan.cluster.sim.as_ref()).collect();
     let (started, time) = (Instant::now(), VirtualClock::default());
     let setup = PeriodRunnerSetup {
+        checkpoint: crate::checkpoint::CheckpointFile::default(),
         transports: transports_for_variants(&sims, experiment.file.seed, &time),
         clock: time.clone(),
         api_key: None,

@@ -36,6 +36,7 @@ use self::process_faults::SignalFaultInjector;
 use self::variant_build::VariantBuild;
 use self::worktree::Worktree;
 use crate::browsers::BrowserStopHandle;
+use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::experiment_summary;
 use crate::flags::{AbFlags, ComparedBuildsFlags, NativeLoadFlags};
@@ -85,7 +86,9 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         !needs_key || flags.browsers.key_env.is_some(),
         "the plan logs in: put its credentials in an environment variable, and add --key-env NAME"
     );
+    let checkpoint = CheckpointFile::new(&flags.save);
     let client_config = NativeClientConfig::new(&NativeLoadFlags::default(), &flags.browsers)?
+        .with_checkpoint(&checkpoint)
         .with_faults(SignalFaultInjector);
     run::check_stdout_conflict(flags.json, &flags.save)?;
     run::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
@@ -122,6 +125,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     progress.finish_and_clear();
     let saved = run::save_result(
         &flags.save,
+        &checkpoint,
         &run_file_name(&view.name, &view.id),
         &json::to_compact_string(&file),
     );
@@ -131,13 +135,14 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         .override_if_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
+    let written = flags.verdict.write_reports(&view);
     let saved = run::print_result(&flags.save, flags.json, sheet, saved);
     let summary = experiment_summary::summary_line(&view);
     print_summary_line(
         &summary,
         flags.json || flags.save.output.as_deref() == Some(Path::new("-")),
     )?;
-    flags.verdict.write_reports(&view)?;
+    written?;
     let saved = saved?;
     if flags.json {
         gate::print_json_result(

@@ -13,6 +13,8 @@ mod checks;
 mod client_certificates;
 mod contract;
 mod faults;
+#[cfg(unix)]
+mod interruptions;
 mod manual_examples;
 mod native;
 mod own_api;

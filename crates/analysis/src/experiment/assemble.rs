@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use fwit_run_file::RunFileError;
 use fwit_run_file::checks::Check;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 use fwit_stats::sparse::SparseHistogram;
 
 use super::format::{ExperimentFile, PeriodRecord};
@@ -95,5 +96,18 @@ pub struct ExperimentOutcome {
     /// The error that ended it early, if it was not stopped on request.
     pub error: Option<String>,
     /// The result of the cleanup after the last period, if the plan has one.
-    pub cleanup: Option<fwit_run_file::workload::CleanupResult>,
+    pub cleanup: Option<CleanupResult>,
+}
+
+impl ExperimentOutcome {
+    /// The outcome for a checkpoint, which is used if `cause` ends the experiment.
+    pub fn interrupted(experiment: &Experiment, periods: &[PeriodRecord], cause: &str) -> Self {
+        let cleans_up = experiment.plans().iter().any(|plan| plan.has_cleanup_or_teardown());
+        ExperimentOutcome {
+            periods: periods.to_vec(),
+            ended: RunEndReason::Stopped,
+            cleanup: cleans_up.then(|| CleanupResult::skipped(CleanupSkipReason::Interrupted)),
+            error: Some(format!("{cause} before its end")),
+        }
+    }
 }

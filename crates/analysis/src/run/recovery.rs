@@ -37,32 +37,43 @@ impl RunCheckpoint {
 /// Recovers a run from its newest head and all its parts, in the order in which they were saved.
 pub fn recover_run(head: &str, parts: &[String]) -> Result<RunFile, RunFileError> {
     let mut file = read_run_file(head.as_bytes())?;
-    let mut seconds: Vec<PerSecondRecord> = Vec::new();
+    file.series.seconds.clear();
     for (i, part) in parts.iter().enumerate() {
         let newer: Vec<PerSecondRecord> =
             json::parse_json(part.as_bytes()).map_err(|e| RunFileError::Corrupt {
                 location: format!("part {} of its seconds, {}", i + 1, e.location),
                 message: e.message,
             })?;
-        if let Some(first) = newer.first() {
-            seconds.retain(|s| s.t_s < first.t_s);
-        }
-        seconds.extend(newer);
+        append_seconds(&mut file.series.seconds, newer);
     }
+    Ok(mark_as_recovered(file, "its page was closed, or stopped working"))
+}
+
+/// Adds a part's seconds, which replace those that they overlap.
+pub fn append_seconds(seconds: &mut Vec<PerSecondRecord>, newer: Vec<PerSecondRecord>) {
+    if let Some(first) = newer.first() {
+        seconds.retain(|s| s.t_s < first.t_s);
+    }
+    seconds.extend(newer);
+}
+
+/// Completes the file of a run that `cause` has interrupted.
+pub fn mark_as_recovered(mut file: RunFile, cause: &str) -> RunFile {
+    let mut seconds = std::mem::take(&mut file.series.seconds);
     file.ended = RunEndReason::Recovered;
     count_unfinished_as_aborted(&mut file, &mut seconds);
     let ran_s = file.window.warmup_s + file.window.measured_s;
     file.health.add_hint(
         WarningKind::Interrupted,
         format!(
-            "It was cut off after {}: its page was closed, or stopped working. This is the data \
+            "It was cut off after {}: {cause}. This is the data \
          saved until then; requests that were in flight count as aborted.",
             fwit_quantities::units::Micros::from_secs(ran_s.round())
         ),
     );
     file.series.seconds = seconds;
     file.checks = crate::checks::evaluate_checks(&file);
-    Ok(file)
+    file
 }
 
 /// Counts requests that were issued but have not ended as aborted, also in the last second.

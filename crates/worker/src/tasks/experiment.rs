@@ -1,7 +1,6 @@
 //! Runs an experiment in the worker, on the browser's network or on simulated clusters, and
 //! analyses it.
 
-use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 use std::cell::Cell;
 
 use super::calibrate::calibrate_browser;
@@ -15,7 +14,7 @@ use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::{
     self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
 };
-use fwit_analysis::run::view::{BrowserCalibration, RunEndReason};
+use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::TICK_INTERVAL;
 use fwit_engine::sim::clock::VirtualClock;
@@ -144,16 +143,8 @@ fn send_experiment_checkpoint(
     periods: &[PeriodRecord],
     metadata: &ExperimentMetadata,
 ) {
-    let outcome = ExperimentOutcome {
-        periods: periods.to_vec(),
-        ended: RunEndReason::Stopped,
-        cleanup: experiment
-            .variants
-            .iter()
-            .any(|variant| variant.plan.has_cleanup_or_teardown())
-            .then(|| CleanupResult::skipped(CleanupSkipReason::Interrupted)),
-        error: Some("the page was closed or reloaded before its end".into()),
-    };
+    let outcome =
+        ExperimentOutcome::interrupted(experiment, periods, "the page was closed or reloaded");
     let mut metadata = metadata.clone();
     metadata.finished_at = now_rfc3339();
     if let Ok((file, view)) = experiment::assemble_experiment_result(experiment, outcome, metadata)
