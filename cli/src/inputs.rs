@@ -20,8 +20,13 @@ pub fn read_supplied_inputs(flags: &BrowserFlags) -> Result<SuppliedInputs> {
             .split_once('=')
             .with_context(|| format!("--data {flag}: write NAME=FILE, such as users=users.csv"))?;
         ensure!(files.iter().all(|file| file.name != name), "--data: “{name}” is given twice");
-        let mut bytes = Vec::new();
-        // One more byte than the limit shows that the file is too large.
+        let size = std::fs::metadata(path).map_or(0, |metadata| metadata.len());
+        ensure!(
+            size <= MAX_DATA_FILE_BYTES,
+            "--data: {path} is larger than 512 MiB: use a part of it"
+        );
+        let mut bytes = Vec::with_capacity(size as usize);
+        // One more byte than the limit shows that a pipe has too much.
         File::open(path)
             .and_then(|file| file.take(MAX_DATA_FILE_BYTES + 1).read_to_end(&mut bytes))
             .with_context(|| format!("--data: {path} can't be read"))?;

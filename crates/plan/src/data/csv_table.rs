@@ -13,6 +13,7 @@ const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 const NO_DELIMITER: u8 = 0x1f;
 /// A row with one of these cells is a header, even if it has none of the used columns.
 const COMMON_COLUMN_NAMES: [&str; 5] = ["id", "name", "email", "username", "token"];
+const MAX_HEADER_BYTES: usize = 2 * 1024 * 1024;
 const MAX_ROWS_BEFORE_HEADER: usize = 12;
 /// A row that is appended to the file. If a quote is not closed, it becomes a part of that cell.
 const END_ROW: &str = "\n\u{1}";
@@ -26,7 +27,7 @@ struct Header {
 }
 
 pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String> {
-    let header = find_header(text, table);
+    let header = find_header(&text[..text.floor_char_boundary(MAX_HEADER_BYTES)], table);
     let used = table.columns.iter().map(|column| column.name.as_str());
     let has_header =
         used.chain(COMMON_COLUMN_NAMES).any(|name| find_column(&header.names, name).is_some());

@@ -19,6 +19,9 @@ use crate::text_encoding::decode_text_file;
 
 /// Maximum size of a data file. A browser's worker holds about three copies while it reads one.
 pub const MAX_DATA_FILE_BYTES: u64 = 512 * 1024 * 1024;
+/// Limits of a file whose columns are used. Each cell takes up to 32 bytes while its line is read.
+const MAX_LINES: usize = 25_000_000;
+const MAX_LINE_BYTES: usize = 16 * 1024 * 1024;
 
 /// A file as the user supplies it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,6 +97,15 @@ impl RunInputs {
                 .map_err(|error| format!("{prefix} {error}."))?;
             files.insert(name, file);
         }
+        let cell_bytes =
+            |file: &str, column: &str| files.get(file)?.table.as_ref()?.mean_cell_bytes(column);
+        if let Some(name) =
+            protocols.iter().find_map(|protocol| protocol.find_oversized_request(0, &cell_bytes))
+        {
+            return Err(format!(
+                "With these data files, the request “{name}” would be longer than 64 MiB. Use shorter cells, or repeat fewer items."
+            ));
+        }
         let origins =
             supplied.confirmed_origins.iter().filter_map(|origin| BaseUrl::parse(origin).ok());
         Ok(RunInputs { files, confirmed_origins: origins.map(|url| url.without_path()).collect() })
@@ -162,7 +174,26 @@ fn load_file(
     Ok(DataFile { entry, content, table })
 }
 
+fn check_table_size(text: &str) -> Result<(), String> {
+    let line_break = if text.contains('\n') { b'\n' } else { b'\r' };
+    let line_ends = || memchr::memchr_iter(line_break, text.as_bytes());
+    if line_ends().count() > MAX_LINES {
+        return Err("has more than 25 million lines: use a part of it".into());
+    }
+    let mut start = 0;
+    let mut lengths =
+        line_ends().chain([text.len()]).map(|end| end - std::mem::replace(&mut start, end));
+    match lengths.position(|length| length > MAX_LINE_BYTES) {
+        Some(index) => Err(format!(
+            "has more than 16 MiB in line {}: write one row per line, or send the whole file with ${{file(NAME)}}",
+            index + 1
+        )),
+        None => Ok(()),
+    }
+}
+
 fn read_table(text: &str, uses: &[&DataFileUse]) -> Result<DataTable, String> {
+    check_table_size(text)?;
     let mut table = DataTable::with_columns_of(uses);
     match text.trim_start().bytes().next() {
         None => return Err("is empty".into()),

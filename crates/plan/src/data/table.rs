@@ -12,6 +12,7 @@ pub(super) struct UsedColumn {
     /// The first request that uses it: `the body of “create”`.
     pub place: String,
     is_in_path: bool,
+    total_bytes: u64,
 }
 
 #[allow(missing_debug_implementations, reason = "rows may contain secrets")]
@@ -35,6 +36,7 @@ impl DataTable {
                     name: name.into(),
                     place: found.place.clone(),
                     is_in_path: found.is_in_path,
+                    total_bytes: 0,
                 }),
             }
         }
@@ -43,7 +45,9 @@ impl DataTable {
 
     /// Appends the next cell of the current row. `line` is for the error.
     pub(super) fn push_cell(&mut self, cell: DataCell<'_>, line: u64) -> Result<(), String> {
-        let column = &self.columns[self.cells.len() % self.columns.len()];
+        let index = self.cells.len() % self.columns.len();
+        let column = &mut self.columns[index];
+        column.total_bytes += cell.text.len() as u64;
         if column.is_in_path && is_unsafe_path_segment(cell.text) {
             return Err(format!(
                 "has “{}” as “{}” in line {line}. In a path, that would address another resource: fill the cell, or remove the row",
@@ -58,6 +62,14 @@ impl DataTable {
 
     pub fn row_count(&self) -> usize {
         self.cells.len().checked_div(self.columns.len()).unwrap_or_default()
+    }
+
+    pub(super) fn mean_cell_bytes(&self, column: &str) -> Option<u64> {
+        self.columns
+            .iter()
+            .find(|other| other.name == column)?
+            .total_bytes
+            .checked_div(self.row_count() as u64)
     }
 
     pub fn cell(&self, row: usize, column: &str) -> Option<DataCell<'_>> {

@@ -99,6 +99,9 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     }
 }
 
+/// A larger preload is probably a mistake, and could fill the disks of a shared system.
+const MAX_PRELOAD_GIB: u64 = 256;
+
 /// Checks the login's origin, the preloading and the data files against the protocol.
 fn validate_workload(file: &PlanFile, protocol: &Protocol, problems: &mut ProblemCollector) {
     if let Some(Err(message)) =
@@ -108,6 +111,16 @@ fn validate_workload(file: &PlanFile, protocol: &Protocol, problems: &mut Proble
     }
     if file.keys.preload && protocol.preload_operation().is_none() {
         problems.add("keys.preload", "needs a write that stores a value under ${key}, and this protocol has none. Use “setup” requests instead");
+    }
+    let preload_gib = (u64::from(file.keys.space) * u64::from(file.keys.value_bytes)) >> 30;
+    if file.keys.preload && preload_gib > MAX_PRELOAD_GIB {
+        problems.add("keys.preload", format!("would write {preload_gib} GiB, and the limit is {MAX_PRELOAD_GIB} GiB: use fewer keys or smaller values"));
+    }
+    if let Some(name) = protocol
+        .find_oversized_request(file.keys.value_bytes, &|_, _| None)
+        .filter(|_| protocol.name() == crate::protocol::CUSTOM_PROTOCOL)
+    {
+        problems.add("keys.value_bytes", format!("makes the request “{name}” longer than 64 MiB: use smaller values, or repeat fewer items"));
     }
     let used = protocol.data_file_names();
     for name in file.data.keys().filter(|name| !used.contains(name.as_str())) {

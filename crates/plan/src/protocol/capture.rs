@@ -9,6 +9,8 @@ use super::response_rules::{JsonPointer, ResponseBody};
 
 /// Maximum length of a key from a response, bytes.
 const MAX_KEY_BYTES: usize = 1_024;
+/// Maximum number of objects in a response whose keys are listed. Parsing needs 500 bytes for each.
+const MAX_LISTED_OBJECTS: usize = 500_000;
 /// Maximum length of another captured value, bytes.
 const MAX_VALUE_BYTES: usize = 65_536;
 
@@ -47,6 +49,14 @@ impl<'a> CaptureSource<'a> {
         place: &CaptureSpec,
         collections: &[String],
     ) -> Result<Vec<String>, String> {
+        let text = self.body.text().unwrap_or_default().as_bytes();
+        if matches!(place, CaptureSpec::Pointer(pointer) if pointer.contains("/*"))
+            && memchr::memchr_iter(b'{', text).count() > MAX_LISTED_OBJECTS
+        {
+            return Err(format!(
+                "the list at {place} has more than 500,000 objects: request one page of it"
+            ));
+        }
         let mut keys = self.find_all(place).ok_or_else(|| missing_value_message(place, "ID"))?;
         if matches!(place, CaptureSpec::Header(name) if name.to_ascii_lowercase().ends_with("location"))
         {

@@ -16,7 +16,7 @@ use super::types::RequestHeaders;
 /// Maximum length of a path or a body in the file.
 const MAX_TEMPLATE_BYTES: usize = 65_536;
 /// Maximum length of a rendered path, header or body, without whole files.
-const MAX_RENDERED_BYTES: u64 = 64 * 1024 * 1024;
+pub(super) const MAX_RENDERED_BYTES: u64 = 64 * 1024 * 1024;
 const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 /// Separates the parts of a `multipart` body. Data files must not contain it.
 pub const MULTIPART_BOUNDARY: &str = "fwit-part-Zq8VnK3xWb7TfR1m";
@@ -87,7 +87,7 @@ impl ProtocolCompiler {
             self.add_problem(field_path, format!("is longer than {MAX_TEMPLATE_BYTES} bytes: send a long body with ${{file(NAME)}}"));
         }
         let template = self.ok_or_report(field_path, template)?;
-        if template.estimated_length() > MAX_RENDERED_BYTES {
+        if template.estimated_length(&|_| None) > MAX_RENDERED_BYTES {
             self.add_problem(
                 field_path,
                 "would be longer than 64 MiB: repeat fewer or shorter items",

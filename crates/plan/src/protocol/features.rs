@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::Protocol;
+use super::compile_request::MAX_RENDERED_BYTES;
 use super::file::{ProtocolFile, RequestSpec};
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, parse_dynamic};
+use super::placeholder::{Placeholder, RUN_PLACEHOLDER, TemplateVariable, parse_dynamic};
 use super::request::RequestTemplate;
 use super::template::REPEAT_MEMBER;
 use super::types::HttpMethod;
@@ -105,6 +106,27 @@ impl Protocol {
             }
         }
         uses
+    }
+
+    /// The name of a request that would be longer than 64 MiB, with values of this size and the
+    /// mean size of each file's column.
+    pub fn find_oversized_request(
+        &self,
+        value_bytes: u32,
+        cell_bytes: &dyn Fn(&str, &str) -> Option<u64>,
+    ) -> Option<&str> {
+        let length_of = |placeholder: &Placeholder| match placeholder {
+            Placeholder::Variable(TemplateVariable::Value) => Some(value_bytes.into()),
+            Placeholder::Column { file, column } => cell_bytes(file, column),
+            _ => None,
+        };
+        let is_oversized = |request: &RequestTemplate| {
+            request
+                .head_templates()
+                .chain([&request.body])
+                .any(|template| template.estimated_length(&length_of) > MAX_RENDERED_BYTES)
+        };
+        self.dynamic_requests().find(|(_, request)| is_oversized(request)).map(|(name, _)| name)
     }
 
     /// The names of the data files that it needs.

@@ -103,6 +103,9 @@ impl GeneratedValue {
             GeneratedValue::Choice(options) => {
                 options.iter().map(String::len).max().unwrap_or_default() as u64
             }
+            GeneratedValue::Float { min, max, .. } => {
+                min.abs().max(max.abs()).to_string().len().max(36) as u64
+            }
             _ => 36,
         }
     }

@@ -271,16 +271,19 @@ impl TextTemplate {
         self.segments.iter().any(|segment| matches!(segment, TemplateSegment::Repeat(..)))
     }
 
-    /// The approximate length of the rendered text, without whole files, bytes.
-    pub fn estimated_length(&self) -> u64 {
+    /// The approximate length of the rendered text, bytes. `length_of` returns that of a
+    /// placeholder, if it is known.
+    pub fn estimated_length(&self, length_of: &dyn Fn(&Placeholder) -> Option<u64>) -> u64 {
         let lengths = self.segments.iter().map(|segment| match segment {
             TemplateSegment::Text(text) => text.len() as u64,
             TemplateSegment::Placeholder(Placeholder::Generated(value), _)
             | TemplateSegment::InJsonString(Placeholder::Generated(value), _) => value.max_length(),
             TemplateSegment::Repeat(count, item) => {
-                count.saturating_mul(item.estimated_length().saturating_add(1))
+                count.saturating_mul(item.estimated_length(length_of).saturating_add(1))
             }
-            _ => ASSUMED_VALUE_BYTES,
+            TemplateSegment::Placeholder(found, _)
+            | TemplateSegment::InJsonString(found, _)
+            | TemplateSegment::JsonCell(found) => length_of(found).unwrap_or(ASSUMED_VALUE_BYTES),
         });
         lengths.fold(0, u64::saturating_add)
     }

@@ -126,3 +126,36 @@ fn a_header_of_version_1_stays_text() {
     let scenario = post("/a", &json!({ "headers": { "X-Template": "${key} ${HOME}" } }));
     assert_eq!(posted(&scenario)[0].headers["x-template"], "${key} ${HOME}");
 }
+
+#[test]
+fn oversized_inputs_are_refused_before_the_run() {
+    let repeated = |count: u32, item: &str| json!({ "body": { "$repeat": count, "item": item } });
+    for (body, file, keys, expected) in [
+        (repeated(10_000, "${value}"), String::new(), json!({ "value_bytes": 1 << 20 }), "64 MiB"),
+        (repeated(1_000_000, "${float(0,1e300)}"), String::new(), json!({}), "64 MiB"),
+        (
+            repeated(1, "${value}"),
+            String::new(),
+            json!({ "value_bytes": 1 << 20, "space": 1_000_000, "preload": true }),
+            "976 GiB",
+        ),
+        (repeated(10_000, "${d.a}"), format!("a\n{}", "x".repeat(100_000)), json!({}), "64 MiB"),
+        (repeated(1, "${d.a}"), ",".repeat(17 << 20), json!({}), "16 MiB in line 1"),
+        (repeated(1, "${d.a}"), "a\n".repeat(25_000_001), json!({}), "25 million lines"),
+        (repeated(1, "${d.a}"), "ann,s3cret\nbob,other".into(), json!({}), "first row must have"),
+    ] {
+        let mut scenario = Scenario::with_operations(&json!([operation(
+            "set",
+            "any",
+            "PUT /items/${key}",
+            &body
+        )]));
+        scenario.plan["keys"] = keys;
+        scenario.add_file("d", file.as_bytes());
+        let error = match serialization::parse_plan(&scenario.plan.to_string()) {
+            Ok(plan) => RunInputs::load(&[&plan.cluster.protocol], scenario.inputs).unwrap_err(),
+            Err(problems) => problems[0].to_string(),
+        };
+        assert!(error.contains(expected) && !error.contains("s3cret"), "{error}");
+    }
+}
