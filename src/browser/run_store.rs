@@ -8,8 +8,8 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use idb::{
-    Database, DatabaseEvent as _, Factory, KeyRange, ObjectStoreParams, TransactionMode,
-    TransactionResult,
+    Database, DatabaseEvent as _, Factory, KeyRange, ObjectStoreParams, Transaction,
+    TransactionMode, TransactionResult,
 };
 use wasm_bindgen::{JsCast, JsValue};
 
@@ -52,7 +52,8 @@ pub enum RunStoreError {
 impl From<idb::Error> for RunStoreError {
     fn from(error: idb::Error) -> RunStoreError {
         let text = error.to_string();
-        if text.contains("QuotaExceeded") || text.contains("quota") {
+        // Only the debug text always has the name of the browser's exception.
+        if format!("{text}{error:?}").contains("QuotaExceeded") {
             RunStoreError::QuotaExceeded
         } else if text.contains("ConstraintError") {
             RunStoreError::DuplicateId
@@ -175,7 +176,7 @@ impl RunStore {
             runs.put(&JsValue::from_str(&after.run), Some(&key))?.await?;
         }
         cards.put(&JsValue::from_str(&after.card), Some(&key))?.await?;
-        ensure_committed(transaction.await)?;
+        wait_for_commit(transaction).await?;
         Ok(Some(after))
     }
 
@@ -200,7 +201,7 @@ impl RunStore {
                 removed.push(RemovedRun { key, run, card });
             }
         }
-        ensure_committed(transaction.await)?;
+        wait_for_commit(transaction).await?;
         Ok(removed)
     }
 
@@ -216,7 +217,7 @@ impl RunStore {
                 cards.put(card, Some(key))?.await?;
             }
         }
-        ensure_committed(transaction.await)
+        wait_for_commit(transaction).await
     }
 
     /// Saves a run's file text and card. With `is_new`, fails if the id exists.
@@ -244,7 +245,7 @@ impl RunStore {
         let card =
             transaction.object_store(CARDS_STORE)?.put(&JsValue::from_str(card), Some(&key))?;
         card.await?;
-        ensure_committed(transaction.await)
+        wait_for_commit(transaction).await
     }
 
     /// Checkpoints a run in progress: replaces its head and adds one part.
@@ -269,7 +270,7 @@ impl RunStore {
             .put(&JsValue::from_str(part), Some(&part_key))?;
         head.await?;
         part.await?;
-        ensure_committed(transaction.await)
+        wait_for_commit(transaction).await
     }
 
     /// Returns the ids of all runs that have a checkpoint.
@@ -314,7 +315,7 @@ impl RunStore {
             .delete(checkpoint_parts_key_range(id, 0)?)?;
         head.await?;
         parts.await?;
-        ensure_committed(transaction.await)
+        wait_for_commit(transaction).await
     }
 
     /// Returns the text of a run's file; `None` when there is no such run.
@@ -343,7 +344,7 @@ impl RunStore {
         let card = transaction.object_store(CARDS_STORE)?.delete(key)?;
         run.await?;
         card.await?;
-        ensure_committed(transaction.await)
+        wait_for_commit(transaction).await
     }
 }
 
@@ -354,10 +355,16 @@ fn checkpoint_parts_key_range(id: &str, first_part: u32) -> Result<KeyRange, Run
     Ok(KeyRange::bound(&from.into(), &to.into(), None, Some(true))?)
 }
 
-fn ensure_committed(result: Result<TransactionResult, idb::Error>) -> Result<(), RunStoreError> {
-    match result? {
-        TransactionResult::Committed => Ok(()),
-        // Chromium aborts the transaction at the commit when the quota is used up.
-        TransactionResult::Aborted => Err(RunStoreError::QuotaExceeded),
+async fn wait_for_commit(transaction: Transaction) -> Result<(), RunStoreError> {
+    // Awaiting consumes the transaction, which has the reason for an abort.
+    let handle = JsValue::from(transaction);
+    if Transaction::try_from(handle.clone())?.await? == TransactionResult::Committed {
+        return Ok(());
     }
+    Err(match Transaction::try_from(handle)?.error() {
+        // Chromium aborts the transaction at the commit when the quota is used up.
+        Some(error) if error.name() == "QuotaExceededError" => RunStoreError::QuotaExceeded,
+        Some(error) => RunStoreError::Failed(error.message()),
+        None => RunStoreError::Failed("the transaction was aborted".into()),
+    })
 }
