@@ -199,7 +199,7 @@ fn security_warnings(
     }
     for node in nodes.iter().filter(|_| key.is_some()) {
         let host = node.url.host_str().unwrap_or_default();
-        let is_local = host == "localhost" || host.starts_with("127.") || host == "[::1]";
+        let is_local = is_loopback_host(host);
         if node.url.scheme() == "http" && !is_local {
             warnings.push(format!("{}: the key goes to {host} unencrypted", node.name));
         }
@@ -207,9 +207,30 @@ fn security_warnings(
     warnings
 }
 
+fn is_loopback_host(host: &str) -> bool {
+    host == "localhost"
+        || host
+            .trim_matches(['[', ']'])
+            .parse::<std::net::IpAddr>()
+            .is_ok_and(|ip| ip.is_loopback())
+}
+
 /// `/` and 128 random bits.
 fn generate_token_path_prefix() -> anyhow::Result<String> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("no random numbers: {error}"))?;
     Ok(bytes.iter().fold("/".to_owned(), |text, byte| format!("{text}{byte:02x}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_that_begins_like_a_loopback_address_is_not_one() {
+        assert_eq!(
+            ["127.0.0.2", "[::1]", "127.example.com"].map(is_loopback_host),
+            [true, true, false]
+        );
+    }
 }
