@@ -29,7 +29,7 @@ use super::locust_totals::{StatsRow, StatsTable};
 use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout, csv_error, header_has_columns, timestamps};
 use crate::csv_cells::is_same_column_name;
-use crate::csv_rows::CsvRowReader;
+use crate::csv_rows::{CsvRowReader, RecordLimitedReader};
 use crate::draft::{MAX_OPERATIONS, RunDraft, SourceInfo, kind_from_method};
 use crate::error::ImportError;
 use crate::input::ImportInput;
@@ -210,13 +210,15 @@ fn visit_rows_and_detect_truncation(
     skipped: &mut SkippedRows,
     mut try_add_row: impl FnMut(&LocustColumnIndexes, &csv::StringRecord) -> bool,
 ) -> Result<bool, ImportError> {
-    let mut csv = csv::ReaderBuilder::new().flexible(true).from_reader(input.reader_mut());
+    let (reader, budget) = RecordLimitedReader::new(input.reader_mut());
+    let mut csv = csv::ReaderBuilder::new().flexible(true).from_reader(reader);
     let header = csv.headers().map_err(|e| csv_error(format, &e))?.clone();
     let columns = LocustColumnIndexes::new(&header, format)?;
     let mut row = csv::StringRecord::new();
     let mut is_truncated = false;
     let mut next_run_line = None;
     loop {
+        budget.reset();
         match csv.read_record(&mut row) {
             Ok(true) => {}
             Ok(false) => break,

@@ -161,6 +161,9 @@ fn chosen_time_unit_warning((unit, _): TimeUnit) -> String {
 /// Converts an error of the CSV parser, keeping its line number.
 fn csv_error(format: &str, error: &csv::Error) -> ImportError {
     if let csv::ErrorKind::Io(io) = error.kind() {
+        if crate::csv_rows::is_record_too_long(io) {
+            return crate::csv_rows::record_too_long_error("a row");
+        }
         return crate::input::convert_io_error(io);
     }
     let line = error.position().map_or(1, csv::Position::line);
