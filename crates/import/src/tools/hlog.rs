@@ -40,7 +40,7 @@ const YEAR_S: f64 = 365.0 * 86_400.0;
 /// Longer intervals are not spread over the per-second series.
 const MAX_SPREAD_INTERVAL_S: f64 = 60.0;
 /// Lower than for other formats, because each run may have many large histograms.
-const MAX_RUNS_PER_LOG: usize = 20;
+const MAX_RUNS_PER_LOG: usize = 200;
 /// If the longest latency is below this, the unit must be larger than ns.
 const MIN_PLAUSIBLE_LATENCY_NS: u64 = 100_000;
 const MAX_COUNT: u64 = 1 << 53;
@@ -321,6 +321,9 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
                     .extend(std::mem::replace(&mut run, HistogramLogRun::new(&unit)).into_draft());
                 base_s = None;
                 if drafts.len() >= MAX_RUNS_PER_LOG {
+                    for draft in &mut drafts {
+                        draft.warn(format!("Only the first {MAX_RUNS_PER_LOG} runs of its file were opened. To open the others, split the file before line {line_number}."));
+                    }
                     break;
                 }
             }
