@@ -1,6 +1,6 @@
 //! Converts a draft into a run file.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 
 use fwit_analysis::run::view::{GeneratorHealth, HealthVerdict};
 use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
@@ -272,7 +272,8 @@ pub(crate) fn file_stem(file: &str) -> &str {
 
 /// An ID that is the same whenever the same file is opened.
 fn stable_run_id(run: &RunFile, started_us: i64) -> String {
-    let mut hash = DefaultHasher::new();
+    // The standard library's default algorithm may change with Rust's version.
+    let mut hash = siphasher::sip::SipHasher13::new();
     for entry in &run.latency {
         (&entry.op, &entry.node, entry.count, entry.hist.as_encoded_text()).hash(&mut hash);
     }
