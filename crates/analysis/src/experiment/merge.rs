@@ -6,6 +6,7 @@
 
 use super::format::PeriodRecord;
 use crate::run::merge::findings::MergedErrorsAndViolations;
+use crate::run::view::ErrorGroup;
 use fwit_run_file::faults::merge_fault_results;
 use fwit_run_file::format::{ClientRecord, RunFile};
 use fwit_run_file::measurements::Measurements;
@@ -33,7 +34,7 @@ pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<Run
             ..e.clone()
         }));
     }
-    out.verification = merged_verification(periods);
+    (out.errors, out.verification) = merged_findings(periods);
     let n = periods.len() as f64;
     out.concurrency.effective /= n;
     out.concurrency.waiting /= n;
@@ -41,15 +42,18 @@ pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<Run
     Some(out)
 }
 
-/// The results of `verify` of all periods. Times count from the start of the experiment.
-fn merged_verification(periods: &[&PeriodRecord]) -> Option<VerificationResult> {
+/// The errors and the results of `verify` of all periods. Times count from the start of the
+/// experiment.
+fn merged_findings(periods: &[&PeriodRecord]) -> (Vec<ErrorGroup>, Option<VerificationResult>) {
     let mut findings = MergedErrorsAndViolations::default();
     for period in periods {
+        let start_us = (period.started_s * 1e6) as i64;
+        findings.add_errors(0, start_us, period.run.errors.clone());
         if let Some(found) = &period.run.verification {
-            findings.add_verification(0, (period.started_s * 1e6) as i64, found.clone());
+            findings.add_verification(0, start_us, found.clone());
         }
     }
-    findings.into_errors_and_verification(0, &[]).1
+    findings.into_errors_and_verification(0, &[])
 }
 
 fn accumulate_run(out: &mut RunFile, run: &RunFile) {
@@ -72,7 +76,6 @@ fn accumulate_run(out: &mut RunFile, run: &RunFile) {
         }
     }
     out.health.verdict = out.health.verdict.max(run.health.verdict);
-    out.errors.extend(run.errors.iter().cloned());
     out.subscribers.published = out.subscribers.published.saturating_add(run.subscribers.published);
     out.subscribers.list.iter_mut().zip(&run.subscribers.list).for_each(|(a, b)| a.merge(b));
     merge_fault_results(&mut out.faults, &run.faults);
@@ -116,5 +119,25 @@ pub(crate) mod tests {
         assert!((view.file.concurrency.effective - 1.5).abs() < 1e-9);
         assert!(view.warnings.is_empty(), "{:?}", view.warnings);
         assert!(merge_periods(&[], "none").is_none());
+    }
+
+    #[test]
+    fn equal_errors_of_periods_become_one_group() {
+        let error = ErrorGroup {
+            outcome: fwit_quantities::sample::RequestOutcome::Timeout,
+            op: "get".into(),
+            node: "n1".into(),
+            text: "late".into(),
+            count: 3,
+            first_us: 1,
+            last_us: 2,
+            samples: Vec::new(),
+        };
+        let mut periods = [0, 1].map(|pair| sample_period(pair, 0, pair, 1.0));
+        periods.iter_mut().for_each(|period| period.run.errors = vec![error.clone()]);
+        assert_eq!(
+            merge_periods(&periods.each_ref(), "a").unwrap().errors,
+            [ErrorGroup { count: 6, last_us: 11_000_002, ..error }]
+        );
     }
 }

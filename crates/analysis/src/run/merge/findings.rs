@@ -51,14 +51,7 @@ impl MergedErrorsAndViolations {
     /// Adds the errors and violations of a part that began at this time.
     pub(super) fn add_part(&mut self, part: u32, start_us: i64, run: &mut RunFile) {
         let at = |us: u64| start_us.saturating_add_unsigned(us);
-        for group in std::mem::take(&mut run.errors) {
-            let samples = group.samples.into_iter().map(|s| (at(s.at_us), part, s));
-            let (first, last) = (at(group.first_us), at(group.last_us));
-            let more =
-                ErrorGroupSums { count: group.count, first, last, samples: samples.collect() };
-            let key = (group.outcome, group.op, group.node, group.text);
-            self.errors.entry(key).or_default().merge(more);
-        }
+        self.add_errors(part, start_us, std::mem::take(&mut run.errors));
         let slowest = std::mem::take(&mut run.slowest);
         self.slowest.extend(slowest.into_iter().map(|slow| (at(slow.at_us), part, slow)));
         match run.verification.take() {
@@ -73,6 +66,18 @@ impl MergedErrorsAndViolations {
             None => {
                 self.unchecked.insert(part);
             }
+        }
+    }
+
+    pub(crate) fn add_errors(&mut self, part: u32, start_us: i64, errors: Vec<ErrorGroup>) {
+        let at = |us: u64| start_us.saturating_add_unsigned(us);
+        for group in errors {
+            let samples = group.samples.into_iter().map(|s| (at(s.at_us), part, s));
+            let (first, last) = (at(group.first_us), at(group.last_us));
+            let more =
+                ErrorGroupSums { count: group.count, first, last, samples: samples.collect() };
+            let key = (group.outcome, group.op, group.node, group.text);
+            self.errors.entry(key).or_default().merge(more);
         }
     }
 
