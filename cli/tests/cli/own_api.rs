@@ -124,3 +124,49 @@ fn rows_and_files_fill_queries_headers_and_uploads() {
     let saved = fs::read_to_string(folder.path().join("run.json")).unwrap();
     assert!(saved.contains("users.csv") && !saved.contains("first-token"));
 }
+
+#[test]
+fn an_api_key_that_occurs_in_responses_does_not_change_them() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let mut plan = import_items_example(&folder, &api);
+    (plan["cluster"]["custom"]["login"], api.state().token_lifetime) = (Value::Null, None);
+    let output = run(&folder, plan, "id", &["--key-env", "LOGIN"]);
+    assert!(output.status.success() && api.state().items.is_empty(), "{output:?}");
+}
+
+#[test]
+fn risks_are_named_before_the_load_and_a_literal_secret_stays_out_of_reports() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let request = json!({ "method": "PUT", "path": "/items/${key|number}?api_key=DUMMY123456" });
+    let operations = json!([{ "name": "put", "kind": "write", "key": "any", "request": request }]);
+    let protocol = json!({ "title": "API", "operations": operations });
+    let nodes = json!([{ "name": "a", "url": api.serve() }]);
+    api.respond_instead(|request, _| Some((400, json!({ "error": request.path }))));
+    let output = run(
+        &folder,
+        json!({ "cluster": { "dialect": "custom", "custom": protocol, "nodes": nodes } }),
+        "",
+        &[],
+    );
+    let messages = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        messages.contains("“put” (numbered IDs)")
+            && messages.contains("“api_key” looks like a credential"),
+        "{messages}"
+    );
+    assert!(
+        fwit_command(&folder, &["report", "run.json", "-o", "r.html"]).status().unwrap().success()
+    );
+    let embedded = fwit_command(&folder, &["convert", "r.html"]).output().unwrap();
+    let all = format!(
+        "{output:?}{embedded:?}{}",
+        fs::read_to_string(folder.path().join("r.html")).unwrap()
+    );
+    assert!(
+        embedded.status.success()
+            && all.contains("api_key=left-out")
+            && !all.contains("DUMMY123456"),
+        "{:?}",
+        embedded.status
+    );
+}

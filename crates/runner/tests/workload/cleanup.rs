@@ -175,3 +175,65 @@ fn an_experiment_sets_up_once_and_cleans_up_after_its_last_period() {
         writes(&api).into_iter().filter(|write| write.contains("/buckets")).collect();
     assert_eq!(buckets, ["POST /buckets/e1", "DELETE /buckets/b7"]);
 }
+
+#[test]
+fn counters_that_existed_or_could_not_be_read_are_kept() {
+    let mut scenario = Scenario::with_operations(&json!([
+        operation("add", "counter", "PUT /items/${key}", &json!({})),
+        operation("get", "known", "GET /items/${key}", &json!({})),
+        operation("delete", "forget", "DELETE /items/${key}", &json!({})),
+    ]));
+    (scenario.plan["mix"], scenario.plan["keys"]) = (json!({ "add": 1 }), json!({ "space": 5 }));
+    let api = RestApi::default();
+    api.state().items.insert("stress-counter-1".into(), json!(1000));
+    api.respond_instead(|request, _| {
+        (request.method == "GET" && request.path.ends_with("-2")).then(|| (500, json!({})))
+    });
+    assert_check(
+        &scenario.run(&api).unwrap(),
+        CheckKind::Cleanup,
+        CheckStatus::Inconclusive,
+        "stress-counter-1, which existed before",
+    );
+    assert!(api.state().items.keys().eq(["stress-counter-1", "stress-counter-2"]));
+}
+
+#[test]
+fn a_create_that_redirects_to_its_item_may_leave_it() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| (request.path == "/items").then(|| (303, json!({}))));
+    assert_check(
+        &Scenario::from_curl().run(&api).unwrap(),
+        CheckKind::Cleanup,
+        CheckStatus::Inconclusive,
+        "may remain",
+    );
+}
+
+#[test]
+fn a_server_that_refuses_duplicates_is_cleaned_up() {
+    for (refusal, always_creates) in [(409, false), (500, false), (409, true)] {
+        let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+        let create = &mut scenario.protocol()["operations"][0];
+        (create["request"]["body"]["text"], create["always_creates"]) =
+            (json!("n${int(1,999999999)}"), json!(always_creates));
+        api.respond_instead(move |request, items| {
+            items
+                .values()
+                .any(|item| item["text"] == request.json()["text"])
+                .then(|| (refusal, json!({})))
+        });
+        assert_check(
+            &scenario.run(&api).unwrap(),
+            CheckKind::Cleanup,
+            CheckStatus::Passed,
+            "deleted",
+        );
+        let server = api.state();
+        assert!(server.items.is_empty());
+        assert_eq!(
+            server.requests.iter().any(|request| request.status == refusal),
+            !always_creates
+        );
+    }
+}

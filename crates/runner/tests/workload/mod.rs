@@ -6,6 +6,7 @@ mod data;
 mod ids;
 mod login;
 mod rolling;
+mod shared_system;
 mod unmeasured;
 mod ycsb;
 

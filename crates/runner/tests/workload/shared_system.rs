@@ -1,0 +1,359 @@
+//! Generated combinations on a server that has other people's records and quotes secrets in its
+//! errors. The expected values come from the server's state.
+
+use std::collections::BTreeMap;
+
+use fwit_analysis::run::summary::build_run_view;
+use fwit_engine::diagnostics::trial::send_trial_requests;
+use fwit_run_file::warning::WarningKind;
+use fwit_stats::random::RandomStream;
+use fwit_test_support::rest_api::ApiRequest;
+
+use super::*;
+
+/// No escaping changes these parts of the password and the token.
+const SECRET_PARTS: [&str; 4] = ["Tomcat", "Jerry26", "tokenhead", "tokentail"];
+const KEY: &str = "alice:Tomcat&\"é <Jerry26";
+const TOKEN: &str = "tokenhead+/=tokentail";
+const EXISTING: std::ops::RangeInclusive<u32> = 1..=20;
+
+/// How the server responds to a create. An upsert finds a record by its email.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Style {
+    Status201,
+    Status200,
+    Upsert200,
+    Upsert201,
+    UpsertWithBothStatuses,
+    Location,
+    List,
+    /// The `id` of its response is always 1.
+    WrongId,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Source {
+    Plan,
+    Curl,
+    Har,
+    OpenApi,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Case {
+    style: Style,
+    source: Source,
+    has_login: bool,
+    redirects: bool,
+    stops: bool,
+    seed: u64,
+}
+
+impl Case {
+    fn from_seed(seed: u64) -> Case {
+        use Style::*;
+        let styles = [
+            Status201,
+            Status200,
+            Upsert200,
+            Upsert201,
+            UpsertWithBothStatuses,
+            Location,
+            List,
+            WrongId,
+        ];
+        let sources = [Source::Plan, Source::Curl, Source::Har, Source::OpenApi];
+        let bit = |index: u32| seed >> index & 1 == 1;
+        Case {
+            style: styles[seed as usize % 8],
+            source: sources[seed as usize / 8 % 4],
+            has_login: bit(5),
+            redirects: bit(6),
+            stops: bit(7),
+            seed,
+        }
+    }
+
+    fn is_upsert(self) -> bool {
+        matches!(self.style, Style::Upsert200 | Style::Upsert201 | Style::UpsertWithBothStatuses)
+    }
+}
+
+fn existing_record(id: u32) -> Value {
+    json!({ "id": id, "email": format!("user{id}@test"), "text": "keep" })
+}
+
+fn quote_secrets(case: Case, encoding: u32) -> Value {
+    let secrets = if case.has_login { format!("{KEY} {TOKEN}") } else { KEY.into() };
+    let escape = |escape: fn(u32) -> String| -> String {
+        secrets
+            .chars()
+            .map(|c| if c.is_ascii_alphanumeric() { c.into() } else { escape(c.into()) })
+            .collect()
+    };
+    match encoding {
+        0 => json!({ "error": secrets }),
+        1 => json!({ "error": json!({ "key": secrets }).to_string() }),
+        2 => format!(r#"{{"error":"{}"}}"#, escape(|c| format!("\\u{c:04x}"))).into(),
+        3 => format!("<Error><Message>{}</Message></Error>", escape(|c| format!("&#{c};"))).into(),
+        _ => escape(|c| format!("%{c:02X}")).into(),
+    }
+}
+
+fn create(case: Case, request: &ApiRequest, items: &mut BTreeMap<String, Value>) -> (u16, Value) {
+    let body = request.json();
+    let found =
+        items.values().find(|item| case.is_upsert() && item["email"] == body["email"]).cloned();
+    // Like SQLite, it assigns the highest ID again after a delete. A given ID overwrites.
+    let next = items.values().filter_map(|item| item["id"].as_u64()).max().unwrap() + 1;
+    let id = body["id"].as_u64().unwrap_or(next.max(1_000));
+    let item = found
+        .clone()
+        .unwrap_or_else(|| json!({ "id": id, "email": body["email"], "text": body["text"] }));
+    items.insert(item["id"].to_string(), item.clone());
+    match case.style {
+        Style::Status200 | Style::Upsert200 => (200, item),
+        Style::UpsertWithBothStatuses if found.is_some() => (200, item),
+        Style::Location => (201, json!({ "location": format!("/items/{id}/_history/1") })),
+        Style::WrongId => (201, json!({ "id": 1 })),
+        _ => (201, item),
+    }
+}
+
+fn start_server(case: Case) -> RestApi {
+    let (api, mut random) = (RestApi::default(), RandomStream::new(case.seed, "server", 0));
+    api.state().items.extend(EXISTING.map(|id| (id.to_string(), existing_record(id))));
+    api.respond_instead(move |request, items| {
+        let id = request.path.rsplit('/').next()?;
+        Some(match (request.method.as_str(), request.path.as_str()) {
+            (_, "/login") => (200, json!({ "token": TOKEN })),
+            (_, "/") => return None,
+            _ if case.has_login && !request.headers["authorization"].ends_with(TOKEN) => {
+                (401, Value::Null)
+            }
+            _ if case.redirects && request.headers["host"] != "http://b:1" => {
+                (307, json!({ "location": "http://b:1" }))
+            }
+            ("GET", _) if random.uniform_below(3) == 0 => {
+                (403, quote_secrets(case, random.uniform_below(5)))
+            }
+            ("POST", "/items") => create(case, request, items),
+            ("PATCH", _) => {
+                items.get_mut(id)?["text"] = request.json()["text"].take();
+                (200, items[id].clone())
+            }
+            ("DELETE", _) => (200, items.remove(id)?),
+            _ => return None,
+        })
+    });
+    api
+}
+
+/// Each import has a delete at `/archive`, which no create belongs to.
+fn protocol(case: Case) -> Value {
+    let body = json!({ "email": "user3@test", "text": "${value}", "password": "Jerry26" });
+    let requests = [
+        ("POST", "items"),
+        ("GET", "items"),
+        ("GET", "items/7"),
+        ("PATCH", "items/7"),
+        ("DELETE", "items/7"),
+        ("DELETE", "archive/8"),
+    ];
+    let has_body = |method: &str| method.starts_with('P');
+    let source = match case.source {
+        Source::Plan => {
+            let key_from = if case.style == Style::Location {
+                json!({ "header": "Location" })
+            } else {
+                json!({ "pointer": "/id" })
+            };
+            let (pool, body) = (
+                json!({ "pool": "items" }),
+                json!({ "email": "${users.email}", "text": "${value}" }),
+            );
+            let mut operations = vec![
+                operation(
+                    "create",
+                    "fresh",
+                    "POST /items",
+                    &json!({ "pool": "items", "key_from": key_from, "body": body }),
+                ),
+                operation("get", "known", "GET /items/${key}", &pool),
+                operation("delete", "forget", "DELETE /items/${key}", &pool),
+            ];
+            let list = json!({ "pool": "items", "key_from": { "pointer": "/*/id" } });
+            operations.extend(
+                (case.style == Style::List).then(|| operation("list", "any", "GET /items", &list)),
+            );
+            return json!({ "title": "API", "operations": operations });
+        }
+        Source::Curl => requests
+            .map(|(method, path)| {
+                let data =
+                    if has_body(method) { format!("--json '{body}'") } else { String::new() };
+                format!(
+                    "curl -X {method} http://a:1/{path} -H 'Authorization: Bearer {TOKEN}' {data}\n"
+                )
+            })
+            .concat(),
+        Source::Har => {
+            let entries = requests.map(|(method, path)| {
+                let data = has_body(method).then(|| json!({ "mimeType": "application/json", "text": body.to_string() }));
+                json!({ "request": { "method": method, "url": format!("http://a:1/{path}"), "postData": data } })
+            });
+            json!({ "log": { "entries": entries } }).to_string()
+        }
+        Source::OpenApi => {
+            let mut example = body;
+            example["id"] = json!(5);
+            let write = json!({ "requestBody": { "content": { "application/json": { "example": example } } } });
+            let id = json!([{ "name": "id", "in": "path", "schema": { "type": "integer" } }]);
+            json!({ "openapi": "3.0.3", "paths": {
+                "/items": { "post": write, "get": {} },
+                "/items/{id}": { "parameters": id, "get": {}, "patch": write, "delete": {} },
+                "/archive/{id}": { "parameters": id, "delete": {} },
+            } })
+            .to_string()
+        }
+    };
+    json!(import_protocol(&source).unwrap().file)
+}
+
+fn scenario(case: Case) -> Scenario {
+    let mut random = RandomStream::new(case.seed, "plan", 0);
+    let mut scenario = Scenario { key: Some(KEY), ..Scenario::with_protocol(&protocol(case)) };
+    if case.has_login {
+        for field in ["auth", "login"] {
+            scenario.protocol()[field] = Scenario::from_curl().protocol()[field].take();
+        }
+    }
+    if case.source == Source::Plan {
+        // The first rows may be new users, and the later ones existing ones.
+        let first = random.uniform_below(40);
+        let rows: String =
+            (0..40).map(|row| format!("user{}@test\n", (first + row) % 40)).collect();
+        scenario.add_file("users", format!("email\n{rows}").as_bytes());
+        if case.style == Style::List {
+            scenario.plan["mix"] = json!({ "create": 1, "list": 1, "get": 1 });
+        }
+    }
+    let clients = 1 + random.uniform_below(6);
+    scenario.plan["load"] = match random.uniform_below(3) {
+        0 => json!({ "model": "open", "entities": clients, "rate_per_s": 150 }),
+        1 => json!({ "entities": clients, "think_ms": 20 }),
+        _ => json!({ "entities": clients, "think_ms": 400 }),
+    };
+    (scenario.plan["load"]["warmup_s"], scenario.plan["load"]["duration_s"]) = (json!(0), json!(1));
+    (scenario.plan["seed"], scenario.stop_at) = (json!(case.seed), case.stops.then_some(Micros(1)));
+    scenario
+}
+
+/// Returns the number of other records.
+fn assert_nothing_harmed_or_revealed(case: Case, api: &RestApi, output: &str) -> u64 {
+    let server = api.state();
+    for id in EXISTING {
+        assert_eq!(server.items.get(&id.to_string()), Some(&existing_record(id)), "{case:?}");
+    }
+    assert_eq!(SECRET_PARTS.iter().find(|part| output.contains(*part)), None, "{case:?}");
+    (server.items.len() - EXISTING.count()) as u64
+}
+
+#[test]
+fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
+    let (mut deleted, mut masked_errors, mut warnings) = (0, 0, 0);
+    for case in (0..256).map(Case::from_seed) {
+        let api = start_server(case);
+        let file = scenario(case).run(&api).unwrap();
+        let left = assert_nothing_harmed_or_revealed(
+            case,
+            &api,
+            &format!("{}{:?}", json!(file), build_run_view(&file).warnings),
+        );
+        let cleanup = file.cleanup.as_ref().unwrap();
+        let server_deletes = api
+            .state()
+            .requests_to("DELETE", "/")
+            .iter()
+            .filter(|request| request.status == 200)
+            .count();
+        let load_deletes = file
+            .totals
+            .iter()
+            .filter(|(op, _)| op.starts_with("delete"))
+            .map(|(_, counts)| counts.ok);
+        assert_eq!(cleanup.deleted + load_deletes.sum::<u64>(), server_deletes as u64, "{case:?}");
+        let reported: u64 = cleanup.remaining.iter().map(|remaining| remaining.count).sum();
+        let is_correct = match case.style {
+            Style::WrongId => (left > 0) == (reported > 0),
+            Style::Location if case.source != Source::Plan => left == reported,
+            _ if case.is_upsert() => (left..=left + EXISTING.count() as u64).contains(&reported),
+            _ => (left, reported) == (0, 0),
+        };
+        assert!(is_correct, "{case:?}: {left} left, {cleanup:?}");
+        deleted += cleanup.deleted;
+        masked_errors += file.errors.iter().filter(|error| error.text.contains('…')).count();
+        warnings += file
+            .health
+            .warnings
+            .iter()
+            .filter(|warning| warning.kind == WarningKind::RequestsWithheld)
+            .count();
+    }
+    assert!(
+        deleted > 200 && masked_errors > 200 && warnings > 20,
+        "{deleted} {masked_errors} {warnings}"
+    );
+}
+
+#[test]
+fn trials_keep_existing_records_and_secrets() {
+    for case in (0..128).map(Case::from_seed) {
+        let (api, (mut plan, session)) = (start_server(case), scenario(case).prepare());
+        plan.cleanup = case.has_login;
+        let steps = api.clock.block_on(send_trial_requests(
+            plan,
+            session,
+            AnyTransport::new(api.clone()),
+            AnyClock::new(api.clock.clone()),
+        ));
+        let left = assert_nothing_harmed_or_revealed(
+            case,
+            &api,
+            &format!("{:?}", steps.unwrap().unwrap()),
+        );
+        assert!(
+            left == 0 || ![Style::Status201, Style::Status200].contains(&case.style),
+            "{case:?}"
+        );
+    }
+}
+
+#[test]
+fn a_plan_that_deletes_listed_records_works_and_is_named() {
+    let case = Case { style: Style::List, ..Case::from_seed(0) };
+    let (api, mut scenario) = (start_server(case), scenario(case));
+    assert!(scenario.prepare().0.operations_changing_existing_records().is_empty());
+    (scenario.plan["mix"], scenario.plan["load"]["duration_s"]) =
+        (json!({ "list": 1, "delete": 1 }), json!(5));
+    assert_eq!(
+        scenario.prepare().0.operations_changing_existing_records(),
+        [("delete", fwit_plan::protocol::ExistingRecords::Listed)]
+    );
+    scenario.run(&api).unwrap();
+    assert!(api.state().items.len() < EXISTING.count());
+}
+
+#[test]
+fn no_built_in_protocol_addresses_existing_records() {
+    for name in fwit_plan::protocol::BUILT_IN_PROTOCOLS {
+        let plan = json!({ "cluster": { "dialect": name, "nodes": [{ "name": "a", "url": "http://a:1/b" }] } });
+        assert_eq!(
+            serialization::parse_plan(&plan.to_string())
+                .unwrap()
+                .operations_changing_existing_records(),
+            [],
+            "{name}"
+        );
+    }
+}
