@@ -87,7 +87,7 @@ async fn gateway_messages_never_contain_key() {
         &["--key-env", KEY_ENV_VAR, "--token", "--ca", API_KEY],
     ] {
         let text = startup_failure_output(&[&["--node=a=https://127.0.0.1:1"], flags].concat());
-        assert!(!text.contains(API_KEY) && text.contains("***"), "{text}");
+        assert!(!text.contains(API_KEY) && text.contains("…"), "{text}");
     }
 }
 

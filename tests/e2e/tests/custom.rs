@@ -186,3 +186,30 @@ fn data_files_reach_the_server_unchanged_and_are_not_saved() {
     assert_eq!(api.state().requests_to("POST", "/upload/first-user")[0].body, [0, 255, 128]);
     assert!(saved.contains("sha256") && !saved.contains("first-user"), "{saved}");
 }
+
+#[test]
+fn start_asks_before_it_changes_existing_records_and_a_script_is_not_asked() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let api = fwit_test_support::rest_api::RestApi::default();
+    let request = json!({ "method": "PUT", "path": "/items/${key|number}" });
+    let operations = json!([{ "name": "put", "kind": "write", "key": "any", "request": request }]);
+    let nodes = json!([{ "name": "a", "url": api.serve() }]);
+    let plan = json!({
+        "cluster": { "dialect": "custom", "custom": { "title": "API", "operations": operations }, "nodes": nodes },
+        "load": { "entities": 2, "warmup_s": 0, "duration_s": 1 },
+    });
+    let parsed = fwit_plan::plan::serialization::parse_plan(&plan.to_string()).unwrap();
+    browser
+        .open(&page.url(&format!("#/?plan={}", fwit_plan::plan::encode_plan_link(&parsed))))
+        .unwrap();
+    click_button(&browser, "Start");
+    browser
+        .wait_for("document.body.innerText.includes('“put” (numbered IDs)')", RUN_TIMEOUT)
+        .unwrap();
+    assert!(api.state().items.is_empty());
+    click_button(&browser, "Start anyway");
+    browser.wait_for("document.querySelector('.result .tiles')", RUN_TIMEOUT).unwrap();
+    assert!(!std::mem::take(&mut api.state().items).is_empty());
+    browser.eval("await fwit.start(args[0]);", &[plan]).unwrap();
+    assert!(!api.state().items.is_empty());
+}

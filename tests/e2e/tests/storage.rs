@@ -116,3 +116,21 @@ fn cancelled_and_restarted_export_downloads_once() {
     wait_for_notice(&browser, "2 runs in");
     assert_eq!(browser.eval("return saved.length;", &[]).unwrap(), json!(1));
 }
+
+#[test]
+fn an_aborted_transaction_is_not_taken_for_full_storage() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    browser.open(&page.url("#/runs")).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let abort_after_last_write = "for (const name of ['add', 'put']) {
+        const write = IDBObjectStore.prototype[name];
+        IDBObjectStore.prototype[name] = function (...values) {
+            const request = write.apply(this, values);
+            if (this.name === 'cards') request.addEventListener('success', () => this.transaction.abort());
+            return request;
+        };
+    }";
+    browser.eval(abort_after_last_write, &[]).unwrap();
+    simulate_run(&browser, 5);
+    wait_for_notice(&browser, "the transaction was aborted");
+}

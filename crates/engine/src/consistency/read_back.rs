@@ -126,7 +126,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             is_verified || !self.session.created.borrow().counters_existed.contains_key(key)
         });
         let (mut concurrency, mut last_response) =
-            (self.unmeasured_concurrency(), self.clock.now());
+            ((self.plan.load.clients as usize).clamp(1, MAX_CONCURRENCY), self.clock.now());
         for _ in 0..MAX_ATTEMPTS {
             let count = keys.len();
             let reads = stream::iter(std::mem::take(&mut keys))

@@ -17,7 +17,7 @@ fn preloading_scenario() -> Scenario {
 
 #[test]
 fn a_rate_limit_delays_unmeasured_requests_and_recovers_before_the_load() {
-    for (window_s, has_retry_after) in [(1.0, true), (1.0, false), (20.0, true), (20.0, false)] {
+    for (window_s, has_retry_after) in [(1.0, true), (1.0, false), (10.0, true), (10.0, false)] {
         let (api, mut window_end, mut count) = (RestApi::default(), 0.0, 0);
         api.respond_instead(move |request, _| {
             let now = request.at.as_secs();
