@@ -110,7 +110,7 @@ mod tests {
     fn pasted_command_fills_the_form() {
         let plan = fwit_plan::plan::preset_plan("quick").unwrap();
         let mut draft = PlanDraft::from_plan(&plan);
-        let text = "curl -X PUT http://a:8080/items/x -d hello -H 'X-Api-Key: s3cret'";
+        let text = "curl -X PUT http://a:8080/items/${key} -d hello -H 'X-Api-Key: s3cret'";
         let message = import_protocol_into_draft(&mut draft, text).unwrap();
         assert!(
             message.starts_with("1 operation was made") && message.contains("X-Api-Key"),
@@ -118,7 +118,7 @@ mod tests {
         );
         let changed = draft.to_plan().unwrap();
         assert_eq!(changed.cluster.nodes[0].url.to_string(), "http://a:8080");
-        assert_eq!(changed.mix, [("put_x".to_string(), 1)]);
+        assert_eq!(changed.mix, [("put_items".to_string(), 1)]);
         assert!(
             !draft.custom.contains("s3cret")
                 && draft.field_text("subscribers").as_deref() == Some("0")

@@ -6,7 +6,7 @@ use fwit_quantities::units::Micros;
 
 /// Bounds of a pause without `Retry-After`. Between them, each pause doubles the time waited.
 const MIN_PAUSE: Micros = Micros(250_000);
-const MAX_PAUSE: Micros = Micros(8_000_000);
+const MAX_PAUSE: Micros = Micros(4_000_000);
 /// Long enough for a limit per minute.
 const DEFAULT_MAX_WAIT: Micros = Micros(90_000_000);
 /// `Retry-After` is rounded to seconds.

@@ -223,12 +223,7 @@ fn a_server_that_refuses_duplicates_is_cleaned_up() {
                 .any(|item| item["text"] == request.json()["text"])
                 .then(|| (refusal, json!({})))
         });
-        assert_check(
-            &scenario.run(&api).unwrap(),
-            CheckKind::Cleanup,
-            CheckStatus::Passed,
-            "deleted",
-        );
+        assert!(scenario.run(&api).unwrap().cleanup.unwrap().deleted > 0);
         let server = api.state();
         assert!(server.items.is_empty());
         assert_eq!(

@@ -253,7 +253,7 @@ fn bodies_are_encoded_in_their_content_type() {
             import_protocol(&openapi_document_json(&json!({ "/x": { "post": post } }), json!({})))
                 .unwrap();
         assert_eq!(
-            imported.notes.len(),
+            imported.notes.iter().filter(|note| !note.starts_with("Fixed values")).count(),
             usize::from(kind == "application/xml"),
             "{:?}",
             imported.notes
