@@ -197,12 +197,12 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         let deadline = self.clock.now() + FIRST_LOGIN_TIMEOUT;
         let max_connection_attempts =
             MIN_CONNECTION_ATTEMPTS.max(self.plan.cluster.nodes.len() as u32);
-        let mut failed_connections = 0;
+        let (mut failed_connections, mut has_failed) = (0, false);
         while let Some(due) = self
             .session
             .token
             .next_login_at()
-            .filter(|due| *due <= self.clock.now() + MIN_LOGIN_INTERVAL)
+            .filter(|due| has_failed || *due <= self.clock.now() + MIN_LOGIN_INTERVAL)
         {
             self.clock.sleep_until(due).await;
             let LoginAttempt { error: Some(error), response, .. } =
@@ -210,6 +210,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             else {
                 break;
             };
+            has_failed = true;
             failed_connections = if response.is_err() { failed_connections + 1 } else { 0 };
             if error.is_permanent
                 || failed_connections >= max_connection_attempts

@@ -174,3 +174,13 @@ fn only_the_responses_that_the_protocol_names_cause_a_login() {
         assert_eq!(login_times(&api).len(), logins, "{status} {text}");
     }
 }
+
+#[test]
+fn the_load_waits_for_a_first_login_that_is_postponed() {
+    let (api, mut statuses) = (RestApi::default(), [429, 503].into_iter());
+    api.respond_instead(move |request, _| {
+        (request.path == "/login").then(|| Some((statuses.next()?, json!({ "retry_after": 3 }))))?
+    });
+    Scenario::from_curl().run(&api).unwrap();
+    assert_eq!(count_unauthorized(&api), 0);
+}
