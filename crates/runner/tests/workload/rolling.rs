@@ -49,6 +49,7 @@ fn the_next_node_is_restarted_only_after_the_last_one_has_rejoined() {
         (None, 421, 1),
         (Some("0"), 503, 1),
         (Some("c"), 503, 1),
+        (Some("b"), 200, 1),
     ] {
         let status = json!({ "id": "b", "leader": leader });
         assert_eq!(

@@ -33,8 +33,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 .as_ref()
                 .is_some_and(|seen| seen.nodes[usize::from(node)].has_served);
             if !agrees_on_leader(status, &statuses)
-                && !has_served
-                && !self.completes_operation(node).await
+                && (has_other_leader(status, &statuses)
+                    || !has_served && !self.completes_operation(node).await)
             {
                 unjoined.push(run.node_name(node));
             }
@@ -80,6 +80,15 @@ fn agrees_on_leader(status: &NodeStatus, all: &[NodeStatus]) -> bool {
         }
         None => leaders == 1 && (status.is_following || status.is_leader == Some(true)),
     }
+}
+
+/// Whether a node that disagrees with the others belongs to another cluster. Its writes then prove
+/// nothing.
+fn has_other_leader(status: &NodeStatus, all: &[NodeStatus]) -> bool {
+    let leads = |status: &NodeStatus| status.is_leader == Some(true);
+    named_leader(status).is_some()
+        && all.iter().any(|other| named_leader(other).is_some() && agrees_on_leader(other, all))
+        || leads(status) && all.iter().filter(|other| leads(other)).count() > 1
 }
 
 /// Raft libraries use the ID 0 for “no leader”.

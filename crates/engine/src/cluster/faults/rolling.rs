@@ -172,7 +172,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                         [] if self.healthy_since() == healthy_since => return Ok(leader),
                         nodes @ [_, ..] if now >= deadline => {
                             return Err(format!(
-                                "{} did not rejoin within {timeout}: it responds, but neither names the other nodes' leader nor completes an operation",
+                                "{} did not rejoin within {timeout}: it responds, but names another leader than the other nodes, or none and completes no operation",
                                 nodes.join(", ")
                             ));
                         }
