@@ -36,6 +36,9 @@ pub(crate) struct PoolItem {
 
 pub(crate) type SharedPoolItem = Rc<RefCell<PoolItem>>;
 
+/// One bit for each column of the data files. Beyond 64, columns share their bits.
+pub(crate) type ColumnSet = u64;
+
 /// What distinguishes a record from all others.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ItemId {
@@ -55,6 +58,8 @@ pub(crate) enum ItemOrigin {
     Returned {
         op: usize,
         has_status_201: bool,
+        /// An upsert may match by a column that other rows leave empty.
+        filled_columns: ColumnSet,
         /// The request has chosen the ID, with a cell or a number.
         is_supplied: bool,
         is_literal_or_cell: bool,
@@ -80,6 +85,8 @@ struct CreateEvidence {
     has_duplicate_with_201: bool,
     /// An equivalent second request has succeeded or was refused, so an upsert would have shown.
     is_tested: bool,
+    /// The columns that were not empty in such requests.
+    tested_columns: ColumnSet,
     refusals: u32,
     failed_repetitions: u32,
 }
@@ -156,6 +163,9 @@ impl CreatedItems {
             evidence.is_tested |= evidence.refusals >= MIN_REFUSALS;
         }
         let is_useful = is_equivalent && (!items.is_empty() || is_refusal(exchange));
+        if let Some(values) = request.values.as_ref().filter(|_| is_useful) {
+            evidence.tested_columns |= values.filled_columns.get();
+        }
         evidence.failed_repetitions += u32::from(request.repeats.is_some() && !is_useful);
     }
 
@@ -178,10 +188,12 @@ impl CreatedItems {
 
     /// Whether the evidence shows that this run has created the item.
     pub fn permission_by_evidence(&self, item: &PoolItem) -> Permission {
-        let (op, has_status_201) = match item.origin {
+        let (op, has_status_201, filled_columns) = match item.origin {
             ItemOrigin::Listed => return Permission::Denied,
             ItemOrigin::Generated => return Permission::Allowed,
-            ItemOrigin::Returned { op, has_status_201, .. } => (op, has_status_201),
+            ItemOrigin::Returned { op, has_status_201, filled_columns, .. } => {
+                (op, has_status_201, filled_columns)
+            }
         };
         let Some(evidence) = self.evidence.get(&op) else { return Permission::Undecided };
         // An upsert may respond with 201 for new records, and with 200 for others.
@@ -195,7 +207,9 @@ impl CreatedItems {
             && evidence.failed_repetitions >= MIN_REFUSALS;
         if item.is_duplicate || may_have_existed {
             Permission::Denied
-        } else if evidence.is_tested || relies_on_status {
+        } else if evidence.is_tested && filled_columns & !evidence.tested_columns == 0
+            || relies_on_status
+        {
             Permission::Allowed
         } else if evidence.failed_repetitions < MAX_FAILED_REPETITIONS {
             Permission::Undecided
@@ -240,12 +254,7 @@ impl CreatedItems {
                     && self.permission_by_evidence(&known.item.borrow()) == Permission::Undecided
             })
         };
-        self.evidence
-            .iter()
-            .filter(|(_, evidence)| !evidence.is_tested)
-            .map(|(op, _)| *op)
-            .filter(has_undecided_item)
-            .collect()
+        self.evidence.keys().copied().filter(has_undecided_item).collect()
     }
 }
 

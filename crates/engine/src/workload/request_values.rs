@@ -1,6 +1,6 @@
 //! The generated values, rows and captured values of one request.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::sync::Arc;
 
@@ -12,6 +12,7 @@ use fwit_plan::protocol::{
 use fwit_plan::secret::SecretMask;
 use fwit_stats::random::RandomStream;
 
+use super::created_items::ColumnSet;
 pub(crate) use super::created_items::SharedPoolItem;
 use super::session::WorkloadSession;
 
@@ -33,6 +34,7 @@ pub(crate) struct RequestValues<'a> {
     pub rows: RefCell<Vec<(String, usize)>>,
     /// The UUIDs and long random texts that it has generated.
     pub unique_values: RefCell<Vec<String>>,
+    pub filled_columns: Cell<ColumnSet>,
     cells: RefCell<Vec<&'a str>>,
     files: RefCell<Vec<&'a [u8]>>,
 }
@@ -61,6 +63,7 @@ impl<'a> RequestValues<'a> {
             unix_time_ms,
             item,
             rows,
+            filled_columns: Cell::default(),
             cells: RefCell::default(),
             unique_values: RefCell::default(),
             files: RefCell::default(),
@@ -91,6 +94,18 @@ impl<'a> RequestValues<'a> {
             .take(MAX_MASKED_CELLS)
             .map(|value| &value[..value.floor_char_boundary(MAX_MASKED_VALUE_BYTES)]);
         SecretMask::new(data.chain(captured)).apply(&self.session.mask(text))
+    }
+
+    fn mark_filled(&self, file: &str, column: &str) {
+        let mut used = self.session.used_columns.borrow_mut();
+        let index = used
+            .iter()
+            .position(|known| known.0 == file && known.1 == column)
+            .unwrap_or_else(|| {
+                used.push((file.into(), column.into()));
+                used.len() - 1
+            });
+        self.filled_columns.update(|filled| filled | ColumnSet::rotate_left(1, index as u32));
     }
 
     fn next_row(&self, file: &str, row_count: usize) -> usize {
@@ -131,6 +146,9 @@ impl DynamicValues for RequestValues<'_> {
         });
         let cell = table.cell(row, column)?;
         self.cells.borrow_mut().push(cell.text);
+        if !["", "null", "NULL"].contains(&cell.text.trim()) {
+            self.mark_filled(file, column);
+        }
         Some(cell)
     }
 

@@ -30,6 +30,8 @@ pub struct WorkloadSession {
     pub(crate) setup_values: RefCell<Vec<(String, String)>>,
     /// The next row of each data file that is used in order.
     pub(crate) next_rows: RefCell<BTreeMap<String, usize>>,
+    /// The files and columns that requests have used, in the order of first use.
+    pub(crate) used_columns: RefCell<Vec<(String, String)>>,
     pub(crate) is_set_up: Cell<bool>,
     /// The key space and value size that were last preloaded. Variants may differ in them.
     pub(crate) preloaded: Cell<Option<KeyValueConfig>>,
@@ -61,6 +63,7 @@ impl WorkloadSession {
             rate_limit: RateLimitBackoff::new(),
             setup_values: RefCell::default(),
             next_rows: RefCell::default(),
+            used_columns: RefCell::default(),
             is_set_up: Cell::default(),
             preloaded: Cell::default(),
             blob_versions: RefCell::default(),

@@ -272,6 +272,11 @@ fn item_origin(
     ItemOrigin::Returned {
         op: chosen.op,
         has_status_201: status == 201,
+        filled_columns: if operation.create.always_creates {
+            0
+        } else {
+            values.filled_columns.get()
+        },
         is_supplied: operation.create.supplies_id && is_in_request(),
         is_literal_or_cell: values.has_cell(id) || operation.has_literal(id),
     }

@@ -232,3 +232,21 @@ fn a_server_that_refuses_duplicates_is_cleaned_up() {
         );
     }
 }
+
+#[test]
+fn rows_with_an_empty_cell_say_nothing_about_an_upsert_by_that_column() {
+    let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+    scenario.protocol()["operations"][0]["request"]["body"]["email"] = json!("${u.email}");
+    let rows: String =
+        (0..5000).map(|row| if row < 12 { "n,\n".into() } else { format!("n,e{row}\n") }).collect();
+    scenario.add_file("u", format!("name,email\n{rows}").as_bytes());
+    api.respond_instead(|request, _| {
+        let email = request.json()["email"].as_str()?.to_owned();
+        (!email.is_empty()).then(|| (201, json!({ "id": format!("old-{email}") })))
+    });
+    scenario.run(&api).unwrap();
+    let server = api.state();
+    let mut for_old =
+        server.requests.iter().filter(|request| request.path.contains("old-")).peekable();
+    assert!(for_old.peek().is_some() && for_old.all(|request| request.method != "DELETE"));
+}
