@@ -72,6 +72,8 @@ pub enum RemainingReason {
     ExistedBefore,
     /// The keys were deleted, but the bucket has versioning.
     OldVersions,
+    /// The delete did not find a key that was written.
+    NotFound,
 }
 
 impl LoginResult {

@@ -142,7 +142,7 @@ fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
             (NotChecked, format!("{lost} of {} browsers did not finish", file.browsers.len()))
         }
         RunEndReason::Recovered => {
-            (NotChecked, "the page was closed or crashed during the run".into())
+            (NotChecked, "fwit was closed, killed or crashed during the run".into())
         }
         RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
         RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),

@@ -22,6 +22,8 @@ use crate::run_state::SharedRunState;
 /// Keys that are not deleted within this time remain.
 const CLEANUP_TIMEOUT: Micros = Micros(600_000_000);
 
+/// How long after the load a write may become visible, as with replication lag.
+const VISIBILITY_DELAY: Micros = Micros(3_000_000);
 /// S3 sends it if a delete has only hidden the object's versions.
 const DELETE_MARKER_HEADER: &str = "x-amz-delete-marker";
 
@@ -113,10 +115,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let items = std::mem::take(&mut created.items)
             .into_values()
             .filter(|_| self.plan.cleanup)
-            .filter_map(|CreatedItem { item, op, node, .. }| {
+            .filter_map(|CreatedItem { item, op, node, may_be_deleted }| {
                 let CleanupRule::DeleteWith(delete) = operations[op].cleanup else { return None };
                 let key = item.borrow().key.clone();
-                Some((delete, key, CreatedKey { op, node, item: Some(item), writes: 1 }))
+                Some((
+                    delete,
+                    key,
+                    CreatedKey {
+                        op,
+                        node,
+                        item: Some(item),
+                        writes: 1,
+                        pending_writes: 0,
+                        must_exist: !may_be_deleted,
+                    },
+                ))
             });
         let mut keys: Vec<KeyToDelete> = keys.chain(items).collect();
         keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
@@ -180,13 +193,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if self.protocol.supports_leader_discovery() {
             self.find_leader(self.clock.now()).await;
         }
+        let visible_at = self.clock.now() + VISIBILITY_DELAY;
         let deletes = stream::iter(keys.iter().enumerate())
-            .map(|(index, key)| async move { (index, self.delete_key(key).await) });
+            .map(|(index, key)| async move { (index, self.delete_key(key, visible_at).await) });
         let mut deletes = pin!(deletes.buffer_unordered(self.unmeasured_concurrency()));
         let mut last_success = self.clock.now();
         while let Some((index, response)) = deletes.next().await {
             match response {
-                Ok(Exchange { outcome: RequestOutcome::NotFound, .. }) => result.not_found += 1,
+                Ok(Exchange { outcome: RequestOutcome::NotFound, has_pending_attempt, .. }) => {
+                    result.not_found += 1;
+                    let (_, _, created) = &keys[index];
+                    if (created.must_exist || created.pending_writes > 0) && !has_pending_attempt {
+                        self.add_remaining_key(result, &keys[index], RemainingReason::NotFound);
+                    }
+                }
                 Ok(exchange) => {
                     result.deleted += 1;
                     let mut headers = exchange.reply().into_iter().flat_map(|reply| &reply.headers);
@@ -215,7 +235,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Without a leader, the delete goes to the node that created the key. Others may not have it
     /// yet.
-    async fn delete_key(&self, (delete, key, created): &KeyToDelete) -> Result<Exchange, String> {
+    async fn delete_key(
+        &self,
+        (delete, key, created): &KeyToDelete,
+        visible_at: Micros,
+    ) -> Result<Exchange, String> {
         let operation = &self.protocol.operations()[*delete];
         let version = match &created.item {
             Some(item) => Some(item.borrow().version.clone()),
@@ -226,7 +250,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if self.protocol.signs_requests() {
             request.capture_header(DELETE_MARKER_HEADER);
         }
-        let exchange = self.send_unmeasured(&request, created.node, RetryPolicy::Idempotent).await;
+        if created.pending_writes > 0 {
+            self.clock.sleep_until(visible_at).await;
+        }
+        let send = || self.send_unmeasured(&request, created.node, RetryPolicy::Idempotent);
+        let mut exchange = send().await;
+        if exchange.outcome == RequestOutcome::NotFound
+            && created.must_exist
+            && !exchange.has_pending_attempt
+            && exchange.sent < visible_at
+        {
+            self.clock.sleep_until(visible_at).await;
+            exchange = send().await;
+        }
         match exchange.outcome {
             RequestOutcome::Ok | RequestOutcome::NotFound => Ok(exchange),
             _ => Err(self.error_message(&request, &exchange)),

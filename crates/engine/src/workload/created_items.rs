@@ -97,7 +97,7 @@ pub(crate) struct CreatedItem {
     pub op: usize,
     pub node: u16,
     /// A delete was sent and not rejected, so the server may assign the ID again.
-    may_be_deleted: bool,
+    pub may_be_deleted: bool,
 }
 
 #[derive(Debug, Default)]

@@ -21,6 +21,10 @@ pub(crate) struct CreatedKey {
     pub item: Option<SharedPoolItem>,
     /// Writes that were not rejected.
     pub writes: u64,
+    /// Writes that have not ended. After a stop, the server may still execute them.
+    pub pending_writes: u64,
+    /// It was created, and no delete was sent.
+    pub must_exist: bool,
 }
 
 #[derive(Debug, Default)]
@@ -41,7 +45,18 @@ impl CreatedKeys {
                 self.count_write(op, RemainingReason::NoResponse);
             }
             CleanupRule::DeleteWith(delete) => {
-                self.insert(delete, key, CreatedKey { op, node, item: None, writes: 1 });
+                self.insert(
+                    delete,
+                    key,
+                    CreatedKey {
+                        op,
+                        node,
+                        item: None,
+                        writes: 1,
+                        pending_writes: 1,
+                        must_exist: false,
+                    },
+                );
             }
             _ => {}
         }
@@ -54,6 +69,11 @@ impl CreatedKeys {
         key: &str,
         outcome: RequestOutcome,
     ) {
+        if let CleanupRule::DeleteWith(delete) = operation.cleanup
+            && let Some(created) = self.keys.get_mut(&delete).and_then(|keys| keys.get_mut(key))
+        {
+            created.pending_writes = created.pending_writes.saturating_sub(1);
+        }
         let is_ok = outcome == RequestOutcome::Ok;
         let may_exist = is_ok || may_have_taken_effect(outcome);
         match operation.cleanup {
@@ -103,7 +123,10 @@ impl CreatedKeys {
         let count: usize = self.keys.values().map(HashMap::len).sum();
         let keys = self.keys.entry(delete).or_default();
         match keys.get_mut(key) {
-            Some(known) => known.writes += 1,
+            Some(known) => {
+                known.writes += 1;
+                known.pending_writes += 1;
+            }
             None if count < MAX_CREATED_KEYS => drop(keys.insert(key.into(), created)),
             None => self.count_write(created.op, RemainingReason::KeyLimit),
         }

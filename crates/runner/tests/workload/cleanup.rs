@@ -250,3 +250,20 @@ fn rows_with_an_empty_cell_say_nothing_about_an_upsert_by_that_column() {
         server.requests.iter().filter(|request| request.path.contains("old-")).peekable();
     assert!(for_old.peek().is_some() && for_old.all(|request| request.method != "DELETE"));
 }
+
+#[test]
+fn items_that_a_delete_does_not_find_are_tried_again_and_then_reported() {
+    for (lag_s, status, detail) in
+        [(2.0, CheckStatus::Passed, "deleted"), (60.0, CheckStatus::Inconclusive, "may remain")]
+    {
+        let (api, mut scenario, mut first_s) = (RestApi::default(), Scenario::from_curl(), None);
+        scenario.plan["mix"] = json!({ "post_items": 1 });
+        api.respond_instead(move |request, _| {
+            let now = request.at.as_secs();
+            (request.method == "DELETE" && now < *first_s.get_or_insert(now) + lag_s)
+                .then(|| (404, json!({})))
+        });
+        assert_check(&scenario.run(&api).unwrap(), CheckKind::Cleanup, status, detail);
+        assert_eq!(api.state().items.is_empty(), status == CheckStatus::Passed);
+    }
+}
