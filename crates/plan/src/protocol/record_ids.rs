@@ -7,6 +7,8 @@ use super::file::{CaptureSpec, KeySelectionSpec, OperationSpec, RequestSpec};
 use super::placeholder::{Placeholder, TemplateVariable, parse_dynamic};
 use super::template::TextTemplate;
 use super::{HttpMethod, Operation, OperationKind, Protocol};
+use crate::secret::fields::edit_query_fields;
+use crate::secret::split_into_lowercase_words;
 
 /// Final path segments of requests that change an item with POST.
 const UPDATING_ENDPOINTS: [&str; 8] =
@@ -176,13 +178,18 @@ impl Protocol {
 /// Whether an operation's own request may update or delete existing records.
 pub(super) fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRecords> {
     let RequestSpec { method, path, body, .. } = &spec.request;
-    if spec.kind != OperationKind::Write || spec.always_creates || path.contains("${run") {
+    let is_changing_call = is_changing_call(&spec.request);
+    if spec.kind != OperationKind::Write && !is_changing_call
+        || spec.always_creates
+        || path.contains("${run")
+    {
         return None;
     }
     let segments: Vec<&str> =
         strip_query(path).split(['/', ':']).filter(|segment| !segment.is_empty()).collect();
     let is_foreign_id = |segment: &str| {
         is_literal_id(segment.trim_end_matches(".json"))
+            || is_random_id(segment)
             || source_of(segment) == ValueSource::Supplied
     };
     let last = segments.last().map_or("", |last| last.trim_start_matches('_'));
@@ -199,7 +206,8 @@ pub(super) fn existing_records_addressed_by(spec: &OperationSpec) -> Option<Exis
         && (!last.ends_with('s') || last == "status");
     let removes = spec.key == KeySelectionSpec::Forget
         || *method == HttpMethod::Delete
-        || has_word(&REMOVING_ENDPOINTS);
+        || has_word(&REMOVING_ENDPOINTS)
+        || is_changing_call;
     let overwrites = matches!(method, HttpMethod::Put | HttpMethod::Patch) && last != "create";
     let changes =
         removes || overwrites || is_action || has_word(&UPDATING_ENDPOINTS) || is_foreign_id(last);
@@ -222,4 +230,44 @@ pub(super) fn existing_records_addressed_by(spec: &OperationSpec) -> Option<Exis
         }
         ValueSource::Literal => Some(ExistingRecords::Fixed),
     }
+}
+
+/// Whether a segment is an ID of random letters and digits, such as `cus_9s6XKzkNRiz8i3`.
+fn is_random_id(segment: &str) -> bool {
+    let tail = segment.rsplit(['_', '-']).next().unwrap_or_default();
+    let numbers =
+        tail.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty()).count();
+    let capitals = tail.bytes().filter(u8::is_ascii_uppercase).count();
+    tail.len() >= 10
+        && tail.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && (numbers >= 2 || 3 * capitals > tail.len())
+}
+
+/// Whether a request names an update or a delete outside its path, as RPC, GraphQL and SQL do.
+fn is_changing_call(request: &RequestSpec) -> bool {
+    const CALL_FIELDS: [&str; 8] =
+        ["action", "cmd", "command", "method", "op", "operation", "soapaction", "x-amz-target"];
+    let mut is_changing = false;
+    let mut inspect = |name: &str, value: &mut String| {
+        let name = name.to_ascii_lowercase();
+        let verbs = match (name.as_str(), value.split_whitespace().next().unwrap_or_default()) {
+            ("query", first) if first.starts_with("mutation") => value
+                .split('{')
+                .nth(1)
+                .and_then(|field| field.split('(').next())
+                .unwrap_or_default(),
+            ("query" | "sql" | "statement" | "stmt", first) => first,
+            (name, _) if CALL_FIELDS.contains(&name) => value,
+            _ => return,
+        };
+        let mut known =
+            REMOVING_ENDPOINTS.iter().chain(&UPDATING_ENDPOINTS).chain(&["drop", "truncate"]);
+        let words = split_into_lowercase_words(verbs);
+        is_changing |= known.any(|verb| words.iter().any(|word| word == verb));
+    };
+    let mut request = request.clone();
+    edit_body_fields(&mut request, &mut inspect);
+    edit_query_fields(request.path.split_once('?').unwrap_or_default().1, &mut inspect);
+    request.headers.iter_mut().for_each(|(name, value)| inspect(name, value));
+    is_changing
 }

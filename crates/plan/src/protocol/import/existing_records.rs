@@ -9,6 +9,7 @@ use crate::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, Protoc
 use crate::protocol::record_ids::existing_records_addressed_by;
 use crate::protocol::{ExistingRecords, HttpMethod, OperationKind};
 
+const LOGIN_WORDS: [&str; 6] = ["authenticate", "login", "logon", "session", "signin", "token"];
 const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
 /// Fields by which an upsert may find a record.
 const IDENTIFYING_FIELDS: [&str; 11] =
@@ -189,13 +190,17 @@ pub(super) fn protect_existing_records(
 }
 
 fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {
-    let mut has_new_password = false;
-    edit_body_fields(&mut spec.request, &mut |name, _| {
+    let (mut has_new_password, mut has_empty_password) = (false, false);
+    edit_body_fields(&mut spec.request, &mut |name, value| {
+        has_empty_password |= value.is_empty() && letters_in_lower_case(name).contains("pass");
         has_new_password |= ["newpassword", "oldpassword", "currentpassword"]
             .contains(&letters_in_lower_case(name).as_str());
     });
+    let path = letters_in_lower_case(&spec.request.path);
+    let fails_to_log_in = has_empty_password && LOGIN_WORDS.iter().any(|word| path.contains(word));
     let account_risk = find_account_risk(spec.request.method, &spec.request.path)
-        .or(has_new_password.then_some("changes a password"));
+        .or(has_new_password.then_some("changes a password"))
+        .or(fails_to_log_in.then_some("logs in without the password, which may lock the account"));
     let is_own_item = spec.has_named_pool() && !spec.fills_named_pool();
     account_risk.filter(|_| !is_own_item).or_else(|| match existing_records_addressed_by(spec)? {
         ExistingRecords::Fixed => {
@@ -339,5 +344,25 @@ paths:
         assert!(imported.notes.concat().contains("repo = 1"), "{:?}", imported.notes);
         // Without a field that fits `{index}`, `id` would be a guess.
         assert!(describe(&document.replace("number", "other"))[1].starts_with('0'));
+    }
+
+    #[test]
+    fn posts_that_change_records_or_fail_to_log_in_have_no_weight() {
+        for (weight, path, body) in [
+            ('0', "customers/cus_9s6XKzkNRiz8i3", "a=b"),
+            ('0', "query", r#"{"query":"mutation M($a: ID) { deleteUser(id: 5) { id } }"}"#),
+            ('0', "rpc", r#"{"method":"host.delete","params":["13"]}"#),
+            ('0', "db", r#"{"sql":"UPDATE users SET a = 1"}"#),
+            ('0', "?Action=DeleteQueue", "a=b"),
+            ('0', "login", "user=ann&password=s3cret"),
+            ('1', "base64encode", "a=b"),
+            ('1', "graphql", r#"{"query":"mutation { addNote(a: 1) { updateTime } }"}"#),
+            ('1', "rpc", r#"{"method":"host.get"}"#),
+        ] {
+            assert!(
+                describe(&format!("curl 'http://a/{path}' -d '{body}'"))[0].starts_with(weight),
+                "{path} {body}"
+            );
+        }
     }
 }
