@@ -51,6 +51,7 @@ fn edit_value(name: &str, text: &mut String, depth: u32, edit: FieldEditor) {
     if !name.is_empty() {
         edit(name, text);
     }
+    edit_url_password(text, edit);
     let Some(depth) = depth.checked_sub(1) else { return };
     // Parsing also finds lists and pairs, but misses members with duplicate names.
     if text.trim_start().starts_with(['{', '['])
@@ -77,6 +78,17 @@ fn edit_value(name: &str, text: &mut String, depth: u32, edit: FieldEditor) {
         }
         _ => edit_document(text, name.is_empty(), depth, edit),
     };
+}
+
+/// Edits the password in `postgres://user:password@host`.
+fn edit_url_password(text: &mut String, edit: FieldEditor) -> Option<()> {
+    let start = text.find("://")? + "://".len();
+    let authority = text[start..].split(['/', '?', ' ', '"', '\n']).next()?;
+    let range = start + authority.find(':')? + 1..start + authority.rfind('@')?;
+    let mut password = text.get(range.clone())?.to_string();
+    edit("password", &mut password);
+    text.replace_range(range, &password);
+    Some(())
 }
 
 fn edit_form(form: &str, depth: u32, edit: FieldEditor) -> String {

@@ -1,6 +1,10 @@
 //! Chooses the header that carries the API key. Values of secrets are never kept.
 
+use super::ImportedRequest;
+use crate::protocol::encode_query_value;
 use crate::protocol::file::AuthSpec;
+use crate::secret::is_literal_secret;
+use std::collections::BTreeMap;
 
 /// Authentication schemes that precede the key, in `Authorization` and in other headers.
 const AUTH_SCHEMES: [&str; 6] = ["basic", "bearer", "token", "apikey", "jwt", "key"];
@@ -61,4 +65,51 @@ pub(super) fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
     let basic = scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case("basic"));
     let prefix = scheme.filter(|_| !basic).map(|scheme| format!("{scheme} ")).unwrap_or_default();
     AuthSpec { header: name.into(), prefix, basic, sigv4: false }
+}
+
+/// Removes the secrets of all requests' headers from the paths, bodies and other headers, whatever
+/// their fields are called.
+pub(super) fn remove_header_secrets_elsewhere(
+    requests: &mut [ImportedRequest],
+    notes: &mut Vec<String>,
+) {
+    /// A shorter key, such as `test`, also occurs by chance.
+    const MIN_SECRET_BYTES: usize = 12;
+    /// Bounds the time for a recording in which each request has its own signature.
+    const MAX_SECRETS: usize = 100;
+    let mut secrets = BTreeMap::new();
+    for (name, value) in requests.iter().flat_map(|raw| &raw.headers) {
+        let secret = value.split_whitespace().last().unwrap_or_default();
+        if secret.len() >= MIN_SECRET_BYTES
+            && secrets.len() < MAX_SECRETS
+            && is_literal_secret(name, secret)
+        {
+            secrets.extend(
+                [secret.to_string(), encode_query_value(secret)].map(|form| (form, name.clone())),
+            );
+        }
+    }
+    for raw in requests {
+        let headers =
+            raw.headers.iter_mut().filter(|(name, value)| !is_literal_secret(name, value));
+        for text in headers.map(|(_, value)| value).chain([&mut raw.path]).chain(&mut raw.body) {
+            for (secret, name) in &secrets {
+                if text.contains(secret) {
+                    *text = text.replace(secret, "left-out");
+                    notes.push(format!("The value of {name} also occurs elsewhere in the requests. It became “left-out”."));
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+
+    #[test]
+    fn secrets_are_removed_from_fields_with_any_name() {
+        let command = r#"curl 'http://a/b;jsessionid=SECRET1?t=SECRET2-12345' -H 'Authorization: Bearer SECRET2-12345' --json '["SECRET2-12345","pg://u:SECRET3@h/x"]'"#;
+        let text = format!("{:?}", crate::protocol::import::import_protocol(command).unwrap());
+        assert!(!text.to_uppercase().contains("SECRET") && text.contains("pg://u:@h/x"), "{text}");
+    }
 }

@@ -217,6 +217,7 @@ fn build_protocol(
     title: &str,
     (mut requests, mut notes): RequestsAndNotes,
 ) -> Result<ImportedProtocol, String> {
+    auth::remove_header_secrets_elsewhere(&mut requests, &mut notes);
     let variables: Vec<ResponseVariable> =
         requests.iter().flat_map(|raw| raw.outputs.clone()).collect();
     let login =

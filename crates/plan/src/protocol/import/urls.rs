@@ -102,6 +102,18 @@ pub(super) fn looks_like_url(word: &str) -> bool {
 /// Placeholders `${…}` are kept.
 pub(super) fn encode_and_redact_path(path: &str, notes: &mut Vec<String>) -> String {
     let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
+    let path = match path
+        .rsplit_once(';')
+        .and_then(|(before, parameter)| Some((before, parameter.split_once('=')?)))
+    {
+        Some((before, (name, value)))
+            if is_secret_parameter("", name, value) && !value.contains('/') =>
+        {
+            notes.push(format!("{name} was left out of a path: it belongs to a session."));
+            before
+        }
+        _ => path,
+    };
     let mut out = percent_encode_url(path);
     for (i, pair) in query.into_iter().flat_map(|q| q.split('&')).enumerate() {
         out.push(if i == 0 { '?' } else { '&' });
