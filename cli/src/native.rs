@@ -2,6 +2,7 @@
 
 use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
 use crate::inputs;
+use fwit_engine::environment::RedirectMode;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_gateway::client_certificate::ClientCertificate;
 use fwit_native_transport::transport::CertificateAdvice;
@@ -286,7 +287,7 @@ pub async fn fetch_node_status(
         base: &base,
         request,
         wants_text: &|_| true,
-        follow_redirects: false,
+        redirects: RedirectMode::SameNode,
     };
     with_timeout(&clock, STATUS_TIMEOUT, transport.send(&call)).await
 }

@@ -47,6 +47,12 @@ fn is_under_node_url(node: &Url, destination: &Url) -> bool {
         && rest.is_some_and(|r| r.is_empty() || r.starts_with('/'))
 }
 
+/// The path and query of a `Location`, below a node's URL.
+pub fn path_at_node(node: &Url, request_url: &str, location: &str) -> Option<String> {
+    let destination = Url::parse(request_url).ok()?.join(location).ok()?;
+    destination.as_str().strip_prefix(node.as_str().trim_end_matches('/')).map(Into::into)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

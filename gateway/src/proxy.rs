@@ -179,7 +179,7 @@ impl GatewayState {
                 local_ip,
                 request_host.as_ref(),
                 &uri,
-                &location,
+                (status, &location),
             );
         }
         let switched = status == StatusCode::SWITCHING_PROTOCOLS;
@@ -259,13 +259,23 @@ impl GatewayState {
         local_ip: IpAddr,
         request_host: Option<&HeaderValue>,
         request_uri: &Uri,
-        location: &HeaderValue,
+        (status, location): (StatusCode, &HeaderValue),
     ) -> Result<Response<Body>, AccessDenial> {
         let nodes = self.nodes.iter().map(|proxied| &proxied.node.url);
         let target = location.to_str().ok();
         let target = target.and_then(|text| {
             leader::resolve_redirect_target(nodes, &request_uri.to_string(), text)
         });
+        let path = match target {
+            Some(RedirectTarget::Node(index)) => self.nodes.get(index).and_then(|node| {
+                leader::path_at_node(
+                    &node.node.url,
+                    &request_uri.to_string(),
+                    location.to_str().ok()?,
+                )
+            }),
+            _ => Some(String::new()),
+        };
         let leader = match target {
             // On loopback, the name is 127.0.0.1, as in the page's link. Otherwise it is the name
             // that the request used.
@@ -282,6 +292,11 @@ impl GatewayState {
             return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
         };
         let mut response = response::plain_text_response(response::NOT_LEADER_STATUS, "not leader");
+        let redirect = path.and_then(|path| {
+            HeaderValue::try_from(format!("{} {}{path}", status.as_u16(), leader.to_str().ok()?))
+                .ok()
+        });
+        response.headers_mut().extend(redirect.map(|value| (response::REDIRECT_HEADER, value)));
         response.headers_mut().insert(response::LEADER_HEADER, leader);
         Ok(response)
     }

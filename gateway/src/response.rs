@@ -8,6 +8,8 @@ use axum::http::{Response, StatusCode};
 
 /// The leader's address, in the response that replaces a redirect.
 pub const LEADER_HEADER: HeaderName = HeaderName::from_static("fwit-leader");
+/// The status of that redirect, and its target as a page reaches it.
+pub const REDIRECT_HEADER: HeaderName = HeaderName::from_static("fwit-redirect");
 
 /// The status of that response. 421 would fit better, but browsers repeat a request after a 421, as
 /// the Fetch standard demands.

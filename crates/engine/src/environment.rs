@@ -28,6 +28,17 @@ pub trait Clock {
     }
 }
 
+/// Which redirects the transport follows by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RedirectMode {
+    /// None. The caller sends, times and counts each hop.
+    Manual,
+    /// Those that repeat the request at another path of the node, if it can see their target.
+    SameNode,
+    /// All. It omits the API key.
+    Any,
+}
+
 /// One request to one address.
 #[derive(Clone, Copy)]
 #[allow(missing_debug_implementations, reason = "holds a closure")]
@@ -40,15 +51,23 @@ pub struct TransportRequest<'a> {
     pub request: &'a ProtocolRequest<'a>,
     /// Whether the response's text is needed, by status.
     pub wants_text: &'a dyn Fn(u16) -> bool,
-    /// Whether the transport follows redirects. It then omits the API key. The load never uses
-    /// this, because each of its hops needs a connection permit, is timed, and is counted.
-    pub follow_redirects: bool,
+    pub redirects: RedirectMode,
 }
 
 impl<'a> TransportRequest<'a> {
     /// A request whose response's text is always needed, and whose redirects are not followed.
     pub fn with_text(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
-        TransportRequest { address, base, request, wants_text: &|_| true, follow_redirects: false }
+        TransportRequest {
+            address,
+            base,
+            request,
+            wants_text: &|_| true,
+            redirects: RedirectMode::SameNode,
+        }
+    }
+
+    pub fn follows_any_redirect(&self) -> bool {
+        self.redirects == RedirectMode::Any
     }
 
     /// The start of the lowest status class (200, 300, 400 or 500) with a status whose body text is
@@ -72,6 +91,8 @@ pub struct TransportResponse {
     /// The node redirected, and the transport did not follow. Browsers hide everything else about a
     /// redirect, even its target.
     pub redirect: bool,
+    /// The absolute URL of that redirect, if it is visible.
+    pub location: Option<String>,
     /// Bytes of the body.
     pub bytes: u64,
     /// The body's text, if it was requested.
@@ -105,7 +126,12 @@ pub struct TransportResponse {
 impl TransportResponse {
     /// The outcome of an operation with this response.
     pub fn outcome(&self, protocol: &Protocol, operation: &Operation) -> RequestOutcome {
-        if self.redirect || self.leader.is_some() {
+        if self.redirect || self.location.is_some() {
+            return protocol
+                .classify_redirect(operation, &self.as_protocol_response())
+                .unwrap_or(RequestOutcome::NotLeader);
+        }
+        if self.leader.is_some() {
             return RequestOutcome::NotLeader;
         }
         if self.too_long {

@@ -22,7 +22,7 @@ pub mod live_run;
 pub mod load;
 pub mod monitoring;
 pub mod recorder;
-mod request;
+pub mod request;
 pub mod run_state;
 pub mod run_windows;
 pub mod sim;

@@ -1,5 +1,6 @@
 //! Executes a whole run: connecting, load, draining, and waiting for the last events.
 
+use crate::environment::RedirectMode;
 use crate::workload::session::WorkloadSession;
 use fwit_run_file::workload::CleanupResult;
 use std::cell::{Cell, RefCell};
@@ -554,7 +555,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     base,
                     request: &request,
                     wants_text: &|_| false,
-                    follow_redirects: false,
+                    redirects: RedirectMode::SameNode,
                 };
                 self.auth().send(&call).await.is_ok()
             })

@@ -10,10 +10,12 @@ use crate::resource_exhaustion::ExhaustedResource;
 use crate::transport::CertificateAdvice;
 use crate::{headers, trace};
 use bytes::Bytes;
+use fwit_engine::environment::RedirectMode;
 use fwit_engine::environment::{
     Clock as _, MAX_BODY_BYTES, TimingAvailability, TransportError, TransportRequest,
     TransportResponse,
 };
+use fwit_engine::request::same_node::{method_after_redirect, split_origin_and_path};
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
 use fwit_quantities::sample::NetworkTiming;
@@ -320,7 +322,7 @@ impl ThreadHttpClient {
             origin,
             path,
             request: call.request,
-            with_key: !call.follow_redirects,
+            with_key: !call.follows_any_redirect(),
             trace,
         };
         let mut unread = self.send_until_first_byte(&outgoing).await?;
@@ -415,19 +417,22 @@ impl ThreadHttpClient {
             let (root, path) = split_origin_and_path(next)
                 .ok_or_else(|| TransportError(format!("invalid URL: {next}")))?;
             let path = path.to_owned();
-            if call.follow_redirects {
+            if call.follows_any_redirect() {
                 let next = next.clone();
                 origin = self.get_allowed_origin(root)?;
                 completed = self.send_single_hop(&origin, &path, call).await?;
                 completed.reply.final_url = Some(next);
-            } else if is_same_node_redirect(next, completed.reply.status, &origin, call.request) {
+            } else if call.redirects == RedirectMode::SameNode
+                && method_after_redirect(call.base, call.request, completed.reply.status, next)
+                    == Some(call.request.method)
+            {
                 completed = self.send_single_hop(&origin, &path, call).await?;
             } else {
                 break;
             }
         }
         match completed.redirect_url.take() {
-            Some(_) if call.follow_redirects => {
+            Some(_) if call.follows_any_redirect() => {
                 Err(TransportError(format!("redirected more than {MAX_REDIRECTS} times")))
             }
             Some(to) => {
@@ -436,6 +441,7 @@ impl ThreadHttpClient {
                 let root = || split_origin_and_path(&to).map(|(root, _)| root.to_owned());
                 completed.reply.leader = node.or_else(root);
                 completed.reply.redirect = true;
+                completed.reply.location = Some(to);
                 Ok(completed)
             }
             None => Ok(completed),
@@ -463,25 +469,6 @@ async fn read_body(
     Ok(bytes)
 }
 
-/// Whether a redirect leads to another path at the same node, as from servers that add a slash. It
-/// does not name a leader then. A browser would repeat the request there with the same method.
-pub(crate) fn is_same_node_redirect(
-    location: &str,
-    status: u16,
-    from: &OriginEndpoint,
-    request: &protocol::ProtocolRequest<'_>,
-) -> bool {
-    let is_here = split_origin_and_path(location).is_some_and(|(root, _)| root == from.root);
-    let names_base =
-        BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some());
-    let keeps_method = match status {
-        307 | 308 => true,
-        301 | 302 => request.method != HttpMethod::Post,
-        _ => matches!(request.method, HttpMethod::Get | HttpMethod::Head),
-    };
-    is_here && !names_base && keeps_method
-}
-
 /// The absolute URL for the `Location` header of a response.
 pub(crate) fn resolve_redirect_url(location: &str, from: &OriginEndpoint, path: &str) -> String {
     if location.starts_with("http://") || location.starts_with("https://") {
@@ -500,13 +487,6 @@ pub(crate) fn resolve_redirect_url(location: &str, from: &OriginEndpoint, path: 
     format!("{root}{folder}{location}")
 }
 
-/// A URL's origin, and its path with the query.
-pub(crate) fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {
-    let host = url.find("://")? + 3;
-    let end = url[host..].find('/').map_or(url.len(), |at| host + at);
-    Some((&url[..end], if end == url.len() { "/" } else { &url[end..] }))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -520,23 +500,5 @@ mod tests {
         assert_eq!((to("//b/x"), to("k/")), ("http://b/x".into(), "http://a:1/base/k/".into()));
         assert_eq!(split_origin_and_path("http://b:2/x?y=/"), Some(("http://b:2", "/x?y=/")));
         assert_eq!(split_origin_and_path("http://b"), Some(("http://b", "/")));
-    }
-
-    #[test]
-    fn only_a_new_path_at_the_same_node_is_followed() {
-        let from = OriginEndpoint::new("http://a:1/n1").unwrap();
-        let is_moved = |to, status, method| {
-            let request = protocol::ProtocolRequest {
-                method,
-                ..protocol::ProtocolRequest::get("/items/k?v=1")
-            };
-            is_same_node_redirect(to, status, &from, &request)
-        };
-        assert!(is_moved("http://a:1/n1/items/k/?v=1", 308, HttpMethod::Post));
-        assert!(is_moved("http://a:1/n1/items/k/", 301, HttpMethod::Put));
-        assert!(!is_moved("http://a:1/n1/items/k/", 301, HttpMethod::Post), "it becomes a GET");
-        assert!(!is_moved("http://a:1/n1/done", 303, HttpMethod::Put));
-        assert!(!is_moved("http://b:1/n1/items/k/", 308, HttpMethod::Get));
-        assert!(!is_moved("http://a:1/n2/items/k?v=1", 307, HttpMethod::Get), "it names a leader");
     }
 }

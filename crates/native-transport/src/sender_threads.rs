@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::thread;
 
 use futures_util::future::{Either, select};
+use fwit_engine::environment::RedirectMode;
 use fwit_engine::environment::{TransportError, TransportRequest};
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
 use tokio::runtime::Builder;
@@ -43,7 +44,7 @@ struct RequestJob {
     safe: bool,
     /// The lowest status whose text may be needed.
     min_status_needing_text: u16,
-    follow: bool,
+    redirects: RedirectMode,
     response_sender: oneshot::Sender<Result<Box<CompletedResponse>, TransportError>>,
 }
 
@@ -100,7 +101,7 @@ impl SenderThreadPool {
             headers: self.shared_header_set(&request.headers),
             safe: request.safe,
             min_status_needing_text: call.min_status_needing_text(),
-            follow: call.follow_redirects,
+            redirects: call.redirects,
             response_sender,
         };
         let thread = self.pick_thread(base);
@@ -141,7 +142,7 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         headers,
         safe,
         min_status_needing_text,
-        follow,
+        redirects,
         mut response_sender,
     } = job;
     let request = ProtocolRequest {
@@ -153,13 +154,8 @@ async fn execute_request_job(client: Rc<ThreadHttpClient>, job: RequestJob) {
         safe,
     };
     let wants_text = &|status| status >= min_status_needing_text;
-    let call = TransportRequest {
-        address: 0,
-        base: &base,
-        request: &request,
-        wants_text,
-        follow_redirects: follow,
-    };
+    let call =
+        TransportRequest { address: 0, base: &base, request: &request, wants_text, redirects };
     let reply =
         match select(pin!(client.send_and_handle_redirects(&call)), pin!(response_sender.closed()))
             .await

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 
+use crate::environment::RedirectMode;
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::run_state::SharedRunState;
 use fwit_quantities::units::Micros;
@@ -119,7 +120,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 base: &base,
                 request: &request,
                 wants_text: &|_| false,
-                follow_redirects: false,
+                redirects: RedirectMode::SameNode,
             };
             self.auth().send(&call).await.ok().map(|response| response.status)
         };

@@ -11,6 +11,7 @@ use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 
 use super::leader_cache::LeaderCache;
+use crate::environment::RedirectMode;
 use crate::environment::{
     Clock, TimingAvailability, Transport, TransportRequest, next_or_never, with_timeout,
 };
@@ -200,7 +201,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             base: &base,
             request: &request,
             wants_text: &|_| false,
-            follow_redirects: true,
+            redirects: RedirectMode::Any,
         };
         let sent = self.auth().send(&call);
         let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;

@@ -158,6 +158,7 @@ impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
         sample.bytes.sent += request.body_bytes().len() as u64;
         let Some(reply) = reply else { return };
         sample.bytes.received += reply.bytes;
+        sample.redirected |= reply.final_url.is_some();
         if reply.preflight {
             self.shared.recorder.borrow_mut().record_preflight(
                 sample.op,

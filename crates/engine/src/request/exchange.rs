@@ -9,6 +9,10 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::error_message::{failure_message, protocol_mismatch_message};
+use super::redirects::MAX_REDIRECTS;
+use super::same_node::MovedRequest;
+use crate::consistency::history::may_have_taken_effect;
+use crate::environment::RedirectMode;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::load::permits::ConnectionPermit;
 use crate::run_state::SharedRunState;
@@ -143,15 +147,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let wants_text =
             |status| request.needs_text || self.protocol.needs_body_text(operation, status);
         let mut exchange = Exchange::new(hop.node, issued);
+        let mut moved: Option<Box<MovedRequest>> = None;
         for redirects in 0.. {
             let address = hop.permit.address_index();
             let base = self.topology.borrow().addresses[address].base.clone();
+            let (base, http) = moved
+                .as_ref()
+                .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));
+            let is_followed =
+                self.session.followed_in_browser.borrow().get(&operation.name) == Some(&true);
             let call = TransportRequest {
                 address,
-                base: &base,
-                request: &request.http,
+                base,
+                request: http,
                 wants_text: &wants_text,
-                follow_redirects: false,
+                redirects: if is_followed { RedirectMode::Any } else { RedirectMode::Manual },
             };
             exchange.response =
                 match select(pin!(self.auth().send(&call)), pin!(self.clock.sleep_until(deadline)))
@@ -160,18 +170,37 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     Either::Left((reply, _)) => reply.map(Some),
                     Either::Right(_) => Ok(None),
                 };
-            observer.record_hop(&request.http, exchange.reply());
+            observer.record_hop(http, exchange.reply());
+            if let (Some(moved), Ok(Some(reply))) = (&moved, &mut exchange.response) {
+                reply.headers.extend_from_slice(&moved.headers);
+            }
             self.interpret_response(operation, &mut exchange);
+            if is_followed {
+                self.check_followed_redirect(request, base, &mut exchange);
+            }
             if exchange.outcome != RequestOutcome::NotLeader {
                 break;
             }
             // The node has responded, so another request can use the permit during the search.
             observer.record_redirect();
             drop(hop.permit);
-            // Rare paths are boxed, so that their state is not copied for every request.
-            let node = match Box::pin(self.find_next_hop_node(&mut exchange, redirects, issued))
-                .await
+            let next = exchange
+                .reply()
+                .filter(|_| redirects < MAX_REDIRECTS)
+                .and_then(|reply| self.moved_request(base, http, reply));
+            let next_node = if next.is_some()
+                || !is_followed && self.try_following_in_browser(request, &exchange)
             {
+                (moved, exchange.was_redirected) = (next, true);
+                Ok(exchange.node)
+            } else if http.method == request.http.method {
+                moved = None;
+                // Rare paths are boxed, so that their state is not copied for every request.
+                Box::pin(self.find_next_hop_node(&mut exchange, redirects, issued)).await
+            } else {
+                Err(None)
+            };
+            let node = match next_node {
                 Ok(node) if self.clock.now() < deadline => node,
                 Ok(_) => {
                     exchange.outcome = RequestOutcome::Timeout;
@@ -179,7 +208,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     break;
                 }
                 Err(problem) => {
-                    exchange.problem = problem;
+                    match self.describe_unfollowed_redirect(request, &exchange) {
+                        Some(problem) => exchange.reject_response(problem),
+                        None => exchange.problem = problem,
+                    }
                     break;
                 }
             };
@@ -188,6 +220,17 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             // The plan's timeout applies to the cluster, not to the wait for a permit.
             deadline += hop.sent.since(queued);
             (exchange.node, exchange.sent) = (node, hop.sent);
+        }
+        // The write has been executed, whatever the response to the GET after it says.
+        if moved.is_some_and(|moved| moved.http.method != request.http.method)
+            && exchange.outcome != RequestOutcome::Ok
+            && !may_have_taken_effect(exchange.outcome)
+        {
+            exchange.is_token_rejected = false;
+            exchange.reject_response(format!(
+                "after a redirect: {}",
+                self.error_message(request, &exchange)
+            ));
         }
         Some(exchange)
     }

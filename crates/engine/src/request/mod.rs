@@ -5,4 +5,5 @@ pub(crate) mod error_message;
 pub(crate) mod exchange;
 pub(crate) mod rate_limit;
 mod redirects;
+pub mod same_node;
 pub(crate) mod unmeasured;

@@ -283,7 +283,7 @@ impl Transport for SimTransport {
                 }
                 RequestDisposition::Redirect { at, to } => {
                     self.sleep_until(at + return_delay).await;
-                    if !call.follow_redirects {
+                    if !call.follows_any_redirect() {
                         return Ok(TransportResponse {
                             redirect: true,
                             ..TransportResponse::default()

@@ -75,7 +75,9 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         call: &'a TransportRequest<'a>,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
         // Redirects that the transport follows may lead anywhere.
-        match (self.protocol.signs_requests() || self.login().is_some()) && !call.follow_redirects {
+        match (self.protocol.signs_requests() || self.login().is_some())
+            && !call.follows_any_redirect()
+        {
             true => Either::Left(Box::pin(self.send_authorized(call))),
             false => Either::Right(self.transport.send(call)),
         }

@@ -33,6 +33,8 @@ pub struct WorkloadSession {
     /// The files and columns that requests have used, in the order of first use.
     pub(crate) used_columns: RefCell<Vec<(String, String)>>,
     pub(crate) is_set_up: Cell<bool>,
+    /// Whether the browser follows the redirects of each operation that has had one.
+    pub(crate) followed_in_browser: RefCell<BTreeMap<String, bool>>,
     /// The key space and value size that were last preloaded. Variants may differ in them.
     pub(crate) preloaded: Cell<Option<KeyValueConfig>>,
     /// The last known versions of preloaded blobs, which all clients share.
@@ -65,6 +67,7 @@ impl WorkloadSession {
             next_rows: RefCell::default(),
             used_columns: RefCell::default(),
             is_set_up: Cell::default(),
+            followed_in_browser: RefCell::default(),
             preloaded: Cell::default(),
             blob_versions: RefCell::default(),
             created: RefCell::default(),

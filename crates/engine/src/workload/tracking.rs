@@ -69,17 +69,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         if self.plan.cleanup {
             let mut created = self.session.created.borrow_mut();
-            // After a POST, these redirects often lead to the new item. A browser hides their
-            // status.
-            let may_have_created =
-                exchange.reply().is_some_and(|reply| reply.redirect && reply.status < 307)
-                    && !self.protocol.supports_leader_discovery();
-            let outcome = if may_have_created {
-                RequestOutcome::WrongAnswer
-            } else {
-                write_outcome(exchange)
-            };
-            created.record_write_end(chosen.op, operation, &chosen.key, outcome);
+            created.record_write_end(chosen.op, operation, &chosen.key, write_outcome(exchange));
             if exchange.outcome == RequestOutcome::Ok {
                 created.record_deleted(self.protocol.operations(), chosen.op, &chosen.key);
             }

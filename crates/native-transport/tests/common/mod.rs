@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use fwit_engine::environment::RedirectMode;
 use fwit_engine::environment::{
     Transport as _, TransportError, TransportRequest, TransportResponse,
 };
@@ -49,7 +50,7 @@ pub async fn send_request(
             base,
             request,
             wants_text: &|_| true,
-            follow_redirects: follow,
+            redirects: if follow { RedirectMode::Any } else { RedirectMode::SameNode },
         })
         .await
 }

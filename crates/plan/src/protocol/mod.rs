@@ -272,6 +272,23 @@ impl Protocol {
         }
     }
 
+    /// The class that a rule gives a redirect, in a protocol without a leader. The status 0 stands
+    /// for any of 301 to 303, because a browser hides it.
+    pub fn classify_redirect(
+        &self,
+        operation: &Operation,
+        response: &ProtocolResponse,
+    ) -> Option<RequestOutcome> {
+        let statuses =
+            if response.status == 0 { 301..=303 } else { response.status..=response.status };
+        let mut body = ResponseBody::new(response.bytes, response.text);
+        let mut rules = operation
+            .rules
+            .iter()
+            .filter(|rule| rule.names_statuses() && !self.supports_leader_discovery());
+        rules.find_map(|rule| statuses.clone().find_map(|status| rule.classify(status, &mut body)))
+    }
+
     /// Whether a response with a success status is not from this protocol: the value is missing, or
     /// a write returned a web page.
     fn is_unexpected_body(&self, operation: &Operation, body: &mut ResponseBody) -> bool {
@@ -497,7 +514,7 @@ impl Protocol {
 /// The standard meaning of an HTTP status, for responses that match no rule.
 pub fn outcome_for_http_status(status: u16) -> RequestOutcome {
     match status {
-        200..=299 => RequestOutcome::Ok,
+        200..=299 | 304 => RequestOutcome::Ok,
         404 => RequestOutcome::NotFound,
         409 | 412 => RequestOutcome::Conflict,
         421 => RequestOutcome::NotLeader,

@@ -245,6 +245,10 @@ impl ResponseRule {
         self.statuses.contains(status) && self.when.as_ref().is_some_and(BodyCondition::needs_text)
     }
 
+    pub fn names_statuses(&self) -> bool {
+        !self.statuses.contains(999)
+    }
+
     /// The rule's outcome, if the response matches.
     pub fn classify(&self, status: u16, body: &mut ResponseBody) -> Option<RequestOutcome> {
         (self.statuses.contains(status) && self.when.as_ref().is_none_or(|when| when.matches(body)))

@@ -274,7 +274,7 @@ impl Transport for FakeCluster {
             if state.sends_leader_header.get() {
                 return Ok(TransportResponse { status: 503, leader: Some(leader), ..reply });
             }
-            if !call.follow_redirects {
+            if !call.follows_any_redirect() {
                 return Ok(TransportResponse {
                     status: 0,
                     redirect: true,

@@ -163,7 +163,7 @@ fn describe_election(e: &LeaderElection) -> String {
 /// The cost of redirects. `None` if there were no redirects.
 pub fn describe_redirect_cost(run: &RunView) -> Option<String> {
     let (redirected, issued) = (run.total.redirected, run.total.issued);
-    if redirected == 0 || issued == 0 {
+    if redirected == 0 || issued == 0 || !run.file.plan.has_leader() {
         return None;
     }
     let share = format_percent(redirected as f64 / issued as f64);

@@ -202,7 +202,8 @@ fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
         format!("Before that, requests waited {wait} for a connection (mean).")
     } else if parts.redirect_us > MIN_CAUSE_FRACTION * response {
         let redirect = micros(parts.redirect_us);
-        format!("Redirects to the leader take {redirect} of the mean latency of {all}.")
+        let target = if run.file.plan.has_leader() { " to the leader" } else { "" };
+        format!("Redirects{target} take {redirect} of the mean latency of {all}.")
     } else if node > MIN_CAUSE_FRACTION * response {
         format!("The nodes themselves take {} of the mean latency of {all}.", micros(node))
     } else {

@@ -111,7 +111,7 @@ export class JsFetchClient {
       }
       // fwit-gateway reports the target of a node's redirect in this header.
       const leader = status >= 400 ? response.headers.get("Fwit-Leader") : null;
-      if (leader !== null) extra = { ...extra, leader };
+      if (leader !== null) extra = { ...extra, leader, replacedRedirect: response.headers.get("Fwit-Redirect") ?? undefined };
       if (this.hintHeader) {
         extra = { ...extra, hint: response.headers.get(this.hintHeader) ?? undefined };
       }

@@ -66,6 +66,8 @@ extern "C" {
     fn served_by(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
     fn leader(this: &ResponseDetails) -> Option<String>;
+    #[wasm_bindgen(method, getter, js_name = replacedRedirect)]
+    fn replaced_redirect(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
     fn hint(this: &ResponseDetails) -> Option<String>;
     #[wasm_bindgen(method, getter)]
@@ -100,6 +102,8 @@ pub(super) struct FetchResponse {
     pub(super) served_by: Option<String>,
     /// The leader that a node redirects to, as reported by fwit-gateway.
     pub(super) leader: Option<String>,
+    /// The status and the URL of that redirect.
+    pub(super) replaced_redirect: Option<String>,
     /// The header that names the leader in the plan's protocol.
     pub(super) leader_hint: Option<String>,
     pub(super) id: Option<String>,
@@ -169,6 +173,7 @@ impl FetchBridge {
                     FetchResponse { status, bytes: bytes as u64, ..FetchResponse::default() };
                 if let Some(extra) = extra {
                     response.redirect = extra.redirect().unwrap_or_default();
+                    response.replaced_redirect = extra.replaced_redirect();
                     response.too_long = extra.too_long().unwrap_or_default();
                     (response.max_age, response.leader) = (extra.max_age(), extra.leader());
                     (response.leader_hint, response.id) = (extra.hint(), extra.id());

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
 
+use fwit_engine::environment::RedirectMode;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Headers, Performance};
 
@@ -166,7 +167,8 @@ impl Transport for FetchTransport {
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let inner = &*self.inner;
-        let headers = inner.cached_js_headers(&call.request.headers, !call.follow_redirects)?;
+        let headers =
+            inner.cached_js_headers(&call.request.headers, !call.follows_any_redirect())?;
         let url = inner.build_url(call.base, &call.request.path);
         // The browser caches a preflight only in the default cache mode. In that mode, a GET needs
         // a unique URL, or it would wait for the responses to others.
@@ -186,10 +188,10 @@ impl Transport for FetchTransport {
             binary_body: call.request.binary_body.as_deref(),
             captured_headers: &call.request.headers.captured,
             min_status_needing_text: call.min_status_needing_text(),
-            follow: call.follow_redirects,
+            follow: call.follows_any_redirect(),
             allows_caching,
         };
-        let has_key = inner.auth.is_some() && !call.follow_redirects;
+        let has_key = inner.auth.is_some() && !call.follows_any_redirect();
         let preflight = (has_key || inner.traces || !call.request.is_cors_simple())
             && inner.predict_preflight(call.base, request.url, now, allows_caching);
         let response = inner.bridge.send(&request).await;
@@ -214,8 +216,17 @@ impl Transport for FetchTransport {
         let seconds = response
             .retry_after
             .and_then(|text| parse_decimal(&text).or_else(|| seconds_until_http_date(&text)));
+        let replaced = response
+            .replaced_redirect
+            .as_deref()
+            .filter(|_| call.redirects == RedirectMode::Manual);
+        let (status, location) = replaced.and_then(|text| text.split_once(' ')).unzip();
+        // Resource Timing has only the last hop of a followed redirect. The page's clock covers
+        // all.
+        let tracked = tracked.filter(|_| response.final_url.is_none());
         Ok(TransportResponse {
-            status: response.status,
+            status: status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
+            location: location.map(Into::into),
             redirect: false,
             bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
             text: response.text.filter(|_| (call.wants_text)(response.status)),

@@ -7,6 +7,7 @@
 //! from this machine, because other hosts did not agree to the load.
 
 use futures_util::future::join_all;
+use fwit_engine::environment::RedirectMode;
 use hdrhistogram::Histogram;
 
 use std::cell::RefCell;
@@ -63,7 +64,7 @@ pub(super) async fn calibrate_browser(
         base: &base,
         request: &request,
         wants_text: &|_| false,
-        follow_redirects: false,
+        redirects: RedirectMode::SameNode,
     };
     // Never fails, because the histogram grows with its values.
     let count = |into: &RefCell<Histogram<u64>>, us: Micros| into.borrow_mut().record(us.0).ok();
@@ -142,7 +143,7 @@ async fn find_calibration_origin_and_path(
             base: &base,
             request: &request,
             wants_text: &|_| false,
-            follow_redirects: false,
+            redirects: RedirectMode::SameNode,
         };
         if let Some(Ok(reply)) = with_timeout(clock, REQUEST_TIMEOUT, transport.send(&call)).await
             && matches!(reply.status, 200 | 204)

@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 
 use futures_util::future::join_all;
+use fwit_engine::environment::RedirectMode;
 use fwit_plan::secret::SecretMask;
 use web_sys::{DedicatedWorkerGlobalScope, RequestCache, RequestMode, ResponseType};
 
@@ -153,7 +154,7 @@ async fn probe_address(
             base: &base,
             request: &request,
             wants_text: &|_| true,
-            follow_redirects: follow,
+            redirects: if follow { RedirectMode::Any } else { RedirectMode::SameNode },
         };
         let reply = match with_timeout(clock, timeout, transport.send(&call)).await {
             Some(Ok(reply)) => reply,

@@ -1,0 +1,210 @@
+//! Ordinary redirects, which lead to another path at the same node instead of to the leader.
+
+use std::borrow::Cow;
+
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
+
+use super::exchange::{Exchange, OperationRequest};
+use crate::environment::{Clock, Transport, TransportResponse};
+use crate::run_state::SharedRunState;
+
+/// The request that follows such a redirect.
+#[derive(Debug)]
+pub(super) struct MovedRequest {
+    pub origin: String,
+    pub http: ProtocolRequest<'static>,
+    /// The captured headers of the redirect. Its `Location` often has a new item's ID.
+    pub headers: Vec<(String, String)>,
+}
+
+/// A URL's origin, and its path with the query.
+pub fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {
+    let host = url.find("://")? + 3;
+    let end = url[host..].find('/').map_or(url.len(), |at| host + at);
+    Some((&url[..end], if end == url.len() { "/" } else { &url[end..] }))
+}
+
+/// The method with which to follow a redirect. `None` if it leads to another node, or if following
+/// it could change another resource or hide that a write was not executed.
+pub fn method_after_redirect(
+    base: &str,
+    request: &ProtocolRequest<'_>,
+    status: u16,
+    location: &str,
+) -> Option<HttpMethod> {
+    let ((origin, prefix), (new_origin, new_path)) =
+        (split_origin_and_path(base)?, split_origin_and_path(location)?);
+    let is_same_path = new_path.strip_prefix(prefix.trim_end_matches('/')).map(without_query)
+        == Some(without_query(&request.path));
+    // Behind a proxy, nodes differ only in a prefix of the path.
+    let names_other_node = prefix != "/"
+        && !is_same_path
+        && BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some());
+    let keeps_query =
+        request.path.split_once('?').is_none_or(|(_, query)| new_path.contains(query));
+    let is_same_resource = last_segment(new_path) == last_segment(&request.path) && keeps_query;
+    let is_loop = is_same_path && new_path.ends_with(&*request.path);
+    let method = match (request.method, status) {
+        _ if origin != new_origin || names_other_node => return None,
+        (method @ (HttpMethod::Get | HttpMethod::Head), _) => method,
+        (HttpMethod::Delete, _) if !is_same_resource || status == 303 => return None,
+        (HttpMethod::Post, 301) if is_same_resource => return None,
+        (HttpMethod::Post, 301 | 302) | (_, 303) => HttpMethod::Get,
+        (HttpMethod::Put | HttpMethod::Patch, 302) if !is_same_resource || is_loop => {
+            HttpMethod::Get
+        }
+        (method, _) => method,
+    };
+    (method != request.method || !is_loop).then_some(method)
+}
+
+fn without_query(path: &str) -> &str {
+    path.split('?').next().unwrap_or_default()
+}
+
+fn last_segment(path: &str) -> &str {
+    without_query(path).trim_end_matches('/').rsplit('/').next().unwrap_or_default()
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    pub(super) fn moved_request(
+        &self,
+        base: &str,
+        request: &ProtocolRequest<'_>,
+        reply: &TransportResponse,
+    ) -> Option<Box<MovedRequest>> {
+        let location = reply.location.as_deref()?;
+        let method = method_after_redirect(base, request, reply.status, location)?;
+        let ((origin, path), keeps_body) =
+            (split_origin_and_path(location)?, method == request.method);
+        let names_node =
+            || BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some());
+        if self.protocol.supports_leader_discovery() && (!keeps_body || names_node()) {
+            return None;
+        }
+        let mut headers = request.headers.list.clone();
+        headers
+            .retain(|(name, _)| keeps_body || !name.to_ascii_lowercase().starts_with("content-"));
+        let http = ProtocolRequest {
+            method,
+            path: Cow::Owned(path.into()),
+            body: Cow::Owned(if keeps_body { request.body.to_string() } else { String::new() }),
+            binary_body: request.binary_body.clone().filter(|_| keeps_body),
+            headers: Cow::Owned(RequestHeaders {
+                captured: request.headers.captured.clone(),
+                ..RequestHeaders::new(None, headers)
+            }),
+            safe: request.safe || !keeps_body,
+        };
+        Some(Box::new(MovedRequest {
+            origin: origin.into(),
+            http,
+            headers: if keeps_body { Vec::new() } else { reply.headers.clone() },
+        }))
+    }
+
+    /// A browser hides a redirect unless it follows it, wherever it leads. So it may follow only
+    /// reads without credentials, and only until one has left the node.
+    pub(super) fn try_following_in_browser(
+        &self,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+    ) -> bool {
+        let is_hidden = exchange.reply().is_some_and(|reply| reply.redirect && reply.status == 0);
+        let is_harmless = matches!(request.http.method, HttpMethod::Get | HttpMethod::Head)
+            && request.http.headers.simple
+            && self.session.api_key.is_none()
+            && self.auth().login().is_none();
+        is_hidden
+            && is_harmless
+            && !self.protocol.supports_leader_discovery()
+            && *self
+                .session
+                .followed_in_browser
+                .borrow_mut()
+                .entry(request.operation.name.clone())
+                .or_insert(true)
+    }
+
+    /// Checks where the browser has followed a redirect to.
+    pub(super) fn check_followed_redirect(
+        &self,
+        request: &OperationRequest<'_>,
+        base: &str,
+        exchange: &mut Exchange,
+    ) {
+        let origin = |url| Some(split_origin_and_path(url)?.0);
+        let target = exchange.reply().and_then(|reply| reply.final_url.as_deref());
+        let has_left = target.is_some_and(|url| origin(url) != origin(base));
+        if has_left {
+            exchange.reject_response("a redirect leads away from the node".into());
+        }
+        // Most other servers fail the CORS check.
+        if has_left || exchange.response.is_err() && exchange.was_redirected {
+            self.session
+                .followed_in_browser
+                .borrow_mut()
+                .insert(request.operation.name.clone(), false);
+        }
+    }
+
+    /// Why an API without a leader has failed with a redirect. `None` if the redirect names another
+    /// node for the same request.
+    pub(super) fn describe_unfollowed_redirect(
+        &self,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+    ) -> Option<String> {
+        let reply = exchange.reply().filter(|_| !self.protocol.supports_leader_discovery())?;
+        let problem = match reply.status {
+            0 if reply.redirect => format!(
+                "{} redirects to a location that this browser can't see. Use --native to follow it",
+                self.node_name(exchange.node)
+            ),
+            300..=303 => format!(
+                "HTTP {} to {} was not followed",
+                reply.status,
+                self.mask_for_request(
+                    request,
+                    reply.location.as_deref().map_or("an unknown location", without_query)
+                )
+            ),
+            _ => return None,
+        };
+        Some(format!(
+            r#"{problem}. If it means success, add the rule {{"status": "301-303", "class": "ok"}}"#
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_harmless_redirects_at_the_same_node_are_followed() {
+        use HttpMethod::{Delete, Get, Post, Put};
+        for (method, status, to, expected) in [
+            (Post, 308, "a:1/n1/items/k/", Some(Post)),
+            (Put, 301, "a:1/n1/items/k/", Some(Put)),
+            (Delete, 301, "a:1/n1/items/k/", Some(Delete)),
+            (Post, 301, "a:1/n1/items/k/", None),
+            (Post, 302, "a:1/n1/items/k", Some(Get)),
+            (Put, 303, "a:1/n1/done", Some(Get)),
+            (Put, 302, "a:1/n1/items", Some(Get)),
+            (Delete, 302, "a:1/n1/items", None),
+            (Delete, 307, "a:1/signin?next=/items/k", None),
+            (Get, 308, "b:1/n1/items/k/", None),
+            (Get, 307, "a:1/n2/items/k", None),
+            (Get, 302, "a:1/n1/items/k", None),
+        ] {
+            let request = ProtocolRequest { method, ..ProtocolRequest::get("/items/k") };
+            assert_eq!(
+                method_after_redirect("http://a:1/n1", &request, status, &format!("http://{to}")),
+                expected,
+                "{method:?} {status} {to}"
+            );
+        }
+    }
+}
