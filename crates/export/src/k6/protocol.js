@@ -68,18 +68,19 @@ function requestOf({ method, path, body, type, headers }) {
 }
 
 /** How a request ended: by the first rule that fits, else by what the status means in plain HTTP. */
-function judge({ rules, value, kind, key, deletes }, answer) {
+function judge({ rules, value, kind, key, deletes, selectsRecord }, answer) {
   const { status, error_code: code } = answer;
   if (!status) return code === 1050 ? "timeout" : "network";
-  if (status >= 300 && status < 400 && header(answer, "Location")) return "not_leader";
+  const hasRule = !PROTOCOL.leader && rules.some((rule) => rule.statuses(status) && !rule.statuses(999));
+  if (status >= 300 && status < 400 && header(answer, "Location") && !hasRule) return "not_leader";
   const body = bodyOf(answer);
   const rule = rules.find((rule) => rule.statuses(status) && (!rule.when || holds(rule.when, body)));
-  const done = rule ? rule.class === "ok" : status >= 200 && status < 300;
+  const done = rule ? rule.class === "ok" : (status >= 200 && status < 300) || status === 304;
   if (done) return value && textAt(body, value.pointer || "") === undefined ? "wrong_answer" : "ok";
   if (rule) return rule.class;
   // A write that creates needs nothing that exists: its path does not.
   const creates = kind !== "read" && !deletes && key !== "known" && key !== "forget";
-  const plain = { 404: creates ? "rejected" : "not_found", 409: "conflict", 412: "conflict", 421: "not_leader", 429: "rate_limited" };
+  const plain = { 404: creates || !(deletes || selectsRecord) ? "rejected" : "not_found", 409: "conflict", 412: "conflict", 421: "not_leader", 429: "rate_limited" };
   return plain[status] || (status >= 500 ? "unavailable" : status >= 400 ? "rejected" : "not_leader");
 }
 

@@ -224,7 +224,10 @@ impl ProtocolCompiler {
             ),
             _ => {}
         }
-        self.compile_request_and_rules(field_path, spec, key, shared_rules)
+        let mut operation = self.compile_request_and_rules(field_path, spec, key, shared_rules)?;
+        operation.is_404_an_error = operation.may_create_key()
+            || spec.request.method != HttpMethod::Delete && !operation.selects_record();
+        Some(operation)
     }
 
     pub(super) fn compile_request_and_rules(
@@ -278,6 +281,7 @@ impl ProtocolCompiler {
             fills_pool: spec.fills_named_pool(),
             cleanup: CleanupRule::CreatesNothing,
             create: CreateTraits::default(),
+            is_404_an_error: false,
             key_from: spec.key_from.clone(),
             captures: spec.capture.clone(),
             request,

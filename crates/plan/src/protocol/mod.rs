@@ -253,7 +253,9 @@ impl Protocol {
         let rules = operation.map(|o| o.rules.as_slice()).unwrap_or_default();
         let plain = || match outcome_for_http_status(response.status) {
             // The operation needs no existing key, so it is the path that does not exist.
-            RequestOutcome::NotFound if operation.is_some_and(Operation::may_create_key) => {
+            RequestOutcome::NotFound
+                if operation.is_some_and(|op| op.is_404_an_error || op.may_create_key()) =>
+            {
                 RequestOutcome::Rejected
             }
             outcome => outcome,

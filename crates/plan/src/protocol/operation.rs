@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use super::capture::{CaptureSource, CapturedValues};
 use super::encoding::PlaceholderEncoding;
 use super::file::CaptureSpec;
+use super::generated::GeneratedValue;
+use super::placeholder::RUN_PLACEHOLDER;
 use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
 use super::record_ids::CreateTraits;
 use super::request::RequestTemplate;
@@ -37,6 +39,8 @@ pub struct Operation {
     /// What cleanup can do about the keys that it writes.
     pub cleanup: CleanupRule,
     pub create: CreateTraits,
+    /// Whether a 404 that matches no rule means that the path is wrong.
+    pub is_404_an_error: bool,
     pub(super) request: RequestTemplate,
     pub(super) rules: Vec<ResponseRule>,
     /// Statuses whose responses can only be classified with their body text.
@@ -111,6 +115,23 @@ impl Operation {
         self.kind != OperationKind::Read
             && self.request.method != HttpMethod::Delete
             && !matches!(self.key, KeySelection::Known(_) | KeySelection::Forget(_))
+    }
+
+    /// Whether a variable of its request may name a record that does not exist.
+    pub(super) fn selects_record(&self) -> bool {
+        let is_key_or_cell = |found: &Placeholder| match found {
+            Placeholder::Variable(TemplateVariable::Key) | Placeholder::Column { .. } => true,
+            Placeholder::Named(name) => {
+                name != RUN_PLACEHOLDER && self.named_pool().is_some() && !self.fills_pool
+            }
+            _ => false,
+        };
+        // A generated value in a header identifies the request.
+        let mut outside_headers = [&self.request.path, &self.request.body]
+            .into_iter()
+            .flat_map(|template| template.placeholders());
+        self.request.placeholders().any(|(found, _)| is_key_or_cell(found))
+|| outside_headers.any(|(found, _)| matches!(found, Placeholder::Generated(value) if !matches!(value, GeneratedValue::Now { .. })))
     }
 
     /// `dynamic` is needed if the protocol [is dynamic](super::Protocol::is_dynamic).

@@ -5,6 +5,7 @@ mod cleanup;
 mod data;
 mod ids;
 mod login;
+mod outcomes;
 mod rolling;
 mod shared_system;
 mod unmeasured;

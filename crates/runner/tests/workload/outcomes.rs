@@ -1,0 +1,48 @@
+//! How responses are classified, and what depends on the protocol's version.
+
+use super::*;
+
+fn responding_with(status: u16, body: Value) -> RestApi {
+    let api = RestApi::default();
+    api.respond_instead(move |_, _| Some((status, body.clone())));
+    api
+}
+
+fn one_operation(request: &str, more: &Value) -> Scenario {
+    let mut operation = operation("op", "any", request, more);
+    operation["pool"] = json!("none");
+    Scenario::with_operations(&json!([operation]))
+}
+
+#[test]
+fn not_found_is_an_error_unless_a_variable_selects_the_record() {
+    for (request, has_rule, is_error) in [
+        ("GET /a", false, true),
+        ("GET /a/${run}?t=${now}", false, true),
+        ("GET /a", true, false),
+        ("DELETE /a", false, false),
+        ("GET /a/${key}", false, false),
+        ("GET /a?id=${int(1,9)}", false, false),
+    ] {
+        let mut scenario =
+            one_operation(request, &json!({ "headers": { "X-Request-Id": "${uuid}" } }));
+        if has_rule {
+            scenario.protocol()["answers"] = json!([{ "status": "404", "class": "not_found" }]);
+        }
+        let counts = scenario.run(&responding_with(404, json!({}))).unwrap().totals["op"];
+        assert_eq!((counts.rejected > 0, counts.not_found == 0), (is_error, is_error), "{request}");
+    }
+}
+
+#[test]
+fn built_in_operations_keep_their_not_found() {
+    for name in fwit_plan::protocol::BUILT_IN_PROTOCOLS {
+        let protocol = fwit_plan::protocol::built_in_protocol(name).unwrap();
+        let reads = protocol.operations().iter().filter(|op| op.read_key_pool().is_some());
+        assert_eq!(
+            Vec::from_iter(reads.filter(|op| op.is_404_an_error).map(|op| &op.name)),
+            [""; 0],
+            "{name}"
+        );
+    }
+}
