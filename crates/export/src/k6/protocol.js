@@ -118,14 +118,21 @@ function holds(condition, body) {
   }
   const json = body.json();
   if (json === undefined) return false;
-  const found = at(json, pointer);
-  if (present !== undefined) return (found !== undefined) === present;
-  if (is === null) return found === undefined;
-  if (found === undefined) return false;
-  if (is !== undefined) return JSON.stringify(found) === JSON.stringify(is);
-  if (sameAs !== undefined) return JSON.stringify(found) === JSON.stringify(at(json, sameAs));
-  if (typeof found !== "string") return false;
-  return start !== undefined ? found.startsWith(start) : found.includes(contains);
+  const found = allAt(json, pointer);
+  const has = (other) => found.some((value) => JSON.stringify(value) === JSON.stringify(other));
+  if (present !== undefined) return found.length > 0 === present;
+  if (is === null) return found.length === 0;
+  if (is !== undefined) return has(is);
+  if (sameAs !== undefined) return allAt(json, sameAs).some(has);
+  const texts = found.filter((value) => typeof value === "string");
+  return texts.some((text) => (start !== undefined ? text.startsWith(start) : text.includes(contains)));
+}
+
+/** All values at a pointer, in which the step `*` matches any item. */
+function allAt(json, pointer) {
+  const children = (value, step) => (step === "*" && typeof value === "object" ? Object.values(value ?? {}) : [at(value, `/${step}`)]);
+  const found = pointer.split("/").slice(1).reduce((values, step) => values.flatMap((value) => children(value, step)), [json]);
+  return found.filter((value) => value !== undefined && value !== null);
 }
 
 /** What a JSON pointer (RFC 6901) finds; null is nothing. */

@@ -39,12 +39,22 @@ impl JsonPointer {
 
     /// All values at the pointer, which may contain steps `*`.
     pub fn find_all<'a>(&self, json: &'a Value) -> Vec<&'a Value> {
-        let mut parts = self.text.split("/*");
-        let mut found: Vec<&Value> =
-            parts.next().and_then(|first| json.pointer(first)).into_iter().collect();
-        for part in parts {
-            let items = found.into_iter().filter_map(Value::as_array).flatten();
-            found = items.filter_map(|item| item.pointer(part)).collect();
+        let mut found = vec![json];
+        for step in &self.steps {
+            let mut next = Vec::new();
+            for value in found {
+                match value {
+                    Value::Array(items) if step == "*" => next.extend(items),
+                    Value::Array(items) => {
+                        next.extend(step.parse().ok().and_then(|index: usize| items.get(index)));
+                    }
+                    Value::Object(members) if step == "*" && !members.contains_key(step) => {
+                        next.extend(members.values());
+                    }
+                    _ => next.extend(value.get(step)),
+                }
+            }
+            found = next;
         }
         found.retain(|value| !value.is_null());
         found
@@ -143,19 +153,20 @@ impl BodyCondition {
                 _ => false,
             },
             Some(pointer) => body.json().is_some_and(|json| {
-                let found = pointer.find(json);
-                match (&self.test, found) {
-                    (BodyPredicate::Present(present), found) => found.is_some() == *present,
-                    (BodyPredicate::Is(Value::Null), None) => true,
-                    (BodyPredicate::Is(value), Some(found)) => value == found,
-                    (BodyPredicate::SameAs(other), Some(found)) => other.find(json) == Some(found),
-                    (BodyPredicate::StartsWith(start), Some(found)) => {
-                        found.as_str().is_some_and(|text| text.starts_with(start.as_str()))
+                let found = pointer.find_all(json);
+                let mut texts = found.iter().filter_map(|value| value.as_str());
+                match &self.test {
+                    BodyPredicate::Present(present) => found.is_empty() != *present,
+                    BodyPredicate::Is(Value::Null) => found.is_empty(),
+                    BodyPredicate::Is(value) => found.contains(&value),
+                    BodyPredicate::SameAs(other) => {
+                        other.find_all(json).iter().any(|value| found.contains(value))
                     }
-                    (BodyPredicate::Contains(part), Some(found)) => {
-                        found.as_str().is_some_and(|text| text.contains(part.as_str()))
+                    BodyPredicate::StartsWith(start) => {
+                        texts.any(|text| text.starts_with(start.as_str()))
                     }
-                    _ => false,
+                    BodyPredicate::Contains(part) => texts.any(|text| text.contains(part.as_str())),
+                    BodyPredicate::Empty(_) => false,
                 }
             }),
         }
@@ -166,7 +177,7 @@ impl BodyCondition {
         if let (Some(pointer), false) =
             (&self.pointer, matches!(self.test, BodyPredicate::Present(_)))
         {
-            let found = pointer.find(body.json()?)?;
+            let found = *pointer.find_all(body.json()?).first()?;
             if found.as_str() == Some("") {
                 return None;
             }

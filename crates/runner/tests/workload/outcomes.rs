@@ -46,3 +46,21 @@ fn built_in_operations_keep_their_not_found() {
         );
     }
 }
+
+#[test]
+fn a_star_in_a_condition_matches_any_item() {
+    for (body, is_rejected) in [
+        (json!([{ "a": [200] }, { "a": [200, 500] }]), true),
+        (json!({ "x": { "a": [500] } }), true),
+        (json!([{ "a": [200] }, 500]), false),
+        (json!([]), false),
+    ] {
+        let mut scenario = one_operation("GET /a", &json!({}));
+        scenario.protocol()["answers"] =
+            json!([{ "when": { "pointer": "/*/a/*", "is": 500 }, "class": "rejected" }]);
+        assert_eq!(
+            scenario.run(&responding_with(200, body)).unwrap().totals["op"].ok == 0,
+            is_rejected
+        );
+    }
+}
