@@ -111,6 +111,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         run_id: String,
         session: Rc<WorkloadSession>,
     ) -> SharedRunState<T, C> {
+        if session.has_periods.get() || plan.cluster.protocol.source_file().version >= 3 {
+            session.renew_salt(clock.unix_time_ms());
+        }
         let topology = ClusterTopology::new(&plan.cluster);
         let protocol = plan.cluster.protocol.clone();
         session.secrets.borrow_mut().add_literals(&protocol.literal_secrets());

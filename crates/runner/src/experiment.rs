@@ -147,7 +147,9 @@ fn create_sessions<T, C>(
 }
 
 fn new_session<T, C>(env: &ExperimentEnvironment<'_, T, C>) -> Rc<WorkloadSession> {
-    WorkloadSession::new(&env.id, env.api_key.clone(), env.inputs.clone())
+    let session = WorkloadSession::new(&env.id, env.api_key.clone(), env.inputs.clone());
+    session.has_periods.set(true);
+    session
 }
 
 /// If the experiment compares leader stickiness, checks that there is a leader to stick to.

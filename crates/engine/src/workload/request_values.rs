@@ -125,7 +125,8 @@ impl<'a> RequestValues<'a> {
 
 impl DynamicValues for RequestValues<'_> {
     fn generate(&self, value: &GeneratedValue) -> String {
-        let text = value.generate(&|| self.rng.borrow_mut().next_u64(), self.unix_time_ms);
+        let salt = if *value == GeneratedValue::Uuid { self.session.salt.get() } else { 0 };
+        let text = value.generate(&|| self.rng.borrow_mut().next_u64() ^ salt, self.unix_time_ms);
         let mut unique_values = self.unique_values.borrow_mut();
         if value.is_unique()
             && unique_values.len() < MAX_UNIQUE_VALUES

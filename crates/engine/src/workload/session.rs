@@ -3,6 +3,7 @@
 
 use fwit_plan::plan::KeyValueConfig;
 use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use fwit_stats::random::RandomStream;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -32,6 +33,10 @@ pub struct WorkloadSession {
     pub(crate) next_rows: RefCell<BTreeMap<String, usize>>,
     /// The files and columns that requests have used, in the order of first use.
     pub(crate) used_columns: RefCell<Vec<(String, String)>>,
+    /// Whether it has several loads, which may have the same seed.
+    pub has_periods: Cell<bool>,
+    /// Makes the UUIDs of the current load differ from those of others with its seed. 0 keeps them.
+    pub(crate) salt: Cell<u64>,
     pub(crate) is_set_up: Cell<bool>,
     /// Whether the browser follows the redirects of each operation that has had one.
     pub(crate) followed_in_browser: RefCell<BTreeMap<String, bool>>,
@@ -66,6 +71,8 @@ impl WorkloadSession {
             setup_values: RefCell::default(),
             next_rows: RefCell::default(),
             used_columns: RefCell::default(),
+            has_periods: Cell::default(),
+            salt: Cell::default(),
             is_set_up: Cell::default(),
             followed_in_browser: RefCell::default(),
             preloaded: Cell::default(),
@@ -85,6 +92,13 @@ impl WorkloadSession {
             format_with_commas(done),
             format_count_with_noun(total, "key")
         ))
+    }
+
+    /// The time distinguishes sessions with the same ID, as in an experiment that is continued.
+    pub(crate) fn renew_salt(&self, unix_time_ms: i64) {
+        self.salt.update(|salt| {
+            RandomStream::new(salt, &self.id, unix_time_ms.unsigned_abs()).next_u64()
+        });
     }
 
     pub fn login_result(&self) -> LoginResult {

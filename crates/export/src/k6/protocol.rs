@@ -15,6 +15,9 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
     (file.events, file.vitals, file.faults) = (None, None, Vec::new());
     for operation in &mut file.operations {
         operation.deleted_by = None;
+        if file.version >= 3 && operation.request.has_untyped_json(&file.headers) {
+            operation.request.content_type = Some("application/json".into());
+        }
         normalize_request(
             &mut operation.request,
             file.version >= 2 && operation.kind != OperationKind::Publish,

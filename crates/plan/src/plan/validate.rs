@@ -11,6 +11,7 @@ use super::{
     ArrivalDistribution, BaseUrl, ClusterConfig, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel,
     NodeConfig, Plan, SimCluster, line_rules, stages,
 };
+use crate::protocol::ExistingRecords;
 use crate::protocol::{
     self, BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol,
 };
@@ -73,7 +74,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
         problems.add("send_to_leader", "nodes of this protocol do not name a leader: leave it out");
     }
     match (protocol, problems.list.is_empty()) {
-        (Some(protocol), true) => Ok(Plan {
+        (Some(protocol), true) => require_consent_for_listed_records(Plan {
             name: file.name.trim().to_string(),
             seed: file.seed,
             cluster: ClusterConfig {
@@ -345,6 +346,25 @@ fn validate_mix(
         problems.add("mix", "every weight is 0: give at least one operation a weight");
     }
     weights
+}
+
+fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
+    let (protocol, mut problems) =
+        (plan.cluster.protocol.source_file(), ProblemCollector::default());
+    let changing = if protocol.version >= 3 {
+        plan.operations_changing_existing_records()
+    } else {
+        Vec::new()
+    };
+    for (index, spec) in protocol.operations.iter().enumerate() {
+        if changing.contains(&(&spec.name, ExistingRecords::Listed))
+            && spec.changes_pool_item()
+            && !spec.changes_listed_records
+        {
+            problems.add(&format!("cluster.custom.operations.{index}"), format!(r#"“{}” would update or delete existing records, whose IDs come from a list. Add "changes_listed_records": true to allow that, or take the IDs from a create"#, spec.name));
+        }
+    }
+    if problems.list.is_empty() { Ok(plan) } else { Err(problems.list) }
 }
 
 #[cfg(test)]

@@ -57,7 +57,7 @@ pub(super) struct ProtocolCompiler {
     pub(super) headers: Vec<RequestHeaders>,
     /// Headers that every request has.
     pub(super) common: BTreeMap<String, String>,
-    pub(super) is_version_2: bool,
+    pub(super) version: u32,
     pub(super) named_pools: Vec<NamedPool>,
     /// The names of the values that the setup captures.
     pub(super) setup_names: Vec<String>,
@@ -97,7 +97,7 @@ impl ProtocolCompiler {
         if needs_version_2(&file) {
             file.version = file.version.max(2);
         }
-        self.is_version_2 = file.version >= 2;
+        self.version = file.version;
         self.intern_header_set(Vec::new(), Vec::new());
         self.check_headers("headers", &file.headers);
         self.common.clone_from(&file.headers);

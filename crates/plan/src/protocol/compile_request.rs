@@ -30,7 +30,7 @@ impl ProtocolCompiler {
     }
 
     fn is_header_template(&self, value: &str) -> bool {
-        self.is_version_2 && value.contains("${")
+        self.version >= 2 && value.contains("${")
     }
 
     pub(super) fn compile_path(&mut self, field_path: &str, text: &str) -> Option<TextTemplate> {
@@ -173,6 +173,9 @@ impl ProtocolCompiler {
                 self.add_problem(&format!("{field_path}.type"), "there is no body: leave it out");
             }
             headers.insert("Content-Type".into(), content_type.clone());
+        }
+        if self.version >= 3 && spec.has_untyped_json(&self.common) {
+            headers.insert("Content-Type".into(), "application/json".into());
         }
         let body = if spec.multipart.is_empty() {
             let encoder = self.text_body_encoder(spec, &headers);

@@ -82,10 +82,11 @@ impl ProtocolCompiler {
             .cloned();
         self.scope = PlaceholderScope {
             is_dynamic: true,
+            has_repetitions: self.version >= 2,
             names: names.chain([RUN_PLACEHOLDER.into()]).collect(),
         };
         // The value of an event is JSON, which must not be escaped.
-        self.escapes_text_bodies = self.is_version_2 && spec.kind != OperationKind::Publish;
+        self.escapes_text_bodies = self.version >= 2 && spec.kind != OperationKind::Publish;
     }
 
     pub(super) fn leave_scope(&mut self) {
@@ -200,8 +201,10 @@ impl ProtocolCompiler {
         self.check_capture_place("login.token", &spec.token);
         let names =
             [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER].map(String::from).to_vec();
-        (self.scope, self.escapes_text_bodies) =
-            (PlaceholderScope { is_dynamic: true, names }, true);
+        (self.scope, self.escapes_text_bodies) = (
+            PlaceholderScope { is_dynamic: true, has_repetitions: self.version >= 2, names },
+            true,
+        );
         // Shared headers with placeholders may need values that exist only after the setup.
         let common = self.common.clone();
         self.common.retain(|_, value| !value.contains("${"));

@@ -9,7 +9,7 @@ use super::compile_request::MAX_RENDERED_BYTES;
 use super::file::{ProtocolFile, RequestSpec};
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, TemplateVariable, parse_dynamic};
 use super::request::RequestTemplate;
-use super::template::REPEAT_MEMBER;
+use super::template::parse_repetition;
 use super::types::HttpMethod;
 
 /// Version 1 allows this many operations.
@@ -178,9 +178,12 @@ fn is_dynamic_body(body: &Value) -> bool {
     match body {
         Value::String(text) => has_dynamic_placeholder(text),
         Value::Array(items) => items.iter().any(is_dynamic_body),
-        Value::Object(members) => members.iter().any(|(name, value)| {
-            name == REPEAT_MEMBER || has_dynamic_placeholder(name) || is_dynamic_body(value)
-        }),
+        Value::Object(members) => {
+            parse_repetition(members).is_some()
+                || members
+                    .iter()
+                    .any(|(name, value)| has_dynamic_placeholder(name) || is_dynamic_body(value))
+        }
         _ => false,
     }
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::types::{EventStreamKind, HttpMethod, OperationKind};
 
 /// The newest version of the format.
-pub const PROTOCOL_FORMAT_VERSION: u32 = 2;
+pub const PROTOCOL_FORMAT_VERSION: u32 = 3;
 /// The names of the pools that every protocol has.
 pub const VALUES_POOL: &str = "values";
 pub(super) const BLOBS_POOL: &str = "blobs";
@@ -162,6 +162,9 @@ pub struct OperationSpec {
     /// The user's statement that it never returns the ID of an existing record.
     #[serde(default, skip_serializing_if = "is_false")]
     pub always_creates: bool,
+    /// Allows it to update or delete the records that a read has listed. Version 3 requires that.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub changes_listed_records: bool,
     /// Other values of the response that stay with the key, by the names of their placeholders.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
@@ -194,6 +197,7 @@ impl OperationSpec {
             version_at: None,
             key_from: None,
             always_creates: false,
+            changes_listed_records: false,
             capture: BTreeMap::new(),
             deleted_by: None,
             off_by_default: None,
@@ -208,6 +212,20 @@ impl OperationSpec {
     /// Whether its pool has a name that the protocol chose.
     pub fn has_named_pool(&self) -> bool {
         ![VALUES_POOL, BLOBS_POOL, NO_POOL].contains(&self.pool.as_str())
+    }
+
+    /// Whether it updates or deletes an item of a named pool. A POST to `/users/${key}/notes` only
+    /// adds a note.
+    pub fn changes_pool_item(&self) -> bool {
+        let path = self.request.path.split('?').next().unwrap_or_default().trim_end_matches('/');
+        let adds_record = self.request.method == HttpMethod::Post
+            && self.key != KeySelectionSpec::Forget
+            && path.ends_with('s')
+            && !path.ends_with("status");
+        self.kind == OperationKind::Write
+            && self.has_named_pool()
+            && !self.fills_named_pool()
+            && !adds_record
     }
 
     /// Whether it adds keys to a named pool.
@@ -337,6 +355,17 @@ impl RequestSpec {
     /// Method and path, without secrets: `GET /items/${key}`.
     pub fn label(&self) -> String {
         format!("{} {}", self.method.name(), crate::secret::redact_path(&self.path))
+    }
+
+    /// Whether it has a JSON body, and neither it nor the protocol's headers name a content type.
+    pub fn has_untyped_json(&self, common_headers: &BTreeMap<String, String>) -> bool {
+        self.body.as_ref().is_some_and(|body| !body.is_string())
+            && self.content_type.is_none()
+            && !self
+                .headers
+                .keys()
+                .chain(common_headers.keys())
+                .any(|name| name.eq_ignore_ascii_case("content-type"))
     }
 
     /// Whether its path, headers or body contain this text.

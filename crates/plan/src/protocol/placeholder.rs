@@ -49,6 +49,8 @@ pub enum Placeholder {
 pub struct PlaceholderScope {
     /// Whether generated values, data files and `names` are allowed.
     pub is_dynamic: bool,
+    /// Whether `$repeat` has its meaning. In version 1 it is plain data.
+    pub has_repetitions: bool,
     pub names: Vec<String>,
 }
 

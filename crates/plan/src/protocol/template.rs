@@ -123,11 +123,10 @@ impl TextTemplate {
                 }
                 self.push_text("]");
             }
-            Value::Object(members) if scope.is_dynamic && members.contains_key(REPEAT_MEMBER) => {
-                let count =
-                    members[REPEAT_MEMBER].as_u64().filter(|count| *count <= MAX_REPETITIONS);
-                let (Some(count), Some(item), 2) = (count, members.get("item"), members.len())
-                else {
+            Value::Object(members)
+                if scope.has_repetitions && members.contains_key(REPEAT_MEMBER) =>
+            {
+                let Some((count, item)) = parse_repetition(members) else {
                     return Err(format!(
                         "“{REPEAT_MEMBER}” needs a count of up to {MAX_REPETITIONS} and an item: write \
                          {{\"{REPEAT_MEMBER}\": 3, \"item\": \"${{uuid}}\"}}"
@@ -414,6 +413,15 @@ fn append_placeholder(
         },
     };
     append_encoded(&text.unwrap_or_default(), encoder, out);
+}
+
+/// The count and the item of `{"$repeat": 3, "item": …}`.
+pub(super) fn parse_repetition(members: &serde_json::Map<String, Value>) -> Option<(u64, &Value)> {
+    let count = members
+        .get(REPEAT_MEMBER)?
+        .as_u64()
+        .filter(|count| *count <= MAX_REPETITIONS && members.len() == 2);
+    count.zip(members.get("item"))
 }
 
 #[cfg(test)]

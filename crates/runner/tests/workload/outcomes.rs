@@ -64,3 +64,41 @@ fn a_star_in_a_condition_matches_any_item() {
         );
     }
 }
+
+#[test]
+fn version_3_has_new_uuids_in_each_run_and_sends_json_as_json() {
+    for version in 1..=3 {
+        let mut scenario = one_operation("POST /a", &json!({ "body": { "id": "${uuid}" } }));
+        scenario.protocol()["version"] = json!(version);
+        let api = responding_with(201, json!({}));
+        (0..2).for_each(|_| drop(scenario.run(&api).unwrap()));
+        let server = api.state();
+        let posts = server.requests_to("POST", "/a");
+        let ids = std::collections::BTreeSet::from_iter(posts.iter().map(|post| &post.body));
+        assert_eq!(ids.len() == posts.len(), version == 3);
+        assert_eq!(posts[0].headers.contains_key("content-type"), version == 3);
+    }
+}
+
+#[test]
+fn an_invalid_repetition_is_plain_data_in_version_1() {
+    let (body, api) = (json!({ "$repeat": "daily" }), responding_with(200, json!({})));
+    let mut scenario = one_operation("POST /a", &json!({ "body": body }));
+    scenario.protocol()["version"] = json!(1);
+    scenario.run(&api).unwrap();
+    assert_eq!(api.state().requests_to("POST", "/a")[0].json(), body);
+}
+
+#[test]
+fn version_3_deletes_listed_records_only_with_consent() {
+    for (version, consent, is_valid) in [(2, false, true), (3, false, false), (3, true, true)] {
+        let mut scenario = Scenario::with_operations(&json!([
+            { "name": "list", "kind": "read", "key": "any", "pool": "p", "key_from": { "pointer": "/*" },
+              "request": { "method": "GET", "path": "/a" } },
+            { "name": "delete", "kind": "write", "key": "forget", "pool": "p", "changes_listed_records": consent,
+              "request": { "method": "DELETE", "path": "/a/${key}" } },
+        ]));
+        scenario.protocol()["version"] = json!(version);
+        assert_eq!(serialization::parse_plan(&scenario.plan.to_string()).is_ok(), is_valid);
+    }
+}

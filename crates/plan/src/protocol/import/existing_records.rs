@@ -142,8 +142,17 @@ pub(super) fn protect_existing_records(
     notes: &mut Vec<String>,
 ) {
     let mut fixed_bodies = Vec::new();
+    let lists = file
+        .operations
+        .iter()
+        .filter(|spec| spec.kind == OperationKind::Read && spec.fills_named_pool());
+    let listed_pools: Vec<String> = lists.map(|spec| spec.pool.clone()).collect();
     for spec in &mut file.operations {
-        spec.off_by_default = find_risk(spec, is_generated).map(Into::into);
+        let changes_listed = spec.changes_pool_item() && listed_pools.contains(&spec.pool);
+        spec.off_by_default = find_risk(spec, is_generated)
+            .or(changes_listed
+                .then_some("changes listed records, which needs “changes_listed_records”"))
+            .map(Into::into);
         let creates = spec.kind == OperationKind::Write
             && !matches!(spec.key, KeySelectionSpec::Known | KeySelectionSpec::Forget)
             && !spec.request.path.contains("${key");

@@ -26,7 +26,6 @@ use serde_json::Value;
 use super::MAX_OPERATIONS;
 use super::edit::{is_literal_id, unique_operation_name};
 use super::encoding::PlaceholderEncoding;
-use super::features::needs_version_2;
 use super::file::{
     AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, VALUES_POOL,
     protocol_format_name,
@@ -287,7 +286,7 @@ fn build_protocol(
     let title: String = title.chars().take(60).collect();
     let mut file = ProtocolFile {
         format: protocol_format_name(),
-        version: 1,
+        version: super::file::PROTOCOL_FORMAT_VERSION,
         title: if title.trim().is_empty() { "My API".into() } else { title },
         tested: String::new(),
         notes: String::new(),
@@ -325,9 +324,6 @@ fn build_protocol(
     }
     response_variables::replace_unresolved_markers(&mut file, &variables, &mut notes);
     existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
-    if needs_version_2(&file) {
-        file.version = 2;
-    }
     let mut seen = BTreeSet::new();
     notes.retain(|note| seen.insert(note.clone()));
     Ok(ImportedProtocol { file, nodes, notes })
@@ -362,7 +358,11 @@ fn last_path_segment(path: &str) -> &str {
 
 /// Like [`escape_unintended_placeholders`], for commands: users may write any placeholder in them.
 fn escape_unknown_placeholders(text: &str) -> String {
-    let scope = PlaceholderScope { is_dynamic: true, names: vec![RUN_PLACEHOLDER.into()] };
+    let scope = PlaceholderScope {
+        is_dynamic: true,
+        has_repetitions: true,
+        names: vec![RUN_PLACEHOLDER.into()],
+    };
     let is_known = |name: &str| {
         let is_valid =
             TextTemplate::parse_in_scope(&format!("${{{name}}}"), PlaceholderEncoding::Raw, &scope)

@@ -87,6 +87,10 @@ pub(super) fn to_redacted_request_spec(
         headers,
         ..RequestSpec::new(method, &raw.path)
     };
+    // The source has sent it without a type, so it must not become `application/json`.
+    if request.has_untyped_json(&BTreeMap::new()) && !raw.is_generated {
+        request.content_type = Some("text/plain;charset=UTF-8".into());
+    }
     redact_body_secrets(&mut request, notes);
     request
 }
