@@ -10,6 +10,7 @@ use fwit_run_file::format::{OutcomeCounts, RunFile};
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;
 use crate::run::headline_warnings::MOSTLY_FAILED_SHARE;
+use crate::run::useless_responses::describe_useless_operation;
 
 /// With fewer requests, an operation's failures may be due to chance.
 const MIN_REQUESTS_TO_FAIL: u64 = 20;
@@ -114,6 +115,8 @@ pub(super) fn evaluate_failing_operations(file: &RunFile) -> StatusAndDetail {
     };
     if !certain.is_empty() {
         (Failed, describe(&certain))
+    } else if let Some(problem) = describe_useless_operation(file) {
+        (Inconclusive, problem)
     } else if !rare.is_empty() {
         (
             Inconclusive,

@@ -88,6 +88,7 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
             all_reads_not_found_warning(file).or_else(|| operation_not_found_warning(&file.totals)),
         );
     }
+    headlines.extend(super::useless_responses::protocol_version_hints(file));
     headlines.extend(fwit_run_file::browsers::incomplete_browsers_warning(&file.browsers));
     if total.issued == 0 && total.completed == 0 {
         headlines.extend(warmup_failures_warning(file));

@@ -26,6 +26,7 @@ pub mod summary;
 pub mod threshold;
 pub mod time_buckets;
 pub(crate) mod time_series;
+pub(crate) mod useless_responses;
 pub mod view;
 pub mod warmup_check;
 

@@ -92,6 +92,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         histograms: build_log_histograms(&measured, &used),
         heat: time_series::build_heat_map(file, &times),
         headlines,
+        inconclusive_reason: super::useless_responses::describe_useless_operation(file),
         clients: build_client_views(file, &used),
         latency_groups: super::latency_groups::latency_groups_of_run(file),
         slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),

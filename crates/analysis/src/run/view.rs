@@ -370,6 +370,9 @@ pub struct RunView {
     pub heat: LatencyHeatMap,
     /// Warnings to show before all numbers, one sentence each.
     pub headlines: Vec<String>,
+    /// Why the latencies say little, if nearly all responses to an operation were useless.
+    #[serde(default)]
+    pub inconclusive_reason: Option<String>,
     pub clients: Vec<VirtualClientView>,
     /// Latency groups of clients and of requests.
     pub latency_groups: LatencyGroupsView,
@@ -405,6 +408,7 @@ impl RunView {
             histograms: Vec::new(),
             heat: LatencyHeatMap::default(),
             headlines: Vec::new(),
+            inconclusive_reason: None,
             clients: Vec::new(),
             latency_groups: LatencyGroupsView::default(),
             slow_request_patterns: Vec::new(),

@@ -102,3 +102,35 @@ fn version_3_deletes_listed_records_only_with_consent() {
         assert_eq!(serialization::parse_plan(&scenario.plan.to_string()).is_ok(), is_valid);
     }
 }
+
+#[test]
+fn nearly_only_conflicts_or_missing_new_items_are_inconclusive() {
+    for (method, status, detail) in
+        [("POST", 409, "created almost nothing"), ("GET", 404, "had just created")]
+    {
+        let (api, mut count) = (RestApi::default(), 0);
+        api.respond_instead(move |request, _| {
+            let is_affected = request.method == method && request.path.starts_with("/items");
+            count += u32::from(is_affected);
+            (is_affected && count % 50 != 0).then(|| (status, json!({})))
+        });
+        assert_check(
+            &Scenario::from_curl().run(&api).unwrap(),
+            CheckKind::Operations,
+            CheckStatus::Inconclusive,
+            detail,
+        );
+    }
+}
+
+#[test]
+fn conflicts_and_415_suggest_version_3() {
+    for (status, version) in [(409, 2), (415, 2), (409, 3), (415, 3)] {
+        let mut scenario = one_operation("POST /a", &json!({ "body": { "id": "${uuid}" } }));
+        scenario.protocol()["version"] = json!(version);
+        let view = fwit_analysis::run::summary::build_run_view(
+            &scenario.run(&responding_with(status, json!({}))).unwrap(),
+        );
+        assert_eq!(view.headlines.concat().contains(r#""version": 3"#), version == 2);
+    }
+}

@@ -58,6 +58,12 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
             suggests_near_reads: false,
         };
     }
+    if let Some(reason) = &run.inconclusive_reason {
+        return RunVerdict {
+            headline: format!("Inconclusive: {reason}."),
+            ..RunVerdict::default()
+        };
+    }
     if run.total.successes() == 0 {
         return RunVerdict::default();
     }
