@@ -149,6 +149,28 @@ fn splitmix64_mix(mut z: u64) -> u64 {
     z ^ (z >> 31)
 }
 
+impl RandomStream {
+    /// YCSB's `ScrambledZipfianGenerator`: one of ten billion ranks with the exponent 0.99 (Gray et
+    /// al., 1994), hashed onto `0..count` with FNV-1a.
+    pub fn scrambled_zipf_below(&mut self, count: u32) -> u32 {
+        const RANKS: f64 = 1e10;
+        /// The sums of 1 / rank^0.99 over all ranks, and over the first two.
+        const ZETA: f64 = 26.469_028_201_783_02;
+        const ZETA_2: f64 = 1.503_477_775_028_359_4;
+        let (unit, eta) =
+            (self.uniform_unit(), (1.0 - libm::pow(2.0 / RANKS, 0.01)) / (1.0 - ZETA_2 / ZETA));
+        let rank = match unit * ZETA {
+            ..1.0 => 0,
+            1.0..ZETA_2 => 1,
+            _ => (RANKS * libm::pow(eta * unit - eta + 1.0, 100.0)) as u64,
+        };
+        let hash = rank.to_le_bytes().iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
+            (hash ^ u64::from(*byte)).wrapping_mul(1_099_511_628_211)
+        });
+        (hash.cast_signed().unsigned_abs() % u64::from(count.max(1))) as u32
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -265,5 +287,15 @@ mod tests {
             assert!(terms.sum::<f64>() < 43.8, "{exponent}: {counts:?}");
             assert_eq!(stream.zipf_below(1, exponent), 0);
         }
+    }
+
+    #[test]
+    fn scrambled_keys_are_as_hot_as_those_of_ycsb() {
+        let (mut stream, mut counts) = (RandomStream::new(1, "key", 0), [0_u32; 1000]);
+        (0..1_000_000).for_each(|_| counts[stream.scrambled_zipf_below(1000) as usize] += 1);
+        // YCSB hashes rank 0 to 6284781860667377211.
+        assert!((37_000..40_000).contains(&counts[211]));
+        counts.sort_unstable();
+        assert!((280_000..300_000).contains(&counts[900..].iter().sum::<u32>()));
     }
 }

@@ -174,6 +174,7 @@ impl RequestGenerator {
         let pick = self.key_rng.next_u64();
         let random_key = match self.keys.distribution {
             KeyDistribution::Uniform => (pick % u64::from(self.keys.space)) as u32,
+            KeyDistribution::ScrambledZipfian => self.key_rng.scrambled_zipf_below(self.keys.space),
             KeyDistribution::Zipfian => {
                 self.key_rng.zipf_below(self.keys.space, self.keys.exponent)
             }

@@ -297,7 +297,8 @@ function pick() {
 /** The key's number and text, the value, and the version that is known of the key. */
 function choose({ key, pool: poolName = "values", request }, now) {
   const pool = user.pools[poolName];
-  const any = PLAN.keys.distribution === "zipfian" ? zipfianKey() : Math.floor(user.keys() * PLAN.keys.space);
+  const skewedKey = { zipfian: zipfianKey, scrambled_zipfian: scrambledKey }[PLAN.keys.distribution];
+  const any = skewedKey ? skewedKey() : Math.floor(user.keys() * PLAN.keys.space);
   const place = pool && pool.keys.length > 0 ? Math.floor(user.keys() * pool.keys.length) : -1;
   let [number, version] = [any, null];
   if (key === "fresh") number = user.fresh += 1;
@@ -323,6 +324,16 @@ function choose({ key, pool: poolName = "values", request }, now) {
     value: request.takesValue ? newValue(PLAN.keys.value_bytes) : "",
     version: version || "0",
   };
+}
+
+/** YCSB's ScrambledZipfianGenerator: one of ten billion ranks, hashed with FNV-1a. */
+function scrambledKey() {
+  const [unit, zeta, zeta2] = [user.keys(), 26.46902820178302, 1 + 0.5 ** 0.99];
+  const eta = (1 - 2e-10 ** 0.01) / (1 - zeta2 / zeta);
+  const rank = Math.floor(unit * zeta < zeta2 ? unit * zeta : 1e10 * (eta * unit - eta + 1) ** 100);
+  let hash = BigInt("0xcbf29ce484222325");
+  for (let i = 0; i < 8; i++) hash = BigInt.asIntN(64, (hash ^ BigInt(Math.floor(rank / 256 ** i) % 256)) * BigInt(1099511628211));
+  return Math.abs(Number(hash % BigInt(PLAN.keys.space)));
 }
 
 /** A key's number, in proportion to 1 / (number + 1) ** exponent, by rejection sampling. */

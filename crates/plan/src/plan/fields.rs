@@ -207,7 +207,11 @@ static FIELDS: [PlanField; 26] = [
     define_field(
         ("keys.distribution", SECTION_KEYS, ""),
         ("Key distribution", "", "How often each key is used. Zipfian makes the first keys hot."),
-        Choice(&[("uniform", "uniform"), ("zipfian", "Zipfian (hot keys)")]),
+        Choice(&[
+            ("uniform", "uniform"),
+            ("zipfian", "Zipfian (hot keys)"),
+            ("scrambled_zipfian", "scrambled Zipfian (YCSB)"),
+        ]),
         "uniform",
         NO_RANGE,
     ),

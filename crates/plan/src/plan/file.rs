@@ -247,6 +247,8 @@ pub enum KeyDistribution {
     Uniform,
     /// The key with the number `n` is used in proportion to `1 / (n + 1)^exponent`.
     Zipfian,
+    /// As in YCSB: less skewed, with the hot keys spread over the key space.
+    ScrambledZipfian,
 }
 
 impl KeyDistribution {

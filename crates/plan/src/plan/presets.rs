@@ -167,7 +167,7 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
         plan.mix = preset_mix_for_protocol(name, &plan.cluster.protocol)?;
         plan.keys = KeyValueConfig {
             value_bytes: 1_000,
-            distribution: KeyDistribution::Zipfian,
+            distribution: KeyDistribution::ScrambledZipfian,
             preload: true,
             ..plan.keys
         };
