@@ -34,6 +34,16 @@ pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDe
     } else if !unconnected.is_empty() {
         let (some, all) = (unconnected.len(), events.list.len());
         (Inconclusive, format!("{counts}{excused}; {some} of {all} never connected{error}"))
+    } else if let Some(worst) = events.list.iter().find(|s| s.lost + s.missed > s.received) {
+        let error =
+            worst.last_error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
+        (
+            Inconclusive,
+            format!(
+                "{counts}{excused}; the subscriber at {} missed most events{error}",
+                worst.node
+            ),
+        )
     } else {
         (Passed, format!("{counts}{excused}"))
     }

@@ -63,7 +63,7 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
         shared.protocol.stream_occupies_connection() || shared.auth().stream_needs_http()
     });
     let address = address.and_then(|l| l.get(subscriber / nodes.len() % l.len().max(1)).copied());
-    let mut position = None;
+    let (mut position, mut position_time) = (None, Micros::ZERO);
     loop {
         // A stream that is not a WebSocket uses one of the address's connections while it is open.
         let mut url = node.url.clone();
@@ -78,6 +78,8 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
             subscriber,
             is_long_poll,
             position,
+            position_time,
+            is_position_expired: false,
             has_progress: false,
             error: None,
         };
@@ -104,7 +106,16 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
                 }
             }
         };
-        position = reader.position;
+        (position, position_time) = (reader.position, reader.position_time);
+        if reader.is_position_expired && position.take().is_some() {
+            // The node no longer has the events since then, including those that were in flight.
+            let from = position_time - shared.plan.load.timeout;
+            shared.ledger.borrow_mut().excuse_losses(
+                subscriber,
+                from,
+                shared.clock.now() + RECONNECT_DELAY,
+            );
+        }
         drop(permit);
         shared.ledger.borrow_mut().record_stream_error(subscriber, reason, shared.clock.now());
         shared.clock.sleep_until(shared.clock.now() + RECONNECT_DELAY).await;
@@ -126,6 +137,10 @@ struct SubscriptionReader<'a, T: Transport, C: Clock> {
     is_long_poll: bool,
     /// The position in its stream, if it can continue from there.
     position: Option<StreamPosition>,
+    /// When it arrived.
+    position_time: Micros,
+    /// The node has responded with 410 Gone, so the stream must start again without a position.
+    is_position_expired: bool,
     /// Whether there was a new event or position.
     has_progress: bool,
     /// The error that the node reported in its last message.
@@ -155,6 +170,10 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                         shared.protocol.next_resume_position(self.position.clone(), &text);
                     self.update_position(position);
                     self.handle_message(&text, at);
+                    if self.error.is_some() && is_gone_status(&text) {
+                        self.is_position_expired = true;
+                        return StreamEnd::Interrupted("the position has expired".into());
+                    }
                 }
                 Ok(EventStreamItem::Position(text))
                     if shared.protocol.has_out_of_band_position() =>
@@ -175,13 +194,18 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                     }
                     return StreamEnd::PollCompleted;
                 }
-                Err(reason) => return StreamEnd::Interrupted(shared.session.mask(&reason.0)),
+                Err(reason) => {
+                    self.is_position_expired = reason.0.contains("HTTP 410");
+                    return StreamEnd::Interrupted(shared.session.mask(&reason.0));
+                }
             }
         }
     }
 
     fn update_position(&mut self, position: Option<StreamPosition>) {
-        self.has_progress |= position != self.position;
+        if position != self.position {
+            (self.has_progress, self.position_time) = (true, self.shared.clock.now());
+        }
         self.position = position;
     }
 
@@ -202,4 +226,11 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                 ledger.record_received(self.subscriber, event.publisher, event.seq, sent, at);
         }
     }
+}
+
+/// Kubernetes reports an expired position in a message, after status 200.
+fn is_gone_status(message: &str) -> bool {
+    let json: serde_json::Value =
+        fwit_plan::json::parse_json(message.as_bytes()).unwrap_or_default();
+    json["object"]["code"] == 410 || json["error"]["code"] == 410
 }
