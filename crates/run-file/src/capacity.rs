@@ -1,5 +1,6 @@
 //! The capacity of a cluster: the highest rate at which a limit is still met.
 
+use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_threshold};
 use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +15,9 @@ pub struct CapacityResult {
     pub found: CapacityFinding,
     /// The estimate. For `at_least` and `missed`, the rate that was tried.
     pub per_s: f64,
+    /// See [`CapacityResult::sustained_step`]. Absent in older files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub passed_per_s: Option<f64>,
     /// The 95 % confidence interval for `between`.
     pub interval_per_s: Option<[f64; 2]>,
     /// What was late or failed first at higher rates.
@@ -69,4 +73,40 @@ pub struct CapacityStep {
     pub late: f64,
     pub p50_us: u64,
     pub p99_us: u64,
+}
+
+impl CapacityResult {
+    /// Whether a step has met the limit.
+    pub fn has_passed(&self, step: &CapacityStep) -> bool {
+        // The limit may begin with an operation.
+        let op = self.limit.split('.').next().unwrap_or_default().trim();
+        parse_threshold(&self.limit, &[])
+            .or_else(|_| parse_threshold(&self.limit, &[op]))
+            .is_ok_and(|limit| match limit.metric {
+                ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => {
+                    step.late <= 1.0 - p
+                }
+                _ => step.late <= limit.limit,
+            })
+    }
+
+    /// The step with the highest rate that passed, below all that failed. A failure does not count
+    /// if its immediate repetition passed.
+    pub fn sustained_step(&self) -> Option<&CapacityStep> {
+        let is_withdrawn = |index: usize| {
+            self.steps.get(index + 1).is_some_and(|next| {
+                next.rate_per_s == self.steps[index].rate_per_s && self.has_passed(next)
+            })
+        };
+        let failed = self
+            .steps
+            .iter()
+            .enumerate()
+            .filter(|(index, step)| !self.has_passed(step) && !is_withdrawn(*index));
+        let lowest_failed = failed.map(|(_, step)| step.rate_per_s).fold(f64::INFINITY, f64::min);
+        self.steps
+            .iter()
+            .filter(|step| step.rate_per_s < lowest_failed && self.has_passed(step))
+            .max_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s))
+    }
 }

@@ -91,17 +91,24 @@ impl CapacityEstimator {
         step.late_fraction <= self.allowed_late_fraction
     }
 
-    /// The highest rate that passed, and the lowest rate that failed.
+    /// The lowest rate that failed, and before it the highest lower one that passed. A short step
+    /// can pass at a rate that fails in a longer one.
     fn passing_and_failing_rates(&self) -> (Option<f64>, Option<f64>) {
         let rates = |passed| {
             self.steps.iter().filter(move |s| self.is_within_limit(s) == passed).map(|s| s.rate)
         };
-        (rates(true).reduce(f64::max), rates(false).reduce(f64::min))
+        let failed = rates(false).reduce(f64::min);
+        (
+            rates(true).filter(|rate| failed.is_none_or(|failed| *rate < failed)).reduce(f64::max),
+            failed,
+        )
     }
 
     /// Whether the rates still change by large factors, so that short steps are enough.
     pub fn is_still_bracketing(&self) -> bool {
-        matches!(self.passing_and_failing_rates(), (None, _) | (_, None))
+        self.steps
+            .windows(2)
+            .all(|pair| self.is_within_limit(&pair[0]) == self.is_within_limit(&pair[1]))
     }
 
     /// The next rate to try. `None` if the highest rate passed twice, or the lowest rate failed
@@ -149,7 +156,9 @@ impl CapacityEstimator {
             leave_one_out.iter().map(|other| (other - mean) * (other - mean)).sum::<f64>();
         let half_width = CRITICAL_VALUE * libm::sqrt((n - 1.0).max(0.0) / n.max(1.0) * squares);
         let [mut low, mut high] = [best - half_width, best + half_width].map(libm::exp);
-        if failed > passed {
+        if !self.steps.iter().any(|step| step.rate >= failed && self.is_within_limit(step))
+            || libm::log(failed / passed) > BRACKET_TOLERANCE
+        {
             // There was no step between the two rates, so the capacity can be anywhere in the gap.
             (low, high) = (low.min(passed), high.max(failed));
         }
@@ -307,5 +316,24 @@ mod tests {
         }
         let CapacityInterval { low, best, high } = search.estimate(0.0).unwrap();
         assert!(low <= 1_234.0 && high >= 1_234.0 && high / low < 1.06, "{low} {best} {high}");
+    }
+
+    #[test]
+    fn the_search_continues_below_a_rate_that_passed_only_in_a_short_step() {
+        let mut search = CapacityEstimator::new(50.0, [5.0, 1e4], 0.01);
+        for _ in 0..17 {
+            let (rate, capacity) = (
+                search.next_rate().unwrap(),
+                if search.is_still_bracketing() { 420.0 } else { 330.0 },
+            );
+            search.add_step(RateStepResult {
+                rate,
+                requests: 5.0 * rate,
+                late_fraction: if rate > capacity { 0.5 } else { 0.0 },
+            });
+        }
+        let CapacityInterval { low, best, high } = search.estimate(0.0).unwrap();
+        assert!(low < 330.0 && high > 330.0 && best < 350.0, "{low} {best} {high}");
+        assert!(search.steps.iter().any(|step| (310.0..330.0).contains(&step.rate)));
     }
 }

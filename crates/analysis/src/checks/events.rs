@@ -34,7 +34,7 @@ pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDe
     } else if !unconnected.is_empty() {
         let (some, all) = (unconnected.len(), events.list.len());
         (Inconclusive, format!("{counts}{excused}; {some} of {all} never connected{error}"))
-    } else if let Some(worst) = events.list.iter().find(|s| s.lost + s.missed > s.received) {
+    } else if let Some(worst) = events.list.iter().find(|s| s.lost > s.received) {
         let error =
             worst.last_error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
         (

@@ -170,7 +170,9 @@ pub(super) fn evaluate_reads_return_values(file: &RunFile) -> StatusAndDetail {
 }
 
 pub(super) fn evaluate_any_rate_met_limit(capacity: &CapacityResult) -> Option<StatusAndDetail> {
-    let rate = format_three_significant_digits(capacity.per_s);
+    let rate = format_three_significant_digits(
+        capacity.sustained_step().map_or(capacity.per_s, |step| step.rate_per_s),
+    );
     match capacity.found {
         CapacityFinding::Between | CapacityFinding::AtLeast => {
             Some((Passed, format!("met at {rate} requests/s")))

@@ -4,8 +4,9 @@
 use fwit_analysis::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
+use fwit_chart::colour::ColourName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::LineChart;
+use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
@@ -15,9 +16,6 @@ use crate::charts::{OptionalChart, some_chart};
 use crate::number_format::format_integer;
 
 const MAX_NAMED_NODES: usize = 5;
-
-/// Steps whose rates differ by a smaller ratio are drawn as one point.
-const SAME_RATE_RATIO: f64 = 1.01;
 
 /// A rate with three digits, or as a whole number from 100 on.
 fn format_rate(per_s: f64) -> String {
@@ -30,22 +28,22 @@ fn format_rate(per_s: f64) -> String {
 
 /// The result in one sentence.
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
-    let CapacityResult { limit, per_s, .. } = capacity;
-    match (capacity.found, capacity.interval_per_s) {
-        (CapacityFinding::Nothing, _) => "No rate was tested to completion.".into(),
-        (CapacityFinding::Missed, _) => {
-            format!("{limit} is not met even at {} requests/s.", format_rate(*per_s))
+    let (limit, estimate) = (&capacity.limit, format_rate(capacity.per_s));
+    let passed = capacity.sustained_step().map(|step| format_rate(step.rate_per_s));
+    match (capacity.found, passed, capacity.interval_per_s) {
+        (CapacityFinding::Nothing, ..) => "No rate was tested to completion.".into(),
+        (CapacityFinding::Missed, ..) => {
+            format!("{limit} is not met even at {estimate} requests/s.")
         }
-        (CapacityFinding::Between, Some([low, high])) => format!(
-            "The cluster sustains {} requests/s ({} to {}) with {limit}.",
-            format_rate(*per_s),
+        (_, None, _) => format!("No rate met {limit} reliably."),
+        (CapacityFinding::Between, Some(passed), Some([low, high])) => format!(
+            "The cluster sustains {passed} requests/s with {limit}. Its estimated capacity is {estimate} ({} to {}).",
             format_rate(low),
             format_rate(high)
         ),
-        _ => format!(
-            "The cluster sustains at least {} requests/s with {limit}.",
-            format_rate(*per_s)
-        ),
+        (_, Some(passed), _) => {
+            format!("The cluster sustains at least {passed} requests/s with {limit}.")
+        }
     }
 }
 
@@ -87,17 +85,11 @@ pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
     Some(format!("Above that, {above}."))
 }
 
-/// The step that best represents the latencies at capacity: the median of the steps just below it,
-/// or else the nearest step. A step above capacity is overloaded, so it is the last choice.
+/// The step that the headline names, or else the one with the lowest rate.
 pub fn step_near_capacity(capacity: &CapacityResult) -> Option<&CapacityStep> {
-    let share = |step: &CapacityStep| step.rate_per_s / capacity.per_s;
-    let mut below: Vec<_> =
-        capacity.steps.iter().filter(|step| (0.9..=1.0).contains(&share(step))).collect();
-    below.sort_by_key(|step| step.p99_us);
-    let distance =
-        |step: &&CapacityStep| if share(step) <= 1.0 { 1.0 - share(step) } else { share(step) };
-    let nearest = capacity.steps.iter().min_by(|a, b| distance(a).total_cmp(&distance(b)));
-    below.get(below.len().saturating_sub(1) / 2).copied().or(nearest)
+    capacity
+        .sustained_step()
+        .or_else(|| capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s)))
 }
 
 /// The headline followed by the bottleneck.
@@ -150,20 +142,20 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
     let mut steps: Vec<CapacityStep> = capacity.steps.clone();
     steps.retain(|step| step.rate_per_s.is_finite() && step.successes_per_s > 0.0);
     steps.sort_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s));
-    // Steps near the estimate differ by chance, so those with almost the same rate are shown as
-    // their median.
-    let near = |a: &CapacityStep, b: &CapacityStep| b.rate_per_s < SAME_RATE_RATIO * a.rate_per_s;
-    let median = |group: &[CapacityStep]| {
-        let mut group = group.to_vec();
-        group.sort_by_key(|step| step.p99_us);
-        let rate_per_s = group.iter().map(|s| s.rate_per_s).sum::<f64>() / group.len() as f64;
-        CapacityStep { rate_per_s, ..group[group.len() / 2] }
-    };
-    let steps: Vec<CapacityStep> = steps.chunk_by(near).map(median).collect();
+    // A repeated rate needs a position of its own.
+    for index in 1..steps.len() {
+        steps[index].rate_per_s =
+            steps[index].rate_per_s.max(steps[index - 1].rate_per_s.next_up());
+    }
     if steps.len() < 2 {
         return Ok(None);
     }
     let us = |us: u64| (us > 0).then_some(us as f64);
+    let p99_where = |has_passed| {
+        steps
+            .iter()
+            .map(move |step| us(step.p99_us).filter(|_| capacity.has_passed(step) == has_passed))
+    };
     let interval = capacity.interval_per_s.map(|[from, to]| HighlightedRange {
         from,
         to,
@@ -181,7 +173,8 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
         steps.iter().map(|step| step.rate_per_s).collect(),
     )?
     .with_series_from_values("p50", steps.iter().map(|step| us(step.p50_us)))?
-    .with_series_from_values("p99", steps.iter().map(|step| us(step.p99_us)))?
+    .with_series(points("p99, passed", ColourName::Good, p99_where(true)))?
+    .with_series(points("p99, failed", ColourName::Bad, p99_where(false)))?
     .with_annotations(marks);
     Ok(some_chart(match parse_threshold(&capacity.limit, &[]) {
         Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => {
@@ -189,6 +182,19 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
         }
         _ => chart,
     }))
+}
+
+fn points(
+    label: &str,
+    colour: ColourName,
+    values: impl Iterator<Item = Option<f64>>,
+) -> LineSeries {
+    LineSeries {
+        label: label.into(),
+        colour,
+        y: values.map(|value| value.unwrap_or(f64::NAN)).collect(),
+        band: None,
+    }
 }
 
 #[cfg(test)]
@@ -199,6 +205,7 @@ mod tests {
     #[test]
     fn describes_each_search_outcome() {
         let mut capacity = CapacityResult {
+            passed_per_s: None,
             skipped_checks: Vec::new(),
             limit: "cluster.p99 < 200ms".into(),
             at_most_per_s: 5_000.0,
