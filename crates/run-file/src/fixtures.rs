@@ -40,6 +40,7 @@ pub fn sample_run_with_slowdown(id: &str, factor: f64) -> RunFile {
     }
     let counts = OutcomeCounts { issued: 1_000, ok: 1_000, ..OutcomeCounts::default() };
     let counts_of = |op: &str| NodeCountsRecord {
+        last_hop: None,
         op: op.into(),
         node: "n1".into(),
         redirected: 1,

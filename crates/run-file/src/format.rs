@@ -375,6 +375,10 @@ pub struct NodeCountsRecord {
     /// Size of the bodies of those responses and their requests. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bytes: Option<BodyByteCounts>,
+    /// The requests whose last hop was to this node. Absent in older files, and if no request
+    /// changed its node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_hop: Option<OutcomeCounts>,
     #[serde(flatten)]
     pub counts: OutcomeCounts,
 }
@@ -691,6 +695,9 @@ pub struct ErrorGroup {
     pub op: String,
     /// The node of the first hop.
     pub node: String,
+    /// The node of the last hop, if that is another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_node: Option<String>,
     /// The message of the node or the browser, shortened.
     pub text: String,
     /// Number of these errors.
@@ -701,4 +708,11 @@ pub struct ErrorGroup {
     pub last_us: u64,
     /// A few examples.
     pub samples: Vec<ErrorSample>,
+}
+
+impl ErrorGroup {
+    /// The node at which the requests failed.
+    pub fn failing_node(&self) -> &String {
+        self.last_node.as_ref().unwrap_or(&self.node)
+    }
 }

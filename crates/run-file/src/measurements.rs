@@ -41,6 +41,8 @@ pub struct RequestCounts {
     pub issued: u64,
     /// How they ended, in the order of [`RequestOutcome::ALL`].
     pub outcomes: [u64; RequestOutcome::COUNT],
+    /// How the requests whose last hop was to this node ended.
+    pub last_hop_outcomes: [u64; RequestOutcome::COUNT],
     /// Those with more than one hop.
     pub redirected: u64,
     /// CORS preflights that the browser sent for them.
@@ -84,6 +86,7 @@ impl RequestCounts {
         let mut more = RequestCounts { issued: n, lacks_bytes: true, ..RequestCounts::default() };
         more.outcomes[outcome.index()] = n;
         more.completed = more.successes();
+        more.last_hop_outcomes = more.outcomes;
         self.merge(&more);
     }
 
@@ -98,6 +101,10 @@ impl RequestCounts {
             *sum = sum.saturating_add(more);
         }
         self.outcomes.iter_mut().zip(more.outcomes).for_each(|(a, b)| *a = a.saturating_add(b));
+        self.last_hop_outcomes
+            .iter_mut()
+            .zip(more.last_hop_outcomes)
+            .for_each(|(a, b)| *a = a.saturating_add(b));
         self.bytes.merge(more.bytes);
         self.lacks_bytes |= more.lacks_bytes;
     }
@@ -122,6 +129,7 @@ impl From<&NodeCountsRecord> for RequestCounts {
         RequestCounts {
             issued: entry.counts.issued,
             outcomes: entry.counts.counts_by_outcome(),
+            last_hop_outcomes: entry.last_hop.unwrap_or(entry.counts).counts_by_outcome(),
             redirected: entry.redirected,
             preflights: entry.preflights,
             completed: entry.successes_for_rate(),
@@ -323,6 +331,10 @@ impl Measurements {
         (run.totals, run.warmup_totals) = (BTreeMap::new(), BTreeMap::new());
         (run.counts, run.latency) = (Vec::new(), Vec::new());
         (run.censored, run.parts) = (Vec::new(), Vec::new());
+        let has_last_hops =
+            self.iter_stats().any(|(.., OperationNodeStats { counts: [_, measured], .. })| {
+                measured.last_hop_outcomes != measured.outcomes
+            }) && self.total_counts(RunPhase::Measured, &|_, _| true).redirected > 0;
         for (op, node, stats) in self.iter_stats() {
             let key = || (op.to_string(), node.to_string());
             let [warmup, measured] = &stats.counts;
@@ -330,7 +342,8 @@ impl Measurements {
                 let more = OutcomeCounts::new(more.issued, more.outcomes);
                 totals.entry(op.to_string()).or_default().merge(&more);
             }
-            if measured.issued + measured.completed > 0 {
+            let last_hops = measured.last_hop_outcomes.into_iter().fold(0, u64::saturating_add);
+            if measured.issued + measured.completed > 0 || last_hops > 0 {
                 let (op, node) = key();
                 run.counts.push(NodeCountsRecord {
                     op,
@@ -338,6 +351,8 @@ impl Measurements {
                     redirected: measured.redirected,
                     preflights: measured.preflights,
                     completed: Some(measured.completed),
+                    last_hop: has_last_hops
+                        .then(|| OutcomeCounts::new(last_hops, measured.last_hop_outcomes)),
                     bytes: (!measured.lacks_bytes).then_some(measured.bytes),
                     counts: OutcomeCounts::new(measured.issued, measured.outcomes),
                 });

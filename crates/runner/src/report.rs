@@ -352,6 +352,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .nodes
                 .get(usize::from(key.node))
                 .map_or_else(String::new, |n| n.name.clone()),
+            last_node: key.last_node.map(|node| self.run.shared.node_name(node)),
             text: key.text.clone(),
             count: tally.count,
             first_us: tally.first_us,

@@ -23,6 +23,8 @@ pub struct ErrorGroupKey {
     pub op: u8,
     /// The node that the request was sent to.
     pub node: u16,
+    /// The node of the last hop, if that is another one.
+    pub last_node: Option<u16>,
     /// The error text of the node or the browser.
     pub text: String,
 }
@@ -106,8 +108,13 @@ mod tests {
     use super::*;
 
     fn record_network_error(errors: &mut ErrorAggregator, text: &str, at_us: u64) {
-        let key =
-            ErrorGroupKey { outcome: RequestOutcome::Network, op: 0, node: 0, text: text.into() };
+        let key = ErrorGroupKey {
+            last_node: None,
+            outcome: RequestOutcome::Network,
+            op: 0,
+            node: 0,
+            text: text.into(),
+        };
         errors.record(key, ErrorSample { at_us, client: 1, status: 0, took_us: 5 });
     }
 

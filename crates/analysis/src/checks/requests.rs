@@ -41,7 +41,7 @@ fn describe_most_frequent_error(file: &RunFile, is_included: impl Fn(&str) -> bo
     let groups = file.errors.iter().filter(|group| is_included(&group.op));
     let most_frequent = groups.max_by_key(|group| group.count);
     most_frequent
-        .map(|group| format!(", most often “{}” at {}", group.text, group.node))
+        .map(|group| format!(", most often “{}” at {}", group.text, group.failing_node()))
         .unwrap_or_default()
 }
 

@@ -124,6 +124,7 @@ pub(crate) mod tests {
     #[test]
     fn equal_errors_of_periods_become_one_group() {
         let error = ErrorGroup {
+            last_node: None,
             outcome: fwit_quantities::sample::RequestOutcome::Timeout,
             op: "get".into(),
             node: "n1".into(),

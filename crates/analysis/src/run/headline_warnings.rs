@@ -194,7 +194,7 @@ fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<Stri
             "Most requests failed: {:.0} %, most often “{}” at {} ({}).",
             100.0 * share,
             most_frequent.text,
-            most_frequent.node,
+            most_frequent.failing_node(),
             most_frequent.outcome.label()
         )
     })
@@ -209,7 +209,7 @@ fn all_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> String {
         "{} times “{}” at {}",
         format_with_commas(most_frequent.count),
         most_frequent.text,
-        most_frequent.node
+        most_frequent.failing_node()
     );
     let class = most_frequent.outcome.label();
     if most_frequent.count == total.errors() {
@@ -261,6 +261,7 @@ mod tests {
 
     fn network_error_group(count: u64, text: &str) -> ErrorGroup {
         ErrorGroup {
+            last_node: None,
             outcome: RequestOutcome::Network,
             op: "get".into(),
             node: "n1".into(),

@@ -189,7 +189,7 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     for (op, sum) in ops {
         let op_sums = measured.stats_by_name_mut(op, ALL_NODES);
         let counts = op_sums.counts_mut(RunPhase::Measured);
-        counts.outcomes = sum.outcomes;
+        (counts.outcomes, counts.last_hop_outcomes) = (sum.outcomes, sum.outcomes);
         (counts.issued, counts.completed) = (sum.outcomes.iter().sum(), counts.successes());
         counts.lacks_bytes = true;
         add_sparse_to_histogram(

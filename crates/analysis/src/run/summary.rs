@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_quantities::sample::RequestOutcome;
 use hdrhistogram::Histogram;
 
 use super::log_bins::build_log_histogram;
@@ -76,7 +77,10 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         total,
         intervals: super::intervals::single_run_intervals(file, &times),
         by_op: used.iter().map(|(op, _)| row(Some(op), None)).collect(),
-        by_node: nodes.iter().map(|node| row(None, Some(node))).collect(),
+        by_node: with_last_hops_of_older_file(
+            file,
+            nodes.iter().map(|node| row(None, Some(node))).collect(),
+        ),
         by_op_node: used
             .iter()
             .flat_map(|(op, _)| nodes.iter().map(|node| row(Some(op), Some(node))))
@@ -120,6 +124,7 @@ pub fn build_stats_row(
         node: node.map(Into::into),
         issued: counts.issued,
         outcomes: counts.outcomes,
+        last_hop_outcomes: Some(counts.last_hop_outcomes).filter(|last| *last != counts.outcomes),
         redirected: counts.redirected,
         preflights: counts.preflights,
         completed: counts.completed,
@@ -135,6 +140,30 @@ pub fn build_stats_row(
         );
     }
     row
+}
+
+/// Older files have only the hops of each node. Those that it did not redirect ended there. This is
+/// used if it explains all requests, apart from those that were in flight at the start.
+fn with_last_hops_of_older_file(file: &RunFile, mut rows: Vec<StatsRow>) -> Vec<StatsRow> {
+    let hops = file.nodes.iter().map(|node| node.hops).fold(0, u64::saturating_add);
+    let explained =
+        rows.iter().flat_map(|row| [row.issued, row.redirected]).fold(0, u64::saturating_add);
+    let is_older =
+        file.source.is_none() && file.counts.iter().all(|entry| entry.last_hop.is_none());
+    if is_older
+        && rows.iter().any(|row| row.redirected > 0)
+        && hops.abs_diff(explained) <= file.concurrency.clients.into()
+    {
+        for (row, node) in rows.iter_mut().zip(&file.nodes) {
+            let mut outcomes = RequestOutcome::ALL
+                .map(|outcome| if outcome.is_success() { 0 } else { row.outcome_count(outcome) });
+            outcomes[RequestOutcome::Ok.index()] = outcomes
+                .into_iter()
+                .fold(node.hops.saturating_sub(row.redirected), u64::saturating_sub);
+            row.last_hop_outcomes = Some(outcomes);
+        }
+    }
+    rows
 }
 
 /// Replaces the row's figures with those that the file reports, where its histograms are less

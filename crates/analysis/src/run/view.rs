@@ -57,6 +57,9 @@ pub struct StatsRow {
     /// How they ended, in the order of [`RequestOutcome::ALL`].
     #[serde(deserialize_with = "deserialize_outcome_counts")]
     pub outcomes: [u64; RequestOutcome::COUNT],
+    /// How the requests whose last hop was to its nodes ended, if that differs from `outcomes`.
+    #[serde(default)]
+    pub last_hop_outcomes: Option<[u64; RequestOutcome::COUNT]>,
     /// How many of them were redirected.
     pub redirected: u64,
     /// CORS preflights that the browser sent for them. The nodes had to handle these too.
@@ -120,6 +123,17 @@ impl StatsRow {
     /// Requests that failed.
     pub fn errors(&self) -> u64 {
         self.count_outcomes_where(RequestOutcome::is_error)
+    }
+
+    /// The counts of the requests that ended at its nodes, wherever they were sent first.
+    #[must_use]
+    pub fn at_last_hop(&self) -> StatsRow {
+        let Some(outcomes) = self.last_hop_outcomes else { return self.clone() };
+        StatsRow {
+            issued: outcomes.into_iter().fold(0, u64::saturating_add),
+            outcomes,
+            ..self.clone()
+        }
     }
 
     /// The fraction of failed requests among those that were not aborted.

@@ -311,6 +311,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 outcome,
                 op: chosen.op as u8,
                 node: pending.sample.first_node,
+                last_node: Some(exchange.node).filter(|node| *node != pending.sample.first_node),
                 text: replace_item_key_with_placeholder(message, &shared.session.mask(&chosen.key)),
             };
             shared.record_error(key, self.number, exchange.status(), pending.sample.issued);

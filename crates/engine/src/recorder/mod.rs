@@ -250,6 +250,9 @@ impl Recorder {
         let counts = self.counts_mut(window, sample.first_node, sample.op);
         counts.outcomes[sample.outcome.index()] += 1;
         counts.redirected += u64::from(sample.redirected);
+        let last_node = last_hop_node.or(sample.responding_node).unwrap_or(sample.first_node);
+        self.counts_mut(window, last_node, sample.op).last_hop_outcomes[sample.outcome.index()] +=
+            1;
         if sample.outcome.is_success() && sample.done < self.measured_to {
             let counts = self.counts_mut(self.phase_at(sample.done), sample.first_node, sample.op);
             counts.completed += 1;

@@ -547,6 +547,7 @@ impl RunDraft {
         let (first, last) = span_us.unwrap_or_default();
         let index = index.unwrap_or_else(|| {
             let group = ErrorGroup {
+                last_node: None,
                 outcome,
                 op: op.clone(),
                 node: node.clone(),

@@ -125,8 +125,13 @@ fn replay_into_run_file(
                 r.record_request_outcome(s, Some(s.first_node), *wire, None);
                 if s.outcome.is_error() {
                     let text = format!("failed with {}", s.outcome.label());
-                    let key =
-                        ErrorGroupKey { outcome: s.outcome, op: s.op, node: s.first_node, text };
+                    let key = ErrorGroupKey {
+                        last_node: None,
+                        outcome: s.outcome,
+                        op: s.op,
+                        node: s.first_node,
+                        text,
+                    };
                     let took_us = s.done.since(s.issued).0;
                     r.errors.record(
                         key,

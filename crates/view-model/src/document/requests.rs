@@ -135,7 +135,27 @@ pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
     }
     let (rows, others) = used_nodes_and_unused_note(&run.by_node);
     let both = latency_table(run, &["operation", "node"], &run.by_op_node, measure);
-    let mut blocks = vec![latency_table(run, &["node"], &rows, measure).into_block()];
+    let mut blocks = Vec::new();
+    if rows.iter().any(|row| row.last_hop_outcomes.is_some()) {
+        let cells = |row: &StatsRow| {
+            let last = row.at_last_hop();
+            table_row![
+                row.node.clone().unwrap_or_default(),
+                format_integer(last.successes()),
+                format_integer(last.errors()),
+                format_integer(row.issued)
+            ]
+        };
+        let heads = [text_column("node")]
+            .into_iter()
+            .chain(["served", "failed there", "contacted first"].map(number_column));
+        blocks.push(
+            DocumentTable::new("Load by node", heads.collect(), rows.iter().map(cells).collect())
+                .into_block(),
+        );
+    }
+    blocks.push(latency_table(run, &["node"], &rows, measure).into_block());
+    blocks.extend((run.total.redirected > 0).then(|| hint_block("Latencies, and the filter by node, count a request at the node that it contacted first.")));
     blocks.push(Block::Collapsible("By operation and node".into(), vec![both.into_block()]));
     blocks.extend(others.map(hint_block));
     blocks.extend(overhead_mark_legend(run, &run.by_op_node, measure));
@@ -250,7 +270,10 @@ pub(super) fn error_messages_table(groups: &[&ErrorGroup]) -> Block {
     };
     let mut alike = std::collections::BTreeMap::<_, Vec<&ErrorGroup>>::new();
     for group in groups {
-        alike.entry((group.outcome.label(), &group.text, &group.node)).or_default().push(group);
+        alike
+            .entry((group.outcome.label(), &group.text, group.failing_node()))
+            .or_default()
+            .push(group);
     }
     let rows = alike.into_iter().filter_map(|((kind, message, node), groups)| {
         let first = groups.iter().min_by_key(|group| group.first_us)?;

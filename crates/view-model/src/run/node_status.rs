@@ -4,7 +4,7 @@
 use fwit_analysis::run::view::{NodeRecord, RunView, StatsRow};
 use fwit_quantities::units::Micros;
 
-use crate::number_format::{format_count_with_noun, format_percent};
+use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 use crate::tone::ColorTone;
 use fwit_analysis::run::view::Percentile;
 
@@ -103,7 +103,8 @@ pub fn format_node_names(nodes: &[&NodeRecord]) -> String {
 /// responded yet is not reported as failing.
 pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>, usize) {
     let line = |node: &NodeRecord| {
-        let row = stats_row_for_node(run, node).cloned().unwrap_or_default();
+        let first = stats_row_for_node(run, node).cloned().unwrap_or_default();
+        let row = first.at_last_hop();
         let is_slow = node.leads != Some(true) && describe_slow_node(run, node).is_some();
         let (tone, state) = match node.rtt_us {
             Some(us) => (
@@ -116,7 +117,18 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
             None if is_unresponsive(run, node) => (ColorTone::Bad, "no response".into()),
             None => (ColorTone::Plain, String::new()),
         };
-        let mut requests = if row.issued == 0 {
+        let mut requests = if run.total.redirected > 0
+            && run.file.source.is_none()
+            && first.issued + row.issued > 0
+        {
+            let is_known = run.by_node.iter().any(|row| row.last_hop_outcomes.is_some());
+            let served = if is_known {
+                format!("{} served, ", format_integer(row.successes()))
+            } else {
+                String::new()
+            };
+            format!("{served}{} contacted first", format_integer(first.issued))
+        } else if row.issued == 0 {
             "no requests".into()
         } else {
             format_count_with_noun(row.issued, "request")

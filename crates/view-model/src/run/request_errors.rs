@@ -96,9 +96,9 @@ pub fn error_groups_in_selection<'a>(
         let time_range = selection.seconds.filter(|_| has_timestamps(g));
         time_range.is_none_or(|(from, to)| second(g.first_us) < to && second(g.last_us) >= from)
     };
-    let all = groups
-        .iter()
-        .filter(|g| includes(&selection.ops, &g.op) && includes(&selection.nodes, &g.node));
+    let all = groups.iter().filter(|g| {
+        includes(&selection.ops, &g.op) && includes(&selection.nodes, g.failing_node())
+    });
     all.filter(|g| overlaps(g)).collect()
 }
 
@@ -186,6 +186,7 @@ mod tests {
         to_s: u64,
     ) -> ErrorGroup {
         ErrorGroup {
+            last_node: None,
             outcome,
             op: "get".into(),
             node: node.into(),

@@ -59,7 +59,8 @@ pub fn format_compared_metric(metric: &MetricAcrossRuns, run_index: usize) -> St
 
 /// The nodes that received requests, and a sentence about the others.
 pub fn used_nodes_and_unused_note(nodes: &[StatsRow]) -> (Vec<StatsRow>, Option<String>) {
-    let was_requested = |row: &&StatsRow| row.issued + row.completed > 0;
+    let was_requested =
+        |row: &&StatsRow| row.issued + row.completed > 0 || row.at_last_hop().issued > 0;
     let (requested, others): (Vec<&StatsRow>, Vec<&StatsRow>) =
         nodes.iter().partition(was_requested);
     let names: Vec<&str> = others.iter().filter_map(|row| row.node.as_deref()).collect();

@@ -1,7 +1,7 @@
 //! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
 
 use fwit_analysis::run::view::{
-    LatencySummary, NodeRecord, PercentileVisibility, RunView, percentile_visibility,
+    LatencySummary, NodeRecord, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
@@ -145,7 +145,7 @@ fn describe_failing_nodes(run: &RunView) -> Option<String> {
         return Some(format!("{} did not respond.", format_node_names(&silent)));
     }
     let errors = run.total.errors();
-    let worst_node = run.by_node.iter().max_by_key(|row| row.errors())?;
+    let worst_node = run.by_node.iter().map(StatsRow::at_last_hop).max_by_key(StatsRow::errors)?;
     let name = worst_node.node.as_ref()?;
     let has_most_errors = 2 * worst_node.errors() > errors && errors > 0 && run.by_node.len() > 1;
     (has_most_errors && errors > 2 && worst_node.error_share() > 0.05).then(|| {

@@ -20,7 +20,7 @@ use fwit_stats::error_groups::{MAX_ERROR_GROUPS, MAX_SAMPLES_PER_GROUP, OVERFLOW
 use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 
 /// Outcome, operation, node, text.
-type ErrorGroupKey = (RequestOutcome, String, String, String);
+type ErrorGroupKey = (RequestOutcome, String, (String, Option<String>), String);
 
 /// Time, part, and value.
 type WithTimeAndPart<T> = (i64, u32, T);
@@ -76,7 +76,7 @@ impl MergedErrorsAndViolations {
             let (first, last) = (at(group.first_us), at(group.last_us));
             let more =
                 ErrorGroupSums { count: group.count, first, last, samples: samples.collect() };
-            let key = (group.outcome, group.op, group.node, group.text);
+            let key = (group.outcome, group.op, (group.node, group.last_node), group.text);
             self.errors.entry(key).or_default().merge(more);
         }
     }
@@ -212,19 +212,22 @@ impl MergedErrorsAndViolations {
             errors.sort_by(order);
         }
         let group =
-            |((outcome, op, node, text), group): (ErrorGroupKey, ErrorGroupSums)| ErrorGroup {
-                outcome,
-                op,
-                node,
-                text,
-                count: group.count,
-                first_us: micros_since(run_start_us, group.first),
-                last_us: micros_since(run_start_us, group.last),
-                samples: Vec::from_iter(group.samples.into_iter().map(|(at, part, sample)| {
-                    let (at_us, client) =
-                        (micros_since(run_start_us, at), client(part, sample.client));
-                    ErrorSample { at_us, client, ..sample }
-                })),
+            |((outcome, op, (node, last_node), text), group): (ErrorGroupKey, ErrorGroupSums)| {
+                ErrorGroup {
+                    outcome,
+                    op,
+                    node,
+                    last_node,
+                    text,
+                    count: group.count,
+                    first_us: micros_since(run_start_us, group.first),
+                    last_us: micros_since(run_start_us, group.last),
+                    samples: Vec::from_iter(group.samples.into_iter().map(|(at, part, sample)| {
+                        let (at_us, client) =
+                            (micros_since(run_start_us, at), client(part, sample.client));
+                        ErrorSample { at_us, client, ..sample }
+                    })),
+                }
             };
         let errors = errors.into_iter().map(group).collect();
         if let Some(verification) = &mut self.verification {
