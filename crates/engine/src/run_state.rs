@@ -206,6 +206,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn observe_request_end(&self, is_write: bool, sample: &RequestSample) {
         let record = |outages: &mut WriteOutageTracker| {
             if is_write {
+                self.disturbances
+                    .borrow()
+                    .latest_stall(sample.done)
+                    .into_iter()
+                    .for_each(|stall| outages.skip_stall(stall));
                 outages.record_end(sample.due, sample.outcome, sample.done);
             }
         };

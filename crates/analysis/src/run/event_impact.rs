@@ -103,6 +103,7 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
     };
     let seconds: Vec<&PerSecondRecord> =
         file.series.seconds.iter().filter(|s| s.t_s < end).collect();
+    let gaps = super::outages::write_gaps_of_cluster(file);
     (0..all.len())
         .map(|i| {
             let (at_s, until_s, kind, description) = &all[i];
@@ -137,7 +138,17 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
                         if matches!(kind, None | Some(TimelineEventKind::Fault))
                             && !changed(f64::from(before_from)) =>
                     {
-                        measure_throughput_recovery(&seconds, before, *at_s, from, until)
+                        match measure_throughput_recovery(&seconds, before, *at_s, from, until) {
+                            // Reads alone may reach the earlier rate, and a mean over seconds
+                            // reaches it early.
+                            ThroughputRecovery::After(s) => ThroughputRecovery::After(
+                                gaps.iter()
+                                    .filter(|gap| gap.from_s <= at_s + s)
+                                    .map(|gap| gap.until_s - at_s)
+                                    .fold(s, f64::max),
+                            ),
+                            other => other,
+                        }
                     }
                     _ => ThroughputRecovery::Unknown,
                 },

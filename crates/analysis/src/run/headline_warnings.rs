@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::outages::Outage;
+use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
 use super::view::{ErrorGroup, StatsRow};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
@@ -65,14 +65,17 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
             .iter_mut()
             .for_each(|second| second.pending_requests = second.pending_requests.max(1.0));
     }
+    seconds
+        .iter_mut()
+        .filter(|second| second.successes == 0 && was_frozen_in_second(file, second.t_s))
+        .for_each(|second| second.pending_requests = 0.0);
     // A gap between acknowledged writes is timed exactly, unlike the seconds without a success.
-    let longest_gap =
-        file.leadership.iter().flat_map(|leadership| &leadership.gaps).filter(|gap| {
-            let is_silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
-            let inside =
-                seconds.iter().filter(|s| (gap.from_s..gap.until_s).contains(&f64::from(s.t_s)));
-            gap.until_s + 1.0 < to && inside.filter(|s| is_silent(s)).count() >= MIN_GAP_S
-        });
+    let longest_gap = write_gaps_of_cluster(file).into_iter().filter(|gap| {
+        let is_silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
+        let inside =
+            seconds.iter().filter(|s| (gap.from_s..gap.until_s).contains(&f64::from(s.t_s)));
+        gap.until_s + 1.0 < to && inside.filter(|s| is_silent(s)).count() >= MIN_GAP_S
+    });
     let longest_gap =
         longest_gap.max_by(|a, b| (a.until_s - a.from_s).total_cmp(&(b.until_s - b.from_s)));
     if let Some(gap) = longest_gap {

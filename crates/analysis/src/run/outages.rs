@@ -1,6 +1,8 @@
 //! Finds the outages of a run. Each has one duration, which all views report.
 
 use fwit_quantities::units::Micros;
+use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
+use fwit_run_file::leadership::WriteGap;
 use serde::{Deserialize, Serialize};
 
 use super::time_buckets::{end_of_complete_seconds, first_measured_second};
@@ -50,12 +52,58 @@ impl Outage {
     }
 }
 
+/// The times in which fwit itself did not run. A longer span of late timers consists of several
+/// short delays.
+fn freezes_between(
+    file: &RunFile,
+    from_s: f64,
+    until_s: f64,
+) -> impl Iterator<Item = &DisturbanceSpan> {
+    file.health.annotations.iter().filter(move |span| {
+        span.at_s < until_s
+            && from_s < span.until_s
+            && match span.kind {
+                DisturbanceKind::Frozen | DisturbanceKind::StoodStill => true,
+                DisturbanceKind::Late => span.until_s - span.at_s <= 1.0,
+                _ => false,
+            }
+    })
+}
+
+pub(super) fn was_frozen_in_second(file: &RunFile, t_s: u32) -> bool {
+    freezes_between(file, t_s.into(), f64::from(t_s) + 1.0)
+        .any(|span| span.kind != DisturbanceKind::Late)
+}
+
+/// The gaps between acknowledged writes. If a freeze of fwit explains much of one, only the longer
+/// part beside it remains.
+pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
+    const MIN_FROZEN_SHARE: f64 = 0.25;
+    const MIN_REMAINING_S: f64 = 1.0;
+    let shorten = |gap: WriteGap, freeze: &DisturbanceSpan| {
+        let (before_s, after_s) =
+            ((freeze.at_s - gap.from_s).max(0.0), (gap.until_s - freeze.until_s).max(0.0));
+        if before_s + after_s > (1.0 - MIN_FROZEN_SHARE) * (gap.until_s - gap.from_s) {
+            return Some(gap);
+        }
+        let rest = if before_s > after_s {
+            WriteGap { until_s: freeze.at_s, ..gap }
+        } else {
+            WriteGap { from_s: freeze.until_s, ..gap }
+        };
+        (before_s.max(after_s) >= MIN_REMAINING_S).then_some(rest)
+    };
+    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    gaps.filter_map(|gap| freezes_between(file, gap.from_s, gap.until_s).try_fold(*gap, shorten))
+        .collect()
+}
+
 /// The outages that reach into the measured window, in order. Gaps between acknowledged writes are
 /// timed exactly, so they replace the whole seconds without a success that they overlap.
 pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
     let overlaps = |a: &Outage, b: &Outage| a.from_s < b.until_s && b.from_s < a.until_s;
     let mut idle = idle_periods(file);
-    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    let gaps = write_gaps_of_cluster(file).into_iter();
     let mut outages: Vec<Outage> = gaps
         .filter(|gap| gap.until_s > file.window.warmup_s)
         .map(|gap| {
@@ -81,8 +129,9 @@ fn idle_periods(file: &RunFile) -> Vec<Outage> {
     let (mut periods, mut successes, mut active_s) = (Vec::<Outage>::new(), 0.0, 0.0);
     for second in seconds {
         let count: f64 = second.ops.values().map(|op| f64::from(op.successes)).sum();
-        let has_demand =
-            second.in_flight + second.waiting > 0.0 || second.ops.values().any(|op| op.errors > 0);
+        let has_demand = second.in_flight + second.waiting > 0.0
+            && !was_frozen_in_second(file, second.t_s)
+            || second.ops.values().any(|op| op.errors > 0);
         let at_s = f64::from(second.t_s);
         if count > 0.0 {
             (successes, active_s) = (successes + count, active_s + 1.0);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::leadership::LeadershipHistory;
 use hdrhistogram::Histogram;
 
 use super::log_bins::build_log_histogram;
@@ -67,6 +68,10 @@ pub fn build_run_view(file: &RunFile) -> RunView {
     RunView {
         file: RunFile {
             checks: crate::checks::evaluate_checks(file),
+            leadership: file.leadership.clone().map(|history| LeadershipHistory {
+                gaps: super::outages::write_gaps_of_cluster(file),
+                ..history
+            }),
             ..file.without_measurements()
         },
         by_kind: [OperationKind::Read, OperationKind::Write]

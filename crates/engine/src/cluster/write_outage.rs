@@ -39,6 +39,14 @@ impl WriteOutageTracker {
         (self.attempted_at, self.has_failure) = (None, false);
     }
 
+    /// Leaves out a time in which fwit did not run, unless writes were already failing.
+    pub fn skip_stall(&mut self, (from, until): (Micros, Micros)) {
+        if self.from < until && !self.has_failure {
+            (self.longest, self.from) = (self.longest_until(from), until);
+            self.attempted_at = self.attempted_at.map(|at| at.max(until));
+        }
+    }
+
     pub fn end_at(&mut self, now: Micros) {
         self.until = self.until.min(now);
     }
@@ -76,5 +84,14 @@ mod tests {
         assert_eq!(longest(&[(200, Ok, 210), (205, Network, 600), (600, Ok, 610)]), Some(400));
         assert_eq!(longest(&[(50, Network, 60), (140, Ok, 150)]), Some(50));
         assert_eq!(longest(&[(700, Network, 701)]), Some(300));
+    }
+
+    #[test]
+    fn a_stall_of_fwit_is_not_an_outage() {
+        let mut tracker = WriteOutageTracker::new(Micros(0), Micros(1000));
+        tracker.record_attempt(Micros(10));
+        tracker.skip_stall((Micros(15), Micros(500)));
+        tracker.record_end(Micros(10), RequestOutcome::Ok, Micros(502));
+        assert_eq!(tracker.longest_until(Micros(600)), Some(Micros(5)));
     }
 }

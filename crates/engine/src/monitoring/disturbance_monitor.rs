@@ -36,6 +36,9 @@ pub struct RecordedDisturbance {
 /// Heartbeats and disturbances of a run.
 #[derive(Debug)]
 pub struct DisturbanceMonitor {
+    last_heartbeat: Option<Micros>,
+    /// The start and the end of the last stall.
+    last_stall: Option<(Micros, Micros)>,
     lag: Histogram<u64>,
     /// The lag of the heartbeats that ran, without the missed ones.
     observed_lag: Histogram<u64>,
@@ -52,6 +55,8 @@ pub struct DisturbanceMonitor {
 impl Default for DisturbanceMonitor {
     fn default() -> DisturbanceMonitor {
         DisturbanceMonitor {
+            last_heartbeat: None,
+            last_stall: None,
             lag: new_latency_histogram(),
             observed_lag: new_latency_histogram(),
             window: (Micros::ZERO, Micros::ZERO),
@@ -80,6 +85,7 @@ impl DisturbanceMonitor {
     /// Source: the correction for coordinated omission of HdrHistogram, by Gil Tene
     /// (`recordValueWithExpectedInterval`), here down to the last beat missed.
     pub fn record_heartbeat(&mut self, due: Micros, now: Micros) {
+        (self.last_stall, self.last_heartbeat) = (self.latest_stall(now), Some(now));
         let lag = now.since(due);
         if self.window.0 <= due && due < self.window.1 {
             // An auto-resizing histogram accepts every value.
@@ -95,6 +101,15 @@ impl DisturbanceMonitor {
         } else if lag > LATE_HEARTBEAT_THRESHOLD {
             self.add_span(DisturbanceKind::Late, due, now);
         }
+    }
+
+    /// When the thread last stood still. After a stall, responses may be handled before the next
+    /// heartbeat.
+    pub fn latest_stall(&self, now: Micros) -> Option<(Micros, Micros)> {
+        self.last_heartbeat
+            .filter(|last| now.since(*last) > STALL_THRESHOLD)
+            .map(|last| (last, now))
+            .or(self.last_stall)
     }
 
     /// Records the start or the end of a disturbance.
