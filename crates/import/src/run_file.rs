@@ -139,7 +139,12 @@ impl RunDraft {
             unit: self.source_info.unit.to_string(),
             carries: self.source_info.carries,
             corrected: self.source_info.corrected,
-            latency: self.source_info.latency.to_string(),
+            latency: match self.source_info.latency.rsplit_once("; ") {
+                Some((definition, _)) if self.has_samples => {
+                    format!("{definition}; successful requests and timeouts")
+                }
+                _ => self.source_info.latency.into(),
+            },
             warnings: self.warnings(),
             readings: self.alternatives.iter().map(|reading| reading.name().to_string()).collect(),
         }

@@ -10,6 +10,8 @@ use fwit_stats::sparse::{MAX_BUCKET_INDEX, SparseHistogram};
 
 /// More points than this overlap in a chart that is half as wide as the page.
 pub const MAX_TIME_BUCKETS: u32 = 200;
+/// Files have no later seconds.
+const MAX_SERIES_S: u32 = 86_400;
 const SPLIT_KINDS: [OperationKind; 2] = [OperationKind::Read, OperationKind::Write];
 const BUCKET_WIDTHS_S: [u32; 10] = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600];
 
@@ -19,6 +21,10 @@ pub struct TimeBucket {
     /// Seconds since the start of the run, warm-up included.
     pub from_s: u32,
     pub length_s: u32,
+    /// The time that its rates refer to. The last bucket of an import includes the incomplete
+    /// second after it.
+    #[serde(default)]
+    pub duration_s: f64,
     pub successes_per_s: f64,
     pub errors_per_s: f64,
     /// Whether no request succeeded in one of its seconds, which the mean rate would hide.
@@ -132,40 +138,43 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
         BucketLatency::HighestReported
     };
 
-    let end = if seconds.is_empty() { 0 } else { end_of_complete_seconds(file) };
+    let end = if seconds.is_empty() { 0 } else { end_of_complete_seconds(file).min(MAX_SERIES_S) };
     let (mut from, end) = selection.seconds.map_or((0, end), |(from, to)| (from, to.min(end)));
     let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from) % width_s;
     let mut list = Vec::new();
     while from < end {
         let to = (from + width_s - (from + width_s - anchor) % width_s).min(end);
         let index = |t_s: u32| seconds.partition_point(|second| second.t_s < t_s);
-        let inside = seconds.get(index(from)..index(to)).unwrap_or_default();
-        // Other tools may report only every few seconds. In fwit's files, a missing second is idle.
-        let known_s = if file.source.is_some() { inside.len() as u32 } else { to - from };
-        if known_s > 0 {
-            let mut bucket = sum_seconds(inside, known_s, latency, ops, &selection.nodes);
-            if ops.is_none() && latency == BucketLatency::Histograms {
-                bucket.by_kind_us = SPLIT_KINDS.map(|kind| {
-                    let names =
-                        file.operations.iter().filter(|op| op.kind == kind).map(|op| &op.name);
-                    let stats = names.flat_map(|name| {
-                        inside.iter().filter_map(move |second| second.ops.get(name))
-                    });
-                    merged_percentiles_us(&stats.map(|op| &op.cluster).collect::<Vec<_>>())
-                });
-            }
-            list.push(TimeBucket { from_s: from, length_s: to - from, ..bucket });
+        let has_tail =
+            file.source.is_some() && to == end && selection.seconds.is_none_or(|(_, to)| to > end);
+        let inside =
+            seconds.get(index(from)..index(to.saturating_add(has_tail.into()))).unwrap_or_default();
+        let end_s = if has_tail {
+            file.window.measured_s.clamp(f64::from(to), f64::from(to) + 1.0)
+        } else {
+            to.into()
+        };
+        let mut bucket =
+            sum_seconds(inside, end_s - f64::from(from), latency, ops, &selection.nodes);
+        if ops.is_none() && latency == BucketLatency::Histograms {
+            bucket.by_kind_us = SPLIT_KINDS.map(|kind| {
+                let names = file.operations.iter().filter(|op| op.kind == kind).map(|op| &op.name);
+                let stats = names
+                    .flat_map(|name| inside.iter().filter_map(move |second| second.ops.get(name)));
+                merged_percentiles_us(&stats.map(|op| &op.cluster).collect::<Vec<_>>())
+            });
         }
+        list.push(TimeBucket { from_s: from, length_s: to - from, ..bucket });
         from = to;
     }
     let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
     TimeBuckets { width_s, list, latency, ignores_operations, ignores_nodes }
 }
 
-/// `known_s` is the number of seconds that `seconds` stands for, including idle ones.
+/// `duration_s` includes the idle seconds, which files may omit.
 fn sum_seconds(
     seconds: &[PerSecondRecord],
-    known_s: u32,
+    duration_s: f64,
     latency: BucketLatency,
     ops: Option<&[String]>,
     nodes: &[String],
@@ -208,9 +217,10 @@ fn sum_seconds(
         }
     }
     TimeBucket {
-        successes_per_s: f64::from(sum.successes) / f64::from(known_s),
-        errors_per_s: f64::from(sum.errors) / f64::from(known_s),
-        has_idle_second: active_s < known_s,
+        successes_per_s: f64::from(sum.successes) / duration_s,
+        errors_per_s: f64::from(sum.errors) / duration_s,
+        has_idle_second: active_s < duration_s as u32,
+        duration_s,
         ..bucket
     }
 }

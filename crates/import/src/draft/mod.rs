@@ -17,6 +17,7 @@ use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationSecondStats;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 use fwit_run_file::measurements::{Measurements, OperationNodeStats, RequestCounts, RunPhase};
+use fwit_stats::histogram::record_latency;
 
 use self::slowest::SlowestByOperation;
 use crate::overrides::ValueInterpretation;
@@ -165,6 +166,8 @@ pub struct RunDraft {
     /// The first samples, kept until the start is fixed: many files are sorted by the end of the
     /// requests, so the first line may not be the request that began first.
     early_samples: Vec<TimeSeriesSample>,
+    /// Whether the file lists single requests, so that failures can be left out of the latencies.
+    pub(crate) has_samples: bool,
     pub(crate) first_us: i64,
     pub(crate) last_us: i64,
     pub(crate) clients: Vec<(String, ClientStats)>,
@@ -200,6 +203,7 @@ impl RunDraft {
             seconds: BTreeMap::new(),
             base_us: None,
             early_samples: Vec::new(),
+            has_samples: false,
             first_us: 0,
             last_us: 0,
             clients: Vec::new(),
@@ -364,12 +368,22 @@ impl RunDraft {
     /// Adds one request.
     pub fn add_sample(&mut self, s: &RequestSample<'_>) {
         let op_node = self.op_node_index(s.op, s.kind, s.url);
+        self.has_samples = true;
         self.add_requests(op_node, s.outcome, 1);
         if s.redirected {
             self.add_redirects(op_node, 1);
         }
-        if let Some(us) = s.latency_us {
-            self.add_latencies(op_node, us, 1);
+        match (s.latency_us, s.outcome) {
+            (Some(us), outcome) if outcome.is_success() => self.add_latencies(op_node, us, 1),
+            // As in fwit's own runs, a timeout is a lower bound, and other failures have no
+            // latency.
+            (Some(us @ 1..), RequestOutcome::Timeout) => record_latency(
+                self.measurements_mut(op_node)
+                    .latencies_mut(false)
+                    .censored_histogram_mut(Measure::Cluster),
+                us,
+            ),
+            _ => {}
         }
         let took = s.latency_us.unwrap_or_default();
         let ended = s.began_us.map(|began| began.saturating_add_unsigned(took));
@@ -411,9 +425,8 @@ impl RunDraft {
         let second = self.second_index(timed.ended);
         if let Some(cell) = self.second_bucket_mut(second) {
             let op = cell.ops.entry(timed.op).or_default();
-            op.successes = op.successes.saturating_add(timed.outcome.is_success().into());
-            op.errors = op.errors.saturating_add(timed.outcome.is_error().into());
-            if let Some(us) = timed.latency_us {
+            op.count_outcome(timed.outcome);
+            if let Some(us) = timed.latency_us.filter(|_| timed.outcome.is_success()) {
                 op.cluster.record(us);
             }
         }

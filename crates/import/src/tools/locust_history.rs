@@ -43,8 +43,8 @@ impl LocustRowStats {
     }
 }
 
-/// Seconds of a history. The difference between a row and the one before is counted in the second
-/// that ends at the row's time.
+/// Seconds of a history. The difference between a row and the one before is spread evenly over the
+/// seconds between them.
 #[derive(Default)]
 pub(super) struct HistorySeries {
     pub(super) is_full_history: bool,
@@ -53,6 +53,8 @@ pub(super) struct HistorySeries {
     has_windowed_max: bool,
     from_us: Option<i64>,
     to_us: i64,
+    /// The time of the rows before those at `to_us`.
+    previous_us: Option<i64>,
     /// Requests and failures of all names per second, used if the file has no rows for single
     /// names.
     aggregate_counts: BTreeMap<i64, (u64, u64)>,
@@ -83,18 +85,19 @@ impl HistorySeries {
         if self.aggregate_counts.len() as i64 >= MAX_SERIES_SECONDS {
             return;
         }
-        let sums = self.aggregate_counts.entry(second).or_default();
-        sums.0 = sums.0.saturating_add(counter_increase(before.requests, now.requests));
-        sums.1 = sums.1.saturating_add(counter_increase(before.failures, now.failures));
-        if let Some(users) = users.filter(|users| *users <= 1e9) {
-            self.users.insert(second, users);
-            self.peak_users = self.peak_users.max(users);
-        }
-        let at = |p: f64| now.percentiles.iter().find(|(known, _)| (known - p).abs() < 1e-9);
-        if let (Some((_, p50)), Some((_, p99))) = (at(0.5), at(0.99))
-            && *p99 > 0
-        {
-            self.percentiles.insert(second, (*p50, *p99));
+        for (second, successes, failures) in self.spread_increase(second, before, now) {
+            let sums = self.aggregate_counts.entry(second).or_default();
+            *sums = (sums.0.saturating_add(successes + failures), sums.1.saturating_add(failures));
+            if let Some(users) = users.filter(|users| *users <= 1e9) {
+                self.users.insert(second, users);
+                self.peak_users = self.peak_users.max(users);
+            }
+            let at = |p: f64| now.percentiles.iter().find(|(known, _)| (known - p).abs() < 1e-9);
+            if let (Some((_, p50)), Some((_, p99))) = (at(0.5), at(0.99))
+                && *p99 > 0
+            {
+                self.percentiles.insert(second, (*p50, *p99));
+            }
         }
     }
 
@@ -106,9 +109,32 @@ impl HistorySeries {
         (before, now): (&LocustRowStats, &LocustRowStats),
     ) {
         let second = self.extend_range_and_get_second(row_time_us, now.requests > 0);
+        for (second, successes, failures) in self.spread_increase(second, before, now) {
+            draft.add_counts_to_second(second, op, successes, failures, None);
+        }
+    }
+
+    /// The start, the successes and the failures of each second up to the one that begins at
+    /// `last_us`.
+    fn spread_increase(
+        &self,
+        last_us: i64,
+        before: &LocustRowStats,
+        now: &LocustRowStats,
+    ) -> impl Iterator<Item = (i64, u64, u64)> + use<> {
+        /// A longer time between rows is a pause between two runs.
+        const MAX_INTERVAL_S: i64 = 600;
+        let interval_s = self.previous_us.map(|us| (last_us - us) / 1_000_000 + 1);
+        let seconds = interval_s.filter(|s| (1..=MAX_INTERVAL_S).contains(s)).unwrap_or(1);
         let failures = counter_increase(before.failures, now.failures);
-        let requests = counter_increase(before.requests, now.requests);
-        draft.add_counts_to_second(second, op, requests.saturating_sub(failures), failures, None);
+        let successes = counter_increase(before.requests, now.requests).saturating_sub(failures);
+        (0..seconds).map(move |index| {
+            let until = |sum: u64, index: i64| {
+                (i128::from(sum) * i128::from(index) / i128::from(seconds)) as u64
+            };
+            let part = |sum| until(sum, index + 1) - until(sum, index);
+            (last_us - (seconds - 1 - index) * 1_000_000, part(successes), part(failures))
+        })
     }
 
     /// The second that a row belongs to.
@@ -118,7 +144,9 @@ impl HistorySeries {
         let from = if has_requests { second } else { row_time_us };
         let known = self.from_us.get_or_insert(from);
         *known = (*known).min(from);
-        self.to_us = self.to_us.max(row_time_us);
+        if row_time_us > self.to_us {
+            (self.previous_us, self.to_us) = (Some(self.to_us).filter(|us| *us > 0), row_time_us);
+        }
         second.max(*known)
     }
 
