@@ -555,6 +555,11 @@ impl NodeSecondStats {
 pub struct OperationSecondStats {
     #[serde(rename = "answers")]
     pub successes: u32,
+    /// These two are included in `successes`. Absent in older files.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub not_found: u32,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub conflict: u32,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub errors: u32,
     /// The failures by kind. Absent in older files.
@@ -583,6 +588,8 @@ impl OperationSecondStats {
             *self.kinds.entry(outcome).or_default() += 1;
         } else if outcome.is_success() {
             self.successes += 1;
+            self.not_found += u32::from(outcome == RequestOutcome::NotFound);
+            self.conflict += u32::from(outcome == RequestOutcome::Conflict);
         } else {
             self.aborted += 1;
         }
@@ -592,6 +599,8 @@ impl OperationSecondStats {
     pub fn merge(&mut self, more: &OperationSecondStats) {
         for (sum, more) in [
             (&mut self.successes, more.successes),
+            (&mut self.not_found, more.not_found),
+            (&mut self.conflict, more.conflict),
             (&mut self.errors, more.errors),
             (&mut self.aborted, more.aborted),
         ] {

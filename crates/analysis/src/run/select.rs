@@ -10,11 +10,13 @@ use serde::{Deserialize, Serialize};
 use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
 pub use super::selection::RunSelection;
 use super::summary;
-use super::time_buckets::{CommonTimeAxis, bucket_width_s, build_time_buckets};
+use super::time_buckets::{
+    CommonTimeAxis, bucket_width_s, build_time_buckets, first_measured_second,
+};
 use super::view::{LatencySummary, Measure, RunView, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{
-    LatencyBreakdownRecord, OperationSecondStats, PerSecondRecord, RunFile,
+    LatencyBreakdownRecord, OperationSecondStats, OutcomeCounts, PerSecondRecord, RunFile,
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::import_source::ReportedSummary;
@@ -95,7 +97,7 @@ fn extract_selection_with_view(
     part.series.seconds = seconds;
     view.by_op.retain(|row| row.issued > 0);
     view.by_node.retain(|row| row.issued > 0);
-    if let Some((from, to)) = selection.seconds {
+    if let Some((from, to)) = counted_seconds(file, selection) {
         view.by_node = node_rows_for_time_range(file, selection, from, to);
     }
     view.buckets = build_time_buckets(file, selection, bucket_width_s);
@@ -121,7 +123,7 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
         // These sums are for all operations together.
         second.parts = if ops.is_none() { second.parts } else { [0; 9] };
     }
-    match selection.seconds {
+    match counted_seconds(file, selection) {
         Some((from, to)) => restrict_to_time_range(&mut part, from, to),
         None => filter_by_op_and_node(&mut part, selection, &includes_op),
     }
@@ -131,6 +133,15 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
         part.totals.entry(entry.op.clone()).or_default().merge(&entry.counts);
     }
     part
+}
+
+/// The selected seconds within the measured window, or all of them if none is.
+fn counted_seconds(file: &RunFile, selection: &RunSelection) -> Option<(u32, u32)> {
+    let ((from, to), end_s) = (selection.seconds?, file.window.warmup_s + file.window.measured_s);
+    // The window of an import ends with its last response.
+    let end = if file.source.is_some() { to } else { to.min((end_s - 1e-6).ceil() as u32) };
+    let first = from.max(first_measured_second(file));
+    Some(if first < end { (first, end) } else { (from, to) })
 }
 
 /// Selects operations and nodes of the measured window.
@@ -186,12 +197,26 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     }
     let mut measured = Measurements::default();
     measured.time_sources = part.time_sources;
-    for (op, sum) in ops {
+    for (op, mut sum) in ops {
+        split_successes(
+            &mut sum.outcomes,
+            part.totals.get(op).filter(|_| from >= first_measured_second(part)),
+        );
         let op_sums = measured.stats_by_name_mut(op, ALL_NODES);
         let counts = op_sums.counts_mut(RunPhase::Measured);
         (counts.outcomes, counts.last_hop_outcomes) = (sum.outcomes, sum.outcomes);
         (counts.issued, counts.completed) = (sum.outcomes.iter().sum(), counts.successes());
         counts.lacks_bytes = true;
+        let timeouts = sum.outcomes[RequestOutcome::Timeout.index()];
+        for measure in [Measure::Cluster, Measure::Response].into_iter().filter(|_| timeouts > 0) {
+            if let Some(us) = timeout_us(part, op, measure) {
+                op_sums
+                    .latencies_mut(false)
+                    .censored_histogram_mut(measure)
+                    .record_n(us, timeouts)
+                    .ok();
+            }
+        }
         add_sparse_to_histogram(
             op_sums.latencies_mut(false).observed_histogram_mut(Measure::Cluster),
             &sum.cluster,
@@ -204,7 +229,11 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     measured.write_to_run(part);
     let combined = LatencyBreakdownRecord { sums: parts, ..LatencyBreakdownRecord::default() };
     part.parts = Vec::from_iter((parts.successes > 0).then_some(combined));
-    let count = seconds.len().max(1) as f64;
+    let count = if part.source.is_some() {
+        time_range_length_s(part, from, to).max(1.0)
+    } else {
+        seconds.len().max(1) as f64
+    };
     let mean = |value_of: fn(&PerSecondRecord) -> f32| {
         round_to_three_decimals(
             seconds.iter().map(|second| f64::from(value_of(second))).sum::<f64>() / count,
@@ -231,7 +260,7 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
         slow.at_us < length_us
     });
     // These lists have data of the whole run.
-    part.censored.clear();
+    part.subscribers = Default::default();
     part.reported.clear();
     part.timeline.clear();
     part.errors.clear();
@@ -251,11 +280,38 @@ fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
 fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &OperationSecondStats) {
     let mut add = |outcome: RequestOutcome, n: u32| outcomes[outcome.index()] += u64::from(n);
     add(RequestOutcome::Ok, second.successes);
+    add(RequestOutcome::NotFound, second.not_found);
+    add(RequestOutcome::Conflict, second.conflict);
     add(RequestOutcome::Aborted, second.aborted);
     second.kinds.iter().for_each(|(kind, n)| add(*kind, *n));
     // Older files do not have the kinds of failures.
     let known = second.kinds.values().fold(0_u32, |sum, n| sum.saturating_add(*n));
     add(RequestOutcome::Unavailable, second.errors.saturating_sub(known));
+}
+
+/// Subtracts “not found” and conflicts from the successes. Older files have them only in `totals`,
+/// which decide if all responses were alike.
+fn split_successes(outcomes: &mut [u64; RequestOutcome::COUNT], totals: Option<&OutcomeCounts>) {
+    let ok = RequestOutcome::Ok.index();
+    for class in [RequestOutcome::NotFound, RequestOutcome::Conflict].map(RequestOutcome::index) {
+        let is_only_class = totals
+            .is_some_and(|totals| totals.counts_by_outcome()[class] == totals.successes().max(1));
+        outcomes[class] = if is_only_class && outcomes[class] == 0 {
+            outcomes[ok]
+        } else {
+            outcomes[class].min(outcomes[ok])
+        };
+        outcomes[ok] -= outcomes[class];
+    }
+}
+
+/// After which time an operation's requests timed out. Seconds have only the number of timeouts.
+fn timeout_us(file: &RunFile, op: &str, measure: Measure) -> Option<u64> {
+    if file.source.is_none() {
+        return Some((file.plan.load.timeout_ms * 1e3) as u64);
+    }
+    let entries = file.censored.iter().filter(|entry| entry.op == op && entry.measure == measure);
+    entries.map(|entry| entry.hist.to_histogram().min()).min()
 }
 
 /// Adds the latencies of a sparse histogram, in the middle of their buckets.

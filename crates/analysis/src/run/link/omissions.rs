@@ -3,6 +3,7 @@
 use super::super::select::RunSelection;
 use super::super::view::Measure;
 use super::coarse_seconds::coarsen_seconds;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{LatencyBreakdownRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
 use serde::{Deserialize, Serialize};
@@ -142,7 +143,8 @@ fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions
     for second in &mut run.series.seconds {
         any |= options.selection.nodes.is_empty() && !std::mem::take(&mut second.nodes).is_empty();
         for op in second.ops.values_mut() {
-            any |= !std::mem::take(&mut op.kinds).is_empty();
+            // Timeouts are part of the latencies.
+            any |= op.kinds.extract_if(.., |kind, _| *kind != RequestOutcome::Timeout).count() > 0;
         }
     }
     any
