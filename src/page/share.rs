@@ -1,6 +1,7 @@
 //! The Share button of results and comparisons, and its dialog with a link or a file.
 
 use fwit_analysis::run::link::{LinkOptions, MAX_COMPARISON_LINK_CHARS};
+use fwit_analysis::run::operation_aliases::applicable_aliases;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
 use fwit_analysis::run::view::Measure;
 use fwit_plan::plan::BaseUrl;
@@ -176,9 +177,18 @@ async fn shareable_comparison(
         sources.iter_mut().zip(runs.iter()).filter(|(source, _)| **source == RunSource::Library);
     let mut pending: Vec<_> = pending.collect();
     while let Some((source, run)) = pending.pop() {
+        let mut selection = state.selection.shifted_by(axis.origin_s(&run.view.file));
+        // The filter has the baseline's names of the operations.
+        let aliases = applicable_aliases(&compared.pairs, &run.view.op_names());
+        selection.ops.extend(
+            aliases
+                .into_iter()
+                .filter(|(_, to)| state.selection.ops.iter().any(|op| op == to))
+                .map(|(from, _)| from.to_string()),
+        );
         let options = LinkOptions {
             max_chars: chars_left / (pending.len() + 1),
-            selection: state.selection.shifted_by(axis.origin_s(&run.view.file)),
+            selection,
             measure: state.measure,
             is_for_comparison: true,
         };

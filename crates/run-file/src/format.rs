@@ -1,6 +1,7 @@
 //! The file format of runs, version 2, described in docs/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
+use crate::shared_view::SharedView;
 use crate::workload::{CleanupResult, LoginResult};
 use std::collections::BTreeMap;
 
@@ -135,6 +136,8 @@ pub struct RunFile {
     /// Parts of the run that are missing because it was opened from a link.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared_view: Option<SharedView>,
 }
 
 impl RunFile {
@@ -184,6 +187,7 @@ impl RunFile {
             source: None,
             browsers: Vec::new(),
             left_out: Vec::new(),
+            shared_view: None,
         }
     }
 

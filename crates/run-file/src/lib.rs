@@ -29,6 +29,7 @@ pub mod percentiles;
 mod read;
 pub mod relabel;
 pub mod server_metrics;
+pub mod shared_view;
 pub mod slowest;
 pub mod subscribers;
 pub mod timeline;

@@ -69,6 +69,9 @@ pub struct LatencySummary {
     #[serde(default)]
     #[serde(rename = "given")]
     pub reported: Option<AvailableStatistics>,
+    /// Whether it was computed from the coarse histograms of a link.
+    #[serde(default)]
+    pub is_approximate: bool,
 }
 
 /// Which statistics of a latency are known. The others are 0.

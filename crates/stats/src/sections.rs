@@ -12,6 +12,7 @@
 //! Modeling and Analysis; bias of the lag-1 correlation, Marriott and Pope, Biometrika 41, 1954;
 //! degrees of freedom of a ratio, Welch, Biometrika 34, 1947.
 
+use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
 use super::buckets::{PercentileVisibility, percentile_visibility};
@@ -33,7 +34,7 @@ pub fn section_ranges(seconds: usize) -> impl Iterator<Item = Range<usize>> {
 }
 
 /// The correlation between the seconds of a run, and the correction for it.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct AutocorrelationCorrection {
     /// Correlation between the levels of neighbouring seconds.
     pub correlation: f64,
@@ -82,7 +83,7 @@ fn ar1_variance_of_mean(phi: f64, n: f64) -> f64 {
 }
 
 /// A statistic of a run, with its standard error from the sections.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct SectionEstimate {
     pub value: f64,
     /// Standard error of the value's logarithm.
@@ -122,7 +123,7 @@ impl SectionEstimate {
 }
 
 /// Throughput and percentiles of a run, with their standard errors.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RunEstimates {
     /// Number of successful requests.
     pub count: u64,

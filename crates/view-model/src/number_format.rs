@@ -114,6 +114,12 @@ pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> Form
         PercentileVisibility::Hidden => "–".into(),
         _ => format_ms_or_lower_bound(timed_out.is_some(), value),
     };
+    if summary.is_approximate && visibility == PercentileVisibility::Full {
+        let caveat = caveat.or_else(|| {
+            Some("Approximate: the link has exact values only for the view that was shared.".into())
+        });
+        return FormattedValue { text, visibility: PercentileVisibility::Greyed, caveat };
+    }
     FormattedValue { text, visibility, caveat }
 }
 
@@ -129,7 +135,7 @@ pub fn format_mean_and_max(summary: &LatencySummary) -> (String, String) {
     } else {
         format_ms_or_lower_bound(summary.is_max_lower_bound(), summary.max_us)
     };
-    (mean, max)
+    if summary.is_approximate { (format!("≈{mean}"), format!("≈{max}")) } else { (mean, max) }
 }
 
 /// Milliseconds, with `>` if only a lower bound is known.

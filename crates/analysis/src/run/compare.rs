@@ -77,6 +77,9 @@ pub struct MetricAcrossRuns {
     /// slowest.
     #[serde(rename = "beyond")]
     pub is_lower_bound: Vec<bool>,
+    /// Whether a value was computed from the coarse data of a link.
+    #[serde(skip)]
+    pub is_approximate: bool,
     /// How each value differs from the first; `None` for the first, and if one of the two is
     /// missing.
     pub changes: Vec<Option<MetricChange>>,
@@ -337,6 +340,7 @@ fn compare_column(
     let mut metric =
         build_metric_across_runs(op, name, unit, better, values, flags(StatColumn::is_reliable));
     metric.is_lower_bound = flags(StatColumn::is_lower_bound);
+    metric.is_approximate = rows.iter().flatten().any(|row| row.latency(measure).is_approximate);
     // A lower bound has no meaningful ratio.
     let first = metric.is_lower_bound.first().copied().unwrap_or_default();
     for (change, is_lower_bound) in metric.changes.iter_mut().zip(&metric.is_lower_bound) {
@@ -404,6 +408,7 @@ fn build_metric_across_runs(
         unit,
         better,
         is_lower_bound: vec![false; values.len()],
+        is_approximate: false,
         values,
         reliable,
         changes,

@@ -111,6 +111,7 @@ fn extract_selection_with_view(
 /// Otherwise they have three digits, and censored requests are included with their lower bounds.
 pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     let mut part = file.clone();
+    super::exact_figures::select_shared_view(&mut part, selection);
     // Removes data that exists only for the whole run.
     part.clients.clear();
     part.thresholds.clear();

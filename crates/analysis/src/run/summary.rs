@@ -65,7 +65,7 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         file.series.seconds.iter().zip(&sums).map(|(cell, sum)| build_second_view(cell, sum));
     let seconds = seconds.collect();
     let times: Vec<SparseHistogram> = sums.into_iter().map(|sum| sum.cluster).collect();
-    RunView {
+    let mut view = RunView {
         file: RunFile {
             checks: crate::checks::evaluate_checks(file),
             leadership: file.leadership.clone().map(|history| LeadershipHistory {
@@ -108,7 +108,9 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         event_impacts: super::event_impact::compute_event_impacts(file),
         ops: used,
         warnings,
-    }
+    };
+    super::exact_figures::apply_exact_figures(file, &mut view);
+    view
 }
 
 /// Builds a table row: the sums of an operation, a node, both, or all, over a window of this
@@ -285,6 +287,7 @@ pub fn summarize_with_censored(
             successes_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
         }),
         reported: None,
+        is_approximate: false,
     }
 }
 

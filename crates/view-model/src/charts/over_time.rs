@@ -153,6 +153,9 @@ pub fn latency_over_time(
     if has_means {
         notes.push("For one node, files have only the mean cluster latency over time.".into());
     }
+    if runs.iter().any(|run| run.whole.file.series.coarse.is_some()) {
+        notes.push("The points are approximate, because they come from a link.".into());
+    }
     let mut title = match runs {
         _ if has_means => "Mean latency over time".to_string(),
         [ChartedRun { style: None, .. }] => "Latency over time".into(),

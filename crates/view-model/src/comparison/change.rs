@@ -83,6 +83,7 @@ impl ChangeDescription {
             Some(ratio) => format_ratio_short(ratio),
             None => change.description.clone(),
         };
+        let size = if metric.is_approximate { format!("≈{size}") } else { size };
         // Shares of requests are counted exactly.
         let parts = [size.as_str(), direction, if is_counted { "" } else { certainty.mark() }];
         let confidence_interval = change.interval.map(|[low, high]| format_ratio_range(low, high));

@@ -31,7 +31,7 @@ pub fn describe_link_contents(runs: &[&RunView]) -> String {
     }
     format!(
         "Anyone with the link or file sees {}. It contains no API key, and nothing is uploaded. \
-         A link may have less detail, so the last digits can differ.",
+         A link has the figures of this view. With other filters, approximate ones are marked ≈.",
         contents.join(", ")
     )
 }

@@ -54,7 +54,11 @@ pub fn format_compared_metric(metric: &MetricAcrossRuns, run_index: usize) -> St
         ValueUnit::Share => number_format::format_percent(v),
         ValueUnit::Count => format_three_significant_digits(v),
     };
-    if metric.reliable.get(run_index) == Some(&false) { format!("≈{text}") } else { text }
+    if metric.is_approximate || metric.reliable.get(run_index) == Some(&false) {
+        format!("≈{text}")
+    } else {
+        text
+    }
 }
 
 /// The nodes that received requests, and a sentence about the others.

@@ -18,12 +18,16 @@ pub use self::view::{
     CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
     OperationIntervals, RatioIntervalEstimates, RunIntervalEstimates, interval_quantile_index,
 };
+use super::exact_figures::{applicable_shared_view, scope_of_operation};
 use super::time_buckets::{end_of_complete_seconds, first_measured_second};
 use super::view::Measure;
 use fwit_run_file::format::RunFile;
 pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
 use fwit_stats::sections::{RunEstimates, SECTION_COUNT, SectionEstimate};
 use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_start_and_width};
+
+/// Bounds the memory for a damaged file. No run has more.
+const MAX_SECONDS: usize = 90_000;
 
 /// A run's latencies over the measured seconds: a sparse histogram per operation and second.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -33,19 +37,52 @@ pub struct PerSecondLatencies {
     count: usize,
     /// See [`fwit_run_file::format::SeriesResolution::bucket_step`].
     bucket_step: u16,
+    /// The estimates of a link's sender, for all operations together and for each.
+    shared: Vec<(Option<String>, RunEstimates)>,
 }
 
 impl PerSecondLatencies {
     /// The whole seconds of the measured window, with latencies at the cluster or response times.
     pub fn from_run(file: &RunFile, measure: Measure) -> PerSecondLatencies {
+        let shared = applicable_shared_view(file).filter(|shared| {
+            (shared.measure == Measure::Cluster) == (measure == Measure::Cluster)
+                && shared.seconds > 0
+        });
+        if let Some(shared) = shared {
+            let ops =
+                [None].into_iter().chain(file.operations.iter().map(|op| Some(op.name.clone())));
+            let estimates = ops.filter_map(|op| {
+                let (_, found) = shared.estimates.iter().find(|(scope, found)| {
+                    *scope == scope_of_operation(file, op.as_deref())
+                        && found.percentiles.len() == INTERVAL_QUANTILES.len()
+                })?;
+                Some((op, found.clone()))
+            });
+            return PerSecondLatencies {
+                ops: Vec::new(),
+                count: shared.seconds,
+                bucket_step: 1,
+                shared: estimates.collect(),
+            };
+        }
         let inside = |t: u32| is_usable_second(file, t);
-        let count = file.series.seconds.iter().filter(|s| inside(s.t_s)).count();
+        // Imports omit their idle seconds.
+        let first = first_measured_second(file);
+        let count = file
+            .series
+            .seconds
+            .iter()
+            .rfind(|s| inside(s.t_s))
+            .map_or(0, |last| (last.t_s - first) as usize + 1)
+            .min(MAX_SECONDS);
         let mut out = PerSecondLatencies {
+            shared: Vec::new(),
             ops: Vec::new(),
             count,
             bucket_step: file.series.resolution().bucket_step,
         };
-        for (i, second) in file.series.seconds.iter().filter(|s| inside(s.t_s)).enumerate() {
+        for second in file.series.seconds.iter().filter(|s| inside(s.t_s)) {
+            let i = (second.t_s - first) as usize;
             for (name, cell) in &second.ops {
                 let latencies =
                     if measure == Measure::Cluster { &cell.cluster } else { &cell.response };
@@ -77,6 +114,25 @@ impl PerSecondLatencies {
     /// Number of histogram cells in memory, 8 bytes each.
     pub fn stored_cell_count(&self) -> usize {
         self.ops.iter().flat_map(|o| &o.1).map(|s| s.bucket_counts().len()).sum()
+    }
+
+    /// The estimates for one operation or for all. `None` if the run is too short.
+    pub(super) fn estimates(&self, op: Option<&str>) -> Option<RunEstimates> {
+        if self.ops.is_empty() {
+            return self
+                .shared
+                .iter()
+                .find(|(known, _)| known.as_deref() == op)
+                .map(|(_, found)| found.clone());
+        }
+        RunEstimates::new(&self.histograms_per_second(op), &quantiles_for_operation(op))
+    }
+
+    pub(super) fn operations(&self) -> impl Iterator<Item = &String> {
+        self.ops
+            .iter()
+            .map(|(op, _)| op)
+            .chain(self.shared.iter().filter_map(|(op, _)| op.as_ref()))
     }
 
     /// The histogram of every second, for one operation or for all.
@@ -134,7 +190,7 @@ impl ComparisonIntervalsJob {
     pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> ComparisonIntervalsJob {
         let measure = if measure == Measure::Cluster { measure } else { Measure::Response };
         let mut ops: Vec<Option<String>> = vec![None];
-        for (op, _) in runs.iter().flat_map(|r| &r.ops) {
+        for op in runs.iter().flat_map(|run| run.operations()) {
             if !ops.iter().any(|o| o.as_ref() == Some(op)) {
                 ops.push(Some(op.clone()));
             }
@@ -158,10 +214,7 @@ impl ComparisonIntervalsJob {
     pub fn process_next_run(&mut self) -> bool {
         let Some(op) = self.ops.get(self.scope_index).cloned() else { return false };
         if let Some(run) = self.runs.get(self.finished_runs.len()) {
-            let estimates = RunEstimates::new(
-                &run.histograms_per_second(op.as_deref()),
-                &quantiles_for_operation(op.as_deref()),
-            );
+            let estimates = run.estimates(op.as_deref());
             if op.is_none() {
                 let label = super::compare::run_letter(self.finished_runs.len());
                 self.results.problems.extend(missing_interval_message(

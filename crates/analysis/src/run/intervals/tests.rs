@@ -18,7 +18,12 @@ fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLa
             cell
         })
         .collect();
-    PerSecondLatencies { ops: vec![("get".into(), cells)], count: n, bucket_step: 1 }
+    PerSecondLatencies {
+        shared: Vec::new(),
+        ops: vec![("get".into(), cells)],
+        count: n,
+        bucket_step: 1,
+    }
 }
 
 fn compute_intervals(runs: Vec<PerSecondLatencies>) -> ComparisonIntervals {
@@ -99,6 +104,7 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
         cell
     });
     let drifting = PerSecondLatencies {
+        shared: Vec::new(),
         ops: vec![("get".into(), cells.collect())],
         count: 60,
         bucket_step: 1,

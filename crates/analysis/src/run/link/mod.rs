@@ -16,13 +16,16 @@ use flate2::Crc;
 use fwit_plan::json;
 use fwit_plan::link_compression::{DecompressError, compress_for_url, decompress_from_url};
 use fwit_plan::secret::redact_plan_secrets;
+use fwit_run_file::shared_view::SharedView;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::compact_histograms::{CellBoundaries, CompactHistograms};
 pub use self::omissions::LinkOptions;
 use self::omissions::OMISSION_ORDER;
-use super::select::RunSelection;
+use super::exact_figures::{resolve_selection, scope_of_operation, visit_latencies};
+use super::intervals::PerSecondLatencies;
+use super::select::{RunSelection, extract_selection};
 use super::summary;
 use super::view::{Measure, RunView};
 use fwit_run_file::format::RunFile;
@@ -123,6 +126,7 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
         Ok(None)
     };
     let mut run = file.clone();
+    run.shared_view = collect_shared_view(file, options);
     omissions::strip_undisplayed_data(&mut run);
     note_omission(&mut run, OMITTED_RESOLUTION_LABEL);
     let (unused, others) = OMISSION_ORDER.split_at(if options.is_for_comparison {
@@ -149,6 +153,46 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
     Err(LinkError::TooLong)
 }
 
+fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedView> {
+    let LinkOptions { selection, measure, .. } = options;
+    // A run from a link has no exact figures but those that it came with.
+    if !file.left_out.is_empty() {
+        return file.shared_view.clone();
+    }
+    let mut part = extract_selection(file, selection);
+    let mut shared = SharedView {
+        part: resolve_selection(file, selection),
+        measure: *measure,
+        latencies: Vec::new(),
+        seconds: 0,
+        estimates: Vec::new(),
+    };
+    if options.is_for_comparison && selection.nodes.is_empty() {
+        let seconds = PerSecondLatencies::from_run(&part, *measure);
+        shared.seconds = seconds.len();
+        for op in [None].into_iter().chain(seconds.operations().map(|op| Some(op.as_str()))) {
+            shared
+                .estimates
+                .extend(seconds.estimates(op).map(|found| (scope_of_operation(file, op), found)));
+        }
+    }
+    if !selection.is_whole_run() {
+        part.series.seconds.clear();
+        visit_latencies(
+            &part,
+            &mut summary::build_run_view(&part),
+            &mut |scope, found, summary| {
+                if [Measure::Cluster, *measure].contains(&found)
+                    && summary.count_including_censored() > 0
+                {
+                    shared.latencies.push((scope, found, *summary));
+                }
+            },
+        );
+    }
+    (shared.seconds + shared.latencies.len() > 0).then_some(shared)
+}
+
 fn note_omission(run: &mut RunFile, label: &str) {
     if !run.left_out.iter().any(|known| known == label) {
         run.left_out.push(label.into());
@@ -173,6 +217,10 @@ fn encode_link_at_resolution(
             ends.add_own_cell_for(summary.max_us);
         }
     }
+    view.by_kind
+        .iter()
+        .flat_map(|(_, summary)| summary.at_us)
+        .for_each(|us| ends.add_own_cell_for(us));
     // Keep exact values for censored latencies, so that their order relative to the other latencies
     // does not change.
     for histogram in histograms.iter().skip(run.latency.len()) {

@@ -40,7 +40,7 @@ const FINE_STEPS: &str = "fine steps of latencies over time";
 
 /// All data that can be omitted, in the order of removal. Tables, verdicts and percentile curves
 /// are never omitted.
-pub(super) const OMISSION_ORDER: [OmittableData; 18] = [
+pub(super) const OMISSION_ORDER: [OmittableData; 19] = [
     omit("the slowest requests", |run, _| remove_slowest_requests(run)),
     omit("the parts of latencies over time", remove_per_second_breakdown),
     omit("the nodes’ metrics", |run, _| run.vitals.take().is_some()),
@@ -58,11 +58,16 @@ pub(super) const OMISSION_ORDER: [OmittableData; 18] = [
     omit("individual clients", |run, _| clear_if_nonempty(&mut run.clients)),
     omit(FINE_STEPS, |run, options| coarsen_seconds(run, 60, 16, &options.selection)),
     omit("all data over time", |run, options| {
-        !options.is_for_comparison && clear_if_nonempty(&mut run.series.seconds)
+        options.selection.seconds.is_none()
+            && !options.is_for_comparison
+            && clear_if_nonempty(&mut run.series.seconds)
     }),
     omit("events", |run, options| !options.is_for_comparison && remove_events(run)),
     omit("browser and machine", |run, _| remove_environment(run)),
     omit("error messages", |run, _| remove_error_groups(run)),
+    omit("exact figures and confidence intervals of the shared view", |run, _| {
+        run.shared_view.take().is_some()
+    }),
 ];
 
 /// Removes data that no view shows, so that links never include it: separate sums for redirected
@@ -78,6 +83,21 @@ pub(super) fn strip_undisplayed_data(run: &mut RunFile) {
     run.parts = parts;
     // These results are computed again when the link is opened.
     run.checks.iter_mut().for_each(|check| check.detail.clear());
+    for (_, estimates) in run.shared_view.iter_mut().flat_map(|shared| &mut shared.estimates) {
+        for estimate in estimates.percentiles.iter_mut().chain([&mut estimates.rate]).flatten() {
+            (estimate.value, estimate.log_standard_error) = (
+                round_to_significant_digits(estimate.value, 7),
+                round_to_significant_digits(estimate.log_standard_error, 5),
+            );
+        }
+        // The standard errors already include the factors.
+        for correction in [&mut estimates.rate_correction, &mut estimates.median_correction] {
+            (correction.correlation, correction.factor) = (
+                (correction.correlation * 100.0).round() / 100.0,
+                correction.factor.map(f64::round),
+            );
+        }
+    }
     // Only merging needs these histograms.
     run.deliveries = None;
     run.latency.iter_mut().for_each(|entry| entry.first_byte = EncodedHistogram::default());

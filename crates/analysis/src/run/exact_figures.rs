@@ -1,0 +1,88 @@
+//! Replaces what was computed from a link's coarse histograms with the sender's figures, or marks
+//! it as approximate.
+
+use fwit_run_file::format::RunFile;
+use fwit_run_file::shared_view::{RequestScope, RunPart, SharedView};
+
+use super::selection::RunSelection;
+use super::view::{LatencySummary, Measure, RunView};
+
+/// The entry of `left_out` in a part of a linked run.
+const OMITTED_EXACT_FIGURES: &str = "exact figures for other filters";
+
+pub(super) fn resolve_selection(file: &RunFile, selection: &RunSelection) -> RunPart {
+    let ops = file
+        .operations
+        .iter()
+        .enumerate()
+        .filter(|(_, op)| selection.includes_operation(&op.name, op.kind));
+    RunPart {
+        seconds: selection.seconds,
+        ops: selection.filters_operations().then(|| ops.map(|(index, _)| index).collect()),
+        nodes: selection.nodes.clone(),
+    }
+}
+
+/// The sender's figures, if they are for all of this file.
+pub(super) fn applicable_shared_view(file: &RunFile) -> Option<&SharedView> {
+    file.shared_view.as_ref().filter(|shared| shared.part == RunPart::default())
+}
+
+/// Prepares the copy of a run that is about to be reduced to a selection.
+pub(super) fn select_shared_view(part: &mut RunFile, selection: &RunSelection) {
+    let selected = resolve_selection(part, selection);
+    part.shared_view = part
+        .shared_view
+        .take()
+        .filter(|shared| shared.part == selected)
+        .map(|shared| SharedView { part: RunPart::default(), ..shared });
+    let is_coarse = if selection.seconds.is_some() {
+        part.series.coarse.is_some()
+    } else {
+        !part.left_out.is_empty() && !selection.is_whole_run()
+    };
+    part.left_out.extend(is_coarse.then(|| OMITTED_EXACT_FIGURES.into()));
+}
+
+pub(super) fn scope_of_operation(file: &RunFile, op: Option<&str>) -> RequestScope {
+    file.operations
+        .iter()
+        .position(|known| Some(known.name.as_str()) == op)
+        .map_or(RequestScope::All, RequestScope::Operation)
+}
+
+/// Visits the latencies that a filtered view shows.
+pub(super) fn visit_latencies(
+    file: &RunFile,
+    view: &mut RunView,
+    visit: &mut dyn FnMut(RequestScope, Measure, &mut LatencySummary),
+) {
+    for row in view.by_op.iter_mut().chain([&mut view.total]) {
+        let scope = scope_of_operation(file, row.op.as_deref());
+        Measure::ALL
+            .into_iter()
+            .for_each(|measure| visit(scope, measure, row.latency_mut(measure)));
+    }
+    view.by_kind
+        .iter_mut()
+        .for_each(|(kind, summary)| visit(RequestScope::Kind(*kind), Measure::Cluster, summary));
+}
+
+pub(super) fn apply_exact_figures(file: &RunFile, view: &mut RunView) {
+    for row in
+        view.by_op_node.iter_mut().filter(|_| !file.left_out.is_empty() && file.nodes.len() > 1)
+    {
+        Measure::ALL.into_iter().for_each(|measure| row.latency_mut(measure).is_approximate = true);
+    }
+    if !file.left_out.iter().any(|label| label == OMITTED_EXACT_FIGURES) {
+        return;
+    }
+    let exact = applicable_shared_view(file).map_or(&[][..], |shared| &shared.latencies);
+    visit_latencies(file, view, &mut |scope, measure, summary| match exact
+        .iter()
+        .find(|known| (known.0, known.1) == (scope, measure))
+    {
+        Some((.., exact)) => *summary = *exact,
+        None => summary.is_approximate = summary.count > 0 && summary.reported.is_none(),
+    });
+}
