@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::columns::StatColumn;
 use super::intervals::have_same_settings;
+use super::like_for_like::WorkDifference;
 use super::view::{LatencyGroupsView, Measure, RunView, StatsRow, SubscriberResults};
 use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 
@@ -116,6 +117,8 @@ pub struct RunComparison {
     pub plan_differences: Vec<PlanDifference>,
     /// All metrics: first those of the whole runs, then those of each operation.
     pub metrics: Vec<MetricAcrossRuns>,
+    /// How the work of each run differs from that of the first.
+    pub work_differences: Vec<WorkDifference>,
     /// Notes on the comparison, one sentence each.
     pub notes: Vec<String>,
     /// What the intervals show, one sentence per run; empty until they are computed.
@@ -217,7 +220,11 @@ pub fn build_run_comparison(
         metrics.retain(|metric| metric.values.iter().any(Option::is_some));
     }
     neutralize_changes_confounded_by_errors(&mut metrics, runs);
+    let work_differences: Vec<_> =
+        runs.iter().map(|run| WorkDifference::between(runs[0], run)).collect();
+    neutralize_changes_of_other_work(&mut metrics, &work_differences);
     RunComparison {
+        work_differences,
         measure,
         notes: build_comparison_notes(runs, &headers),
         runs: headers,
@@ -377,6 +384,43 @@ fn neutralize_changes_confounded_by_errors(metrics: &mut [MetricAcrossRuns], run
                     ", but fewer failed"
                 });
             }
+        }
+    }
+}
+
+fn neutralize_changes_of_other_work(
+    metrics: &mut [MetricAcrossRuns],
+    differences: &[WorkDifference],
+) {
+    for metric in metrics
+        .iter_mut()
+        .filter(|metric| matches!(metric.unit, ValueUnit::Micros | ValueUnit::PerSecond))
+    {
+        for (change, difference) in metric.changes.iter_mut().zip(differences) {
+            let Some(
+                change @ MetricChange {
+                    assessment: ChangeAssessment::Better | ChangeAssessment::Worse,
+                    ..
+                },
+            ) = change
+            else {
+                continue;
+            };
+            let is_better = change.assessment == ChangeAssessment::Better;
+            // In a closed load, the rate of one operation depends on all others.
+            let op = metric.op.as_deref().filter(|_| metric.unit == ValueUnit::Micros);
+            change.description += &match difference.confounding_shift(op, is_better) {
+                Some(shift) => format!(
+                    ", but with {} {}",
+                    if is_better { "more" } else { "fewer" },
+                    shift.class.label()
+                ),
+                None if difference.mix_differs && op.is_none() => {
+                    ", but with another mix of operations".into()
+                }
+                None => continue,
+            };
+            change.assessment = ChangeAssessment::Neutral;
         }
     }
 }

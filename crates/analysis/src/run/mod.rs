@@ -10,6 +10,7 @@ mod exact_figures;
 pub mod headline_warnings;
 pub mod intervals;
 pub mod latency_groups;
+pub mod like_for_like;
 pub mod link;
 mod log_bins;
 pub mod merge;

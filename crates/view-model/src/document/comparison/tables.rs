@@ -6,8 +6,8 @@ use fwit_quantities::units::Micros;
 
 use super::ComparisonInput;
 use crate::comparison::change::{ChangeDescription, uncertain_latency_change};
+use crate::comparison::claims::{find_metric, latencies_by_kind_us, latency_metric};
 use crate::comparison::differences::describe_leaders;
-use crate::comparison::headline::{find_metric, latencies_by_kind_us, latency_metric};
 use crate::comparison::settings::{differing_settings, is_generated_field};
 use crate::document::table::table_row;
 use crate::document::{Block, ColumnHeader, DocumentTable, TableCell, number_column, text_column};
@@ -182,10 +182,18 @@ pub(super) fn runs_table(input: ComparisonInput) -> Block {
         row.extend(
             settings.iter().map(|(_, values)| values.get(run).map_or("–".into(), TableCell::from)),
         );
-        row.extend(by_kind.iter().map(|(_, us)| TableCell {
-            value: Some(us[run]),
-            change: (run > 0).then(|| uncertain_latency_change(us[run] / us[0])),
-            ..format!("{} ms", format_ms(us[run])).into()
+        row.extend(by_kind.iter().map(|(_, us)| {
+            TableCell {
+                value: Some(us[run]),
+                change: (run > 0 && input.comparison.work_differences[run] == Default::default())
+                    .then(|| uncertain_latency_change(us[run] / us[0])),
+                ..format!(
+                    "{}{} ms",
+                    if input.runs[run].total.cluster.is_approximate { "≈" } else { "" },
+                    format_ms(us[run])
+                )
+                .into()
+            }
         }));
         let cell = |metric| TableCell { interval: None, ..metric_cell(metric, run) };
         row.extend(metrics.iter().map(|(_, metric)| metric.map_or("–".into(), cell)));
