@@ -9,11 +9,13 @@ use super::metrics::{
     extract_period_metrics, primary_metrics,
 };
 use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
+use super::response_quality::ResponseRegression;
 use super::view::{
     MetricComparison, MetricUnit, ReportedVerdict, VariantComparison, VariantPercentileRatio,
 };
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_run_file::RunFileError;
+use fwit_run_file::format::RunFile;
 use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
 use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
@@ -140,6 +142,27 @@ fn compare_with_inference_design(
                     .map_err(|e| stats_error_to_file_error(&e))?,
             );
         }
+        let periods = [0, variant].map(|variant| {
+            Vec::from_iter(out.pairs.iter().map(|pair| &file.periods[pair[variant]].run))
+        });
+        let periods = periods.each_ref().map(Vec::as_slice);
+        let regression = ResponseRegression::find(periods);
+        if let Some(regression) = &regression {
+            regression.withdraw_improvements(&mut primaries, variants);
+            regression.withdraw_improvements(&mut more, variants);
+            if regression.has_lost_most {
+                primaries.extend(
+                    compare_useful_responses(
+                        regression,
+                        periods,
+                        &permutations,
+                        inference_design,
+                        variants,
+                    )
+                    .map_err(|e| stats_error_to_file_error(&e))?,
+                );
+            }
+        }
         let counts = count_pairs_and_exclusions(file, &out.pairs, variant);
         let (mut control, mut shift) = (Vec::new(), Vec::new());
         if !primaries_only {
@@ -154,7 +177,15 @@ fn compare_with_inference_design(
             .into_iter()
             .chain(headline::describe_excluded_periods(variants, &counts))
             .collect();
-        let finding = [headline::format_headline(&primaries, variants, &counts)];
+        let finding = [match &regression {
+            Some(regression) => {
+                headline::describe_response_regression(regression, &primaries, variants)
+            }
+            None => {
+                headline::format_headline(&primaries, variants, &counts)
+                    + headline::explain_added_pairs(&primaries, !file.extended.is_empty())
+            }
+        }];
         let comparison = VariantComparison {
             a: variants.a.to_string(),
             b: variants.b.to_string(),
@@ -171,6 +202,50 @@ fn compare_with_inference_design(
         out.comparisons.push(comparison);
     }
     Ok(out)
+}
+
+/// The additional primary metric of a variant that has lost most of its useful responses. The
+/// verdict comes from the counts of requests, so it does not depend on the number of pairs.
+fn compare_useful_responses(
+    regression: &ResponseRegression,
+    periods: [&[&RunFile]; 2],
+    permutations: &RandomizationTest,
+    design: InferenceDesign,
+    variants: VariantNames<'_>,
+) -> Result<Option<MetricComparison>, StatsError> {
+    let percent = |run: &&RunFile| {
+        let counts = run
+            .totals
+            .iter()
+            .filter(|(op, _)| regression.shift.op.as_ref().is_none_or(|name| name == *op));
+        let (ok, all) = counts.fold((0.0, 0.0), |(ok, all), (_, counts)| {
+            (ok + counts.ok as f64, all + counts.issued as f64)
+        });
+        // Half a response stands for none, because 0 has no ratio.
+        100.0 * f64::max(ok, 0.5) / f64::max(all, 1.0)
+    };
+    let [a, b] = periods.map(|runs| Vec::from_iter(runs.iter().map(percent)));
+    let metric =
+        ComparedMetric { name: "useful responses (%)".into(), ..ComparedMetric::throughput() };
+    let comparison = permutations.compare_variants(paired_log_ratios(&a, &b)?)?;
+    Ok(evaluate_metric_family(permutations, &[(&metric, &comparison)], design, variants)?
+        .first()
+        .map(|evaluated| MetricComparison {
+            id: headline::USEFUL_RESPONSES_ID.into(),
+            verdict: ReportedVerdict::Different,
+            improves: false,
+            more_pairs: None,
+            more_pairs_at_most: None,
+            text: format!("{} is worse: {}", variants.b, regression.describe()),
+            ..build_metric_comparison(
+                &metric,
+                MetricUnit::Plain,
+                [&a, &b],
+                &comparison,
+                evaluated,
+                design,
+            )
+        }))
 }
 
 /// Repeats the test with the client-side delay subtracted, if that delay could matter, and

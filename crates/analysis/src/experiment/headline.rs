@@ -1,10 +1,13 @@
 //! Summarizes the result of an experiment in one sentence, with its caveats.
 
 use super::model::MIN_PAIRS;
+use super::response_quality::ResponseRegression;
 use super::view::{MetricComparison, MetricUnit, ReportedVerdict};
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, is_shown_as_multiple};
 use fwit_quantities::units::capitalize;
 use fwit_stats::verdict::{VariantNames, more_pairs_label};
+
+pub(super) const USEFUL_RESPONSES_ID: &str = "useful_responses";
 
 /// Numbers of pairs and periods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +54,12 @@ pub(super) fn format_headline(
     if found.is_empty() {
         return if inconclusive.is_empty() {
             format!("No relevant difference between {} and {}.", variants.a, variants.b)
+        } else if primaries.iter().any(is_large_but_unproven) {
+            format!(
+                "Not decided yet: {}.{}",
+                inconclusive.join(", "),
+                describe_unproven_differences(primaries)
+            )
         } else if inconclusive.len() == primaries.len() {
             format!(
                 "Not decided yet: these pairs show no difference between {} and {}, and do not rule one out.{}",
@@ -90,6 +99,41 @@ pub(super) fn format_headline(
         format!(" Not decided yet: {}.", inconclusive.join(", "))
     };
     format!("{}{mark} {}.{rest}", capitalize(&start), list.join(", "))
+}
+
+fn is_large_but_unproven(metric: &MetricComparison) -> bool {
+    metric.verdict == ReportedVerdict::Inconclusive
+        && metric.ratio.ln().abs() > metric.margin.ln_1p()
+        && metric.ci95.is_some_and(|[low, high]| low > 1.0 || high < 1.0)
+}
+
+/// Says why a difference that the planned pairs have shown may be undecided with more pairs.
+pub(super) fn explain_added_pairs(
+    primaries: &[MetricComparison],
+    is_extended: bool,
+) -> &'static str {
+    if is_extended && primaries.iter().any(is_large_but_unproven) {
+        " Pairs were added after a look at the result, so a stricter test applies, which needs more pairs. That does not refute an earlier verdict."
+    } else {
+        ""
+    }
+}
+
+pub(super) fn describe_response_regression(
+    regression: &ResponseRegression,
+    primaries: &[MetricComparison],
+    variants: VariantNames<'_>,
+) -> String {
+    let worse = primaries.iter().filter(|m| {
+        matches!(m.verdict, ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen)
+            && m.id != USEFUL_RESPONSES_ID
+    });
+    let facts = Vec::from_iter(
+        [regression.describe()].into_iter().chain(worse.map(describe_metric_change)),
+    );
+    let verdict =
+        if regression.has_lost_most || facts.len() > 1 { "worse" } else { "not comparable" };
+    format!("{} is {verdict}: {}.", capitalize(variants.b), facts.join(", "))
 }
 
 /// Describes the largest differences that were observed but are not significant (at least one), and

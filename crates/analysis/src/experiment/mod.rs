@@ -29,6 +29,7 @@ mod name;
 mod outlier_detection;
 mod pair_estimate;
 mod read;
+mod response_quality;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod sequence;

@@ -1,0 +1,77 @@
+//! Corrects the verdicts on a variant that has materially more errors, “not found” or conflicts.
+//! Such responses are cheap, so they look like an improvement.
+
+use std::collections::BTreeMap;
+
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::format_three_significant_digits;
+use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_stats::verdict::VariantNames;
+
+use super::view::{MetricComparison, ReportedVerdict};
+use crate::run::like_for_like::{OutcomeShift, WorkDifference};
+use crate::run::view::StatsRow;
+
+#[derive(Clone, Debug)]
+pub(super) struct ResponseRegression {
+    pub shift: OutcomeShift,
+    /// Whether the share of `ok` responses has fallen by more than half.
+    pub has_lost_most: bool,
+}
+
+/// The counts of all periods: the total, followed by each operation.
+fn pooled_rows(periods: &[&RunFile]) -> Vec<StatsRow> {
+    let mut sums = BTreeMap::from([(None, OutcomeCounts::default())]);
+    for (op, counts) in periods.iter().flat_map(|run| &run.totals) {
+        [None, Some(op)].into_iter().for_each(|key| sums.entry(key).or_default().merge(counts));
+    }
+    sums.into_iter()
+        .map(|(op, counts)| StatsRow {
+            op: op.cloned(),
+            issued: counts.issued,
+            outcomes: counts.counts_by_outcome(),
+            ..StatsRow::default()
+        })
+        .collect()
+}
+
+impl ResponseRegression {
+    pub fn find(periods: [&[&RunFile]; 2]) -> Option<ResponseRegression> {
+        let [a, b] = periods.map(pooled_rows);
+        let useful_share = |rows: &[StatsRow], shift: &OutcomeShift| {
+            rows.iter().find(|row| row.op == shift.op).map_or(0.0, |row| {
+                row.outcome_count(RequestOutcome::Ok) as f64 / row.issued.max(1) as f64
+            })
+        };
+        let shifts = WorkDifference::between_rows([&a[0], &b[0]], [&a[1..], &b[1..]]).shifts;
+        let rises = shifts.into_iter().filter(|shift| shift.rise() > 0.0);
+        rises
+            .map(|shift| ResponseRegression {
+                has_lost_most: 2.0 * useful_share(&b, &shift) < useful_share(&a, &shift),
+                shift,
+            })
+            .min_by_key(|found| !found.has_lost_most)
+    }
+
+    /// `errors rose from 0 % to 12.0 % in “get”`.
+    pub fn describe(&self) -> String {
+        let [before, after] =
+            self.shift.shares.map(|share| format_three_significant_digits(100.0 * share));
+        let op = self.shift.op.as_ref().map(|op| format!(" in “{op}”")).unwrap_or_default();
+        format!("{} rose from {before} % to {after} %{op}", self.shift.class.label())
+    }
+
+    pub fn withdraw_improvements(
+        &self,
+        metrics: &mut [MetricComparison],
+        variants: VariantNames<'_>,
+    ) {
+        for metric in metrics.iter_mut().filter(|metric| {
+            metric.improves && metric.verdict != ReportedVerdict::NoRelevantDifference
+        }) {
+            (metric.verdict, metric.ci90) = (ReportedVerdict::Inconclusive, None);
+            (metric.more_pairs, metric.more_pairs_at_most) = (None, None);
+            metric.text = format!("not comparable: with {}, {}", variants.b, self.describe());
+        }
+    }
+}
