@@ -326,6 +326,7 @@ const operations = PROTOCOL.operations.map((operation) => ({
   ...operation,
   weight: PLAN.mix[operation.name] || 0,
   deletes: operation.request.method === "DELETE",
+  selectsRecord: /\$\{(key|uuid|int|float|choice|text)\b/.test(JSON.stringify(operation.request)),
   request: requestOf(operation.request),
   rules: (operation.answers || []).concat(PROTOCOL.answers || []).map(ruleOf),
 }));
@@ -588,7 +589,8 @@ function pick() {
 /** The key's number and text, the value, and the version that is known of the key. */
 function choose({ key, pool: poolName = "values", request }, now) {
   const pool = user.pools[poolName];
-  const any = PLAN.keys.distribution === "zipfian" ? zipfianKey() : Math.floor(user.keys() * PLAN.keys.space);
+  const skewedKey = { zipfian: zipfianKey, scrambled_zipfian: scrambledKey }[PLAN.keys.distribution];
+  const any = skewedKey ? skewedKey() : Math.floor(user.keys() * PLAN.keys.space);
   const place = pool && pool.keys.length > 0 ? Math.floor(user.keys() * pool.keys.length) : -1;
   let [number, version] = [any, null];
   if (key === "fresh") number = user.fresh += 1;
@@ -614,6 +616,16 @@ function choose({ key, pool: poolName = "values", request }, now) {
     value: request.takesValue ? newValue(PLAN.keys.value_bytes) : "",
     version: version || "0",
   };
+}
+
+/** YCSB's ScrambledZipfianGenerator: one of ten billion ranks, hashed with FNV-1a. */
+function scrambledKey() {
+  const [unit, zeta, zeta2] = [user.keys(), 26.46902820178302, 1 + 0.5 ** 0.99];
+  const eta = (1 - 2e-10 ** 0.01) / (1 - zeta2 / zeta);
+  const rank = Math.floor(unit * zeta < zeta2 ? unit * zeta : 1e10 * (eta * unit - eta + 1) ** 100);
+  let hash = BigInt("0xcbf29ce484222325");
+  for (let i = 0; i < 8; i++) hash = BigInt.asIntN(64, (hash ^ BigInt(Math.floor(rank / 256 ** i) % 256)) * BigInt(1099511628211));
+  return Math.abs(Number(hash % BigInt(PLAN.keys.space)));
 }
 
 /** A key's number, in proportion to 1 / (number + 1) ** exponent, by rejection sampling. */
@@ -740,13 +752,14 @@ const ENCODERS = {
 const ALPHANUMERIC = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 const UNIT_MS = { ms: 1, s: 1e3, m: 6e4, h: 3.6e6, d: 8.64e7 };
 const between = (min, max) => Number(min) + Math.floor(user.values() * (max - min + 1));
+const uuidDigit = () => (PROTOCOL.version >= 3 ? Math.floor(Math.random() * 16) : between(0, 15));
 const timeMs = (offset = "0s") => Date.now() + Math.trunc(parseFloat(offset) * UNIT_MS[/[a-z]+$/.exec(offset)[0]]);
 
 /** The placeholders other than key, value and version, by name. They take their arguments as text. */
 const GENERATORS = {
   $: () => "$",
   run: () => user.run,
-  uuid: () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, (c) => (c === "x" ? between(0, 15) : between(8, 11)).toString(16)),
+  uuid: () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, (c) => (c === "x" ? uuidDigit() : between(8, 11)).toString(16)),
   int: between,
   float: (min, max, decimals) => {
     const value = Number(min) + user.values() * (max - min);
@@ -792,18 +805,19 @@ function requestOf({ method, path, body, type, headers }) {
 }
 
 /** How a request ended: by the first rule that fits, else by what the status means in plain HTTP. */
-function judge({ rules, value, kind, key, deletes }, answer) {
+function judge({ rules, value, kind, key, deletes, selectsRecord }, answer) {
   const { status, error_code: code } = answer;
   if (!status) return code === 1050 ? "timeout" : "network";
-  if (status >= 300 && status < 400 && header(answer, "Location")) return "not_leader";
+  const hasRule = !PROTOCOL.leader && rules.some((rule) => rule.statuses(status) && !rule.statuses(999));
+  if (status >= 300 && status < 400 && header(answer, "Location") && !hasRule) return "not_leader";
   const body = bodyOf(answer);
   const rule = rules.find((rule) => rule.statuses(status) && (!rule.when || holds(rule.when, body)));
-  const done = rule ? rule.class === "ok" : status >= 200 && status < 300;
+  const done = rule ? rule.class === "ok" : (status >= 200 && status < 300) || status === 304;
   if (done) return value && textAt(body, value.pointer || "") === undefined ? "wrong_answer" : "ok";
   if (rule) return rule.class;
   // A write that creates needs nothing that exists: its path does not.
   const creates = kind !== "read" && !deletes && key !== "known" && key !== "forget";
-  const plain = { 404: creates ? "rejected" : "not_found", 409: "conflict", 412: "conflict", 421: "not_leader", 429: "rate_limited" };
+  const plain = { 404: creates || !(deletes || selectsRecord) ? "rejected" : "not_found", 409: "conflict", 412: "conflict", 421: "not_leader", 429: "rate_limited" };
   return plain[status] || (status >= 500 ? "unavailable" : status >= 400 ? "rejected" : "not_leader");
 }
 
@@ -841,14 +855,21 @@ function holds(condition, body) {
   }
   const json = body.json();
   if (json === undefined) return false;
-  const found = at(json, pointer);
-  if (present !== undefined) return (found !== undefined) === present;
-  if (is === null) return found === undefined;
-  if (found === undefined) return false;
-  if (is !== undefined) return JSON.stringify(found) === JSON.stringify(is);
-  if (sameAs !== undefined) return JSON.stringify(found) === JSON.stringify(at(json, sameAs));
-  if (typeof found !== "string") return false;
-  return start !== undefined ? found.startsWith(start) : found.includes(contains);
+  const found = allAt(json, pointer);
+  const has = (other) => found.some((value) => JSON.stringify(value) === JSON.stringify(other));
+  if (present !== undefined) return found.length > 0 === present;
+  if (is === null) return found.length === 0;
+  if (is !== undefined) return has(is);
+  if (sameAs !== undefined) return allAt(json, sameAs).some(has);
+  const texts = found.filter((value) => typeof value === "string");
+  return texts.some((text) => (start !== undefined ? text.startsWith(start) : text.includes(contains)));
+}
+
+/** All values at a pointer, in which the step `*` matches any item. */
+function allAt(json, pointer) {
+  const children = (value, step) => (step === "*" && typeof value === "object" ? Object.values(value ?? {}) : [at(value, `/${step}`)]);
+  const found = pointer.split("/").slice(1).reduce((values, step) => values.flatMap((value) => children(value, step)), [json]);
+  return found.filter((value) => value !== undefined && value !== null);
 }
 
 /** What a JSON pointer (RFC 6901) finds; null is nothing. */
