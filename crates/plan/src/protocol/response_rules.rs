@@ -48,9 +48,6 @@ impl JsonPointer {
                     Value::Array(items) => {
                         next.extend(step.parse().ok().and_then(|index: usize| items.get(index)));
                     }
-                    Value::Object(members) if step == "*" && !members.contains_key(step) => {
-                        next.extend(members.values());
-                    }
                     _ => next.extend(value.get(step)),
                 }
             }

@@ -51,7 +51,6 @@ fn built_in_operations_keep_their_not_found() {
 fn a_star_in_a_condition_matches_any_item() {
     for (body, is_rejected) in [
         (json!([{ "a": [200] }, { "a": [200, 500] }]), true),
-        (json!({ "x": { "a": [500] } }), true),
         (json!([{ "a": [200] }, 500]), false),
         (json!([]), false),
     ] {

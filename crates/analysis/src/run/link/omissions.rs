@@ -163,6 +163,10 @@ fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions
     for second in &mut run.series.seconds {
         any |= options.selection.nodes.is_empty() && !std::mem::take(&mut second.nodes).is_empty();
         for op in second.ops.values_mut() {
+            if options.selection.seconds.is_none_or(|(from, to)| !(from..to).contains(&second.t_s))
+            {
+                any |= std::mem::take(&mut op.not_found) | std::mem::take(&mut op.conflict) > 0;
+            }
             // Timeouts are part of the latencies.
             any |= op.kinds.extract_if(.., |kind, _| *kind != RequestOutcome::Timeout).count() > 0;
         }
