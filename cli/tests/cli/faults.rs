@@ -88,6 +88,9 @@ impl TestNode {
     }
 }
 
+/// Signals that follow each other faster count as one key press.
+const KEY_PRESS_INTERVAL: std::time::Duration = std::time::Duration::from_millis(200);
+
 fn send_sigint(child: &Child) {
     kill_process(Pid::from_child(child), Signal::INT).unwrap();
 }
@@ -173,6 +176,7 @@ fn ctrl_c_undoes_faults_once_or_twice() {
         if twice {
             let lines = BufReader::new(child.stderr.take().unwrap()).lines();
             assert!(lines.map(Result::unwrap).any(|line| line.starts_with("Stopping")));
+            std::thread::sleep(KEY_PRESS_INTERVAL);
             send_sigint(&child);
         }
         assert_eq!(child.wait().unwrap().code(), Some(130));
@@ -194,6 +198,7 @@ fn a_second_ctrl_c_kills_a_running_fault_command_before_the_undo() {
     send_sigint(&child);
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(lines.any(|line| line.starts_with("Stopping")));
+    std::thread::sleep(KEY_PRESS_INTERVAL);
     send_sigint(&child);
     assert_eq!(child.wait().unwrap().code(), Some(130));
     wait_until("undoing", || node.read_fault_log().contains("undo"));

@@ -66,7 +66,9 @@ fn report_figures_match_page() {
     assert!(view.by_node.iter().all(|row| {
         let p99 =
             latency_table_cell(StatColumn::Percentile(Percentile::P99), row, Measure::Cluster).text;
-        found.iter().any(|r| Some(&r[0]) == row.node.as_ref() && r[7].ends_with(&p99))
+        found.iter().any(|r| {
+            Some(&r[0]) == row.node.as_ref() && r.get(7).is_some_and(|cell| cell.ends_with(&p99))
+        })
     }));
     for expected_text in [
         fwit_view_model::run::messages::describe_run_totals(&view),

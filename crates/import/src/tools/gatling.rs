@@ -439,7 +439,11 @@ mod tests {
         let run = draft.into_run_file("x").unwrap();
         assert_eq!(run.totals["GET a"].rejected, 1);
         assert_eq!(run.totals["Pay / POST b"].unavailable, 1);
-        assert_eq!(run.latency.iter().map(|l| l.max_us).max(), Some(331_000));
+        assert_eq!(
+            run.latency.iter().map(|l| l.max_us).max(),
+            Some(312_000),
+            "failures have no latency"
+        );
     }
 
     #[test]

@@ -72,14 +72,39 @@ impl ExpectedFigures {
         };
         same("requests", self.requests, total.issued);
         same("errors", self.errors, total.errors());
-        same("timed", self.timed, total.cluster.count);
+        // The tool's figures may include the failed requests that fwit leaves out.
+        let failed = if view.latencies_include_failures()
+            || self.timed == Some(total.cluster.count)
+            || run.latency.is_empty()
+        {
+            0
+        } else {
+            total.errors()
+        };
+        same("timed", self.timed, total.cluster.count + failed);
         near("rate", self.rate_per_s, total.rate_per_s);
         near("duration", self.duration_s, view.file.window.measured_s);
-        near("mean", self.mean_ms, total.cluster.mean_us / 1e3);
-        near("max", self.max_ms, total.cluster.max_us as f64 / 1e3);
+        near("mean", self.mean_ms.filter(|_| failed == 0), total.cluster.mean_us / 1e3);
+        near("max", self.max_ms.filter(|_| failed == 0), total.cluster.max_us as f64 / 1e3);
         let at = [self.p50_ms, self.p90_ms, self.p95_ms, self.p99_ms, self.p999_ms];
         for (i, expected) in at.into_iter().enumerate() {
-            near(&format!("percentile {i}"), expected, total.cluster.at_us[i] as f64 / 1e3);
+            if failed == 0 {
+                near(&format!("percentile {i}"), expected, total.cluster.at_us[i] as f64 / 1e3);
+                continue;
+            }
+            let measured = fwit_run_file::measurements::Measurements::from_run(run);
+            let successes = measured
+                .success_latency_histogram(fwit_quantities::sample::Measure::Cluster, &|_, _| true);
+            let rank = fwit_run_file::percentiles::PERCENTILES[i] * total.issued as f64;
+            let ms_at = |rank: f64| match rank / successes.len() as f64 {
+                1.0.. => f64::MAX,
+                share => successes.value_at_quantile(share.max(0.0)) as f64 / 1e3,
+            };
+            near(
+                &format!("percentile {i}"),
+                expected,
+                expected.unwrap_or_default().clamp(ms_at(rank - failed as f64), ms_at(rank)),
+            );
         }
         for (op, expected) in &self.ops {
             let row = view.by_op.iter().find(|r| r.op.as_deref() == Some(op));

@@ -168,7 +168,7 @@ fn skips_leader_discovery_if_protocol_has_none() {
     plain.cluster.protocol = std::sync::Arc::new(plain_protocol);
     let (_, view) = run_on_fake_cluster(plain, &cluster, None);
     // Writes that a follower redirects fail then, with the reason.
-    let error = view.file.errors.iter().find(|e| e.text.contains("names no leader"));
+    let error = view.file.errors.iter().find(|e| e.text.contains("this browser can't see"));
     assert!(error.is_some() && view.total.successes() > 0, "{:?}", view.file.errors);
     assert_eq!(cluster.state.pings.get(), 0, "it is asked for `/`");
 }

@@ -99,7 +99,10 @@ fn time_ranges_add_up_and_out_of_range_is_empty() {
         list.map(|s| u64::from(s.successes)).sum()
     };
     for (from, to) in [(0, 7), (7, 8), (8, 30)] {
-        assert_eq!(time_range_view(&file, from, to).total.completed, successes(from, to));
+        assert_eq!(
+            time_range_view(&file, from, to).total.completed,
+            successes(from.max(2), to.min(22))
+        );
     }
     let none = time_range_view(&file, 500, 509);
     assert_eq!((none.total.completed, none.by_op.len(), none.cluster_curves.len()), (0, 0, 0));

@@ -213,11 +213,11 @@ mod tests {
             per_s: 1_840.4,
             interval_per_s: Some([1_790.0, 1_881.0]),
             bottleneck: Some(Bottleneck::Node { name: "n1".into(), leads: true }),
-            steps: Vec::new(),
+            steps: vec![CapacityStep { rate_per_s: 1_800.0, ..Default::default() }],
         };
         assert_eq!(
             capacity_headline(&capacity),
-            "The cluster sustains 1840 requests/s (1790 to 1881) with cluster.p99 < 200ms."
+            "The cluster sustains 1800 requests/s with cluster.p99 < 200ms. Its estimated capacity is 1840 (1790 to 1881)."
         );
         let cause_of = |capacity: &CapacityResult| describe_bottleneck(capacity).unwrap();
         assert_eq!(
@@ -228,7 +228,7 @@ mod tests {
         assert_eq!(cause_of(&capacity), "Above that, requests fail first: rate limited.");
         (capacity.found, capacity.interval_per_s, capacity.bottleneck) =
             (CapacityFinding::AtLeast, None, Some(Bottleneck::Client));
-        assert!(capacity_headline(&capacity).contains("at least 1840 requests/s"));
+        assert!(capacity_headline(&capacity).contains("at least 1800 requests/s"));
         assert!(cause_of(&capacity).starts_with("Above that, the load generator was too slow"));
         (capacity.found, capacity.per_s) = (CapacityFinding::Missed, 2.5);
         capacity.steps =
@@ -241,18 +241,29 @@ mod tests {
     }
 
     #[test]
-    fn representative_step_is_not_above_capacity() {
-        let step =
-            |(rate_per_s, p99_us)| CapacityStep { rate_per_s, p99_us, ..CapacityStep::default() };
-        let steps =
-            [(100.0, 5), (540.0, 300), (550.0, 900), (555.0, 400), (559.0, 3_441)].map(step).into();
-        let capacity = CapacityResult { per_s: 558.0, steps, ..CapacityResult::default() };
-        assert_eq!(step_near_capacity(&capacity).unwrap().p99_us, 400);
-        let far = |share: f64| CapacityStep {
-            rate_per_s: share * capacity.per_s,
+    fn the_headline_names_no_rate_at_or_above_a_failed_one() {
+        let step = |(rate_per_s, late)| CapacityStep {
+            rate_per_s,
+            late,
+            successes_per_s: rate_per_s,
+            p99_us: 5,
             ..CapacityStep::default()
         };
-        let coarse = CapacityResult { steps: vec![far(0.6), far(1.2)], ..capacity };
-        assert_eq!(step_near_capacity(&coarse), coarse.steps.first());
+        let steps =
+            [(100.0, 0.5), (100.0, 0.0), (246.0, 0.0), (418.0, 0.0), (710.0, 0.9), (418.0, 0.3)]
+                .map(step)
+                .into();
+        let capacity = CapacityResult {
+            limit: "set.cluster.p99 < 500ms".into(),
+            found: CapacityFinding::Between,
+            per_s: 415.0,
+            interval_per_s: Some([277.0, 598.0]),
+            steps,
+            ..CapacityResult::default()
+        };
+        assert!(capacity_headline(&capacity).starts_with("The cluster sustains 246 requests/s"));
+        let chart = latency_by_rate_chart(&capacity).unwrap().unwrap();
+        let is_failed = Vec::from_iter(chart.data_table().rows(0, 9).map(|row| row[3] != "–"));
+        assert_eq!(is_failed, [true, false, false, false, true, true]);
     }
 }

@@ -13,10 +13,10 @@ use fwit_analysis::run::view::{
 use super::*;
 use crate::comparison::run_names::distinguishing_names;
 
-/// Both runs have 20 requests per second and operation, unless `writes_per_s` says otherwise.
-fn run(is_sticky: bool, read_ms: u64, write_ms: u64, writes_per_s: usize) -> RunFile {
+/// A run with 20 + `more_per_s` requests per second, of which half are writes.
+fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFile {
     let latencies =
-        |_, op: &str| if op == "get" { vec![read_ms; 20] } else { vec![write_ms; writes_per_s] };
+        |_, op: &str| vec![if op == "get" { read_ms } else { write_ms }; 10 + more_per_s / 2];
     let mut file = sample_run_file("same", 20, latencies);
     file.plan.disable_leader_stickiness = !is_sticky;
     file
@@ -169,7 +169,7 @@ fn a_run_with_an_outage_is_not_ranked_first() {
         run(false, 22, 163, 12),
         RunFile { name: "broken".into(), ..broken },
     ];
-    let expected = "Of the 2 runs without faults or errors, fastest reads: “run same, not sticky” (−78 %). Fastest writes: “run same, sticky”. Highest throughput: \
+    let expected = "Of the 2 runs with the fewest faults and errors, fastest reads: “run same, not sticky” (−78 %). Fastest writes: “run same, sticky”. Highest throughput: \
         “run same, sticky”. “broken” had an outage of at least 4 s";
     assert_eq!(headline(&compare(&files, &RunSelection::default())), expected);
 }
