@@ -4,6 +4,7 @@ use std::fs;
 use std::process::Output;
 
 use fwit_quantities::units::Micros;
+use fwit_test_support::redirecting_api;
 use fwit_test_support::rest_api::{CREDENTIALS, RestApi, TOKEN_PREFIX};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -169,4 +170,62 @@ fn risks_are_named_before_the_load_and_a_literal_secret_stays_out_of_reports() {
         "{:?}",
         embedded.status
     );
+}
+
+#[test]
+fn redirects_and_404s_are_counted_as_the_server_logs_them() {
+    let (folder, (api, plan)) = (TempDir::new().unwrap(), redirecting_api::start());
+    run(&folder, plan, "", &[]);
+    redirecting_api::assert_matches_log(
+        &fwit_run_file::read_run_file(&fs::read(folder.path().join("run.json")).unwrap()).unwrap(),
+        &api,
+        true,
+    );
+}
+
+#[test]
+fn a_build_that_finds_nothing_is_worse_and_periods_share_no_uuid() {
+    let (folder, apis) = (TempDir::new().unwrap(), [RestApi::default(), RestApi::default()]);
+    apis[0].respond_instead(|_, _| {
+        std::thread::sleep(std::time::Duration::from_millis(5));
+        Some((200, json!({})))
+    });
+    let urls = apis.each_ref().map(RestApi::serve);
+    let request = json!({ "method": "GET", "path": "/items/${uuid}" });
+    let protocol = json!({ "title": "API", "operations": [{ "name": "get", "kind": "read", "key": "any", "request": request }] });
+    let cluster = json!({ "dialect": "custom", "custom": protocol, "nodes": [{ "name": "a", "url": urls[0] }] });
+    let load = json!({ "entities": 2, "warmup_s": 0, "think_ms": 5, "think_jitter_ms": 0 });
+    fs::write(
+        folder.path().join("plan.json"),
+        json!({ "cluster": cluster, "load": load }).to_string(),
+    )
+    .unwrap();
+    let args = [
+        "ab",
+        "plan.json",
+        "--a-nodes",
+        &urls[0],
+        "--b-nodes",
+        &urls[1],
+        "--pairs=6",
+        "--period=1",
+        "--no-save",
+        "--fail-if-worse",
+    ];
+    let output = fwit_command(&folder, &args).output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(
+        output.status.code() == Some(99)
+            && text.contains("B is worse: “not found” rose")
+            && !text.contains("faster")
+            && !text.contains("better"),
+        "{output:?}"
+    );
+    let mut paths = std::collections::BTreeSet::new();
+    assert!(apis.iter().all(|api| {
+        api.state()
+            .requests_to("GET", "/items/")
+            .iter()
+            .all(|request| paths.insert(request.path.clone()))
+    }));
 }

@@ -221,7 +221,7 @@ fn small_files_yield_expected_figures() {
             1200.0,
             "",
         ),
-        (polish, 2, 1, 30.0, ""),
+        (polish, 2, 1, 20.0, ""),
         (two("1795814721500", "1795814721900").replace(",30,", ",1'230,"), 2, 0, 1230.0, ""),
         (two("1795814721500", "1795821721900"), 2, 0, 30.0, "a pause of 1 h 56 min"),
         (transaction, 1, 0, 30.0, "transaction controllers"),

@@ -163,3 +163,40 @@ fn a_start_time_with_a_time_zone_is_converted() {
     let (_, view) = run::read_run_with_view(&serde_json::to_vec(&file).unwrap()).unwrap();
     assert_eq!(view.file.started_at, "2026-01-01T06:30:00.000Z");
 }
+
+#[test]
+fn files_with_logins_rolling_faults_and_comparison_links_open() {
+    protocol::parse_protocol("custom", as_utf8(fixture!("dialect-3.json"))).unwrap();
+    serialization::parse_plan(as_utf8(fixture!("release-2026-12-28/plan.json"))).unwrap();
+    let [own_api, rolling, search] = [
+        fixture!("release-2026-12-28/run-login-data-cleanup.fwit.json.gz"),
+        fixture!("release-2026-12-28/run-rolling-fault.fwit.json.gz"),
+        fixture!("release-2026-12-28/capacity.fwit.json.gz"),
+    ]
+    .map(|bytes| run::read_run_with_view(bytes).unwrap().0);
+    assert!(
+        own_api.login.is_some()
+            && own_api.cleanup.unwrap().deleted > 0
+            && rolling.faults[0].rolling.is_some()
+    );
+    assert!(search.capacity.unwrap().sustained_step().is_some());
+    let links = as_utf8(fixture!("release-2026-12-28/links.txt"))
+        .split(['=', ',', '\n'])
+        .filter(|part| part.starts_with("1.") || part.starts_with("2."));
+    assert_eq!(links.filter_map(|link| decode_run_link(link).ok()).count(), 3);
+}
+
+#[test]
+fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
+    let (mut file, view) = experiment::read_and_analyze_experiment(fixture!(
+        "release-2026-12-28/experiment.fwit.json.gz"
+    ))
+    .unwrap();
+    assert!(view.comparisons[0].headline.contains("is worse"));
+    file.extended.push(Default::default());
+    let headline = experiment::analyze_experiment(&file).unwrap().comparisons.remove(0).headline;
+    assert!(
+        headline.contains("stricter test") && !headline.to_lowercase().contains("no difference"),
+        "{headline}"
+    );
+}

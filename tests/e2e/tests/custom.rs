@@ -2,6 +2,7 @@
 //! a cluster: a simple store of items.
 
 use fwit_quantities::units::Micros;
+use fwit_test_support::redirecting_api;
 use fwit_test_support::rest_api::{CREDENTIALS, RestApi, TOKEN_PREFIX};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -212,4 +213,16 @@ fn start_asks_before_it_changes_existing_records_and_a_script_is_not_asked() {
     assert!(!std::mem::take(&mut api.state().items).is_empty());
     browser.eval("await fwit.start(args[0]);", &[plan]).unwrap();
     assert!(!api.state().items.is_empty());
+}
+
+#[test]
+fn redirects_and_404s_are_counted_as_the_server_logs_them() {
+    let (page, browser, (api, plan)) =
+        (PageServer::serve().unwrap(), Browser::from_pool().unwrap(), redirecting_api::start());
+    browser.open(&page.url("#/")).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let saved = browser.eval("return JSON.stringify(await fwit.start(args[0]));", &[plan]).unwrap();
+    let (file, _) =
+        fwit_analysis::run::read_run_with_view(saved.as_str().unwrap().as_bytes()).unwrap();
+    redirecting_api::assert_matches_log(&file, &api, false);
 }

@@ -5,6 +5,7 @@ pub mod erased;
 pub mod faulty_server;
 pub mod hashed_run;
 pub mod linearizability;
+pub mod redirecting_api;
 pub mod rest_api;
 pub mod simulated;
 pub mod test_run;

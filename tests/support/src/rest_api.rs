@@ -2,6 +2,7 @@
 //! returns an ID. It runs on a virtual clock or over HTTP, and records every request.
 
 use std::collections::BTreeMap;
+use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -220,16 +221,16 @@ fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Inst
 }
 
 #[derive(Debug)]
-pub struct NoEvents;
+pub struct ScriptedEvents(VecDeque<EventStreamItem>);
 
-impl EventStream for NoEvents {
+impl EventStream for ScriptedEvents {
     async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
-        std::future::pending().await
+        self.0.pop_front().ok_or_else(|| TransportError("closed".into()))
     }
 }
 
 impl Transport for RestApi {
-    type Events = NoEvents;
+    type Events = ScriptedEvents;
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let one_way = || self.clock.sleep_until(self.clock.now() + Micros(1_000));
@@ -274,7 +275,20 @@ impl Transport for RestApi {
         Vec::new()
     }
 
-    fn subscribe(&self, _: &BaseUrl, _: &EventSubscription) -> NoEvents {
-        NoEvents
+    /// The response is a list of messages, after which the stream ends.
+    fn subscribe(&self, _: &BaseUrl, stream: &EventSubscription) -> ScriptedEvents {
+        let at = self.clock.now();
+        let (_, body) = self.state().handle(ApiRequest {
+            at,
+            method: "WATCH".into(),
+            path: stream.path.clone(),
+            ..Default::default()
+        });
+        let messages = body
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|message| EventStreamItem::Message(message.to_string(), at));
+        ScriptedEvents([EventStreamItem::Open].into_iter().chain(messages).collect())
     }
 }

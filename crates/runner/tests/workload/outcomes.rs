@@ -133,3 +133,34 @@ fn conflicts_and_415_suggest_version_3() {
         assert_eq!(view.headlines.concat().contains(r#""version": 3"#), version == 2);
     }
 }
+
+#[test]
+fn a_watch_starts_again_after_410_and_its_losses_are_reported() {
+    let request = json!({ "method": "POST", "path": "/events", "body": "${value}" });
+    let mut scenario = Scenario::with_operations(
+        &json!([{ "name": "publish", "kind": "publish", "key": "topic", "request": request }]),
+    );
+    let resume = json!({ "position_at": "/version", "path": "/watch?from=${position}" });
+    scenario.protocol()["events"] = json!({ "stream": "json", "path": "/watch", "event": { "pointer": "/event" }, "resume": resume });
+    (scenario.plan["subscribers"], scenario.plan["verify"]) = (json!(1), json!(true));
+    let (api, mut last_event) = (RestApi::default(), Value::Null);
+    api.respond_instead(move |request, _| match request.path.as_str() {
+        "/watch" => Some((200, json!([{ "version": 1, "event": last_event }]))),
+        "/watch?from=1" => Some((
+            200,
+            json!([{ "type": "ERROR", "object": { "code": 410, "message": "too old" } }]),
+        )),
+        _ => {
+            last_event = request.json();
+            None
+        }
+    });
+    let file = scenario.run(&api).unwrap();
+    assert_eq!(api.state().requests_to("WATCH", "/")[2].path, "/watch");
+    assert_check(
+        &file,
+        CheckKind::EventsDelivered,
+        CheckStatus::Inconclusive,
+        "missed most events",
+    );
+}

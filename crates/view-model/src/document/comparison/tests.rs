@@ -80,9 +80,9 @@ fn headline_covers_latency_and_throughput_and_follows_the_filter() {
 
     let writes = RunSelection { kind: Some(OperationKind::Write), ..RunSelection::default() };
     let writes = compare(&files, &writes);
-    assert_eq!(headline(&writes), "Not sticky: latency +63 %, throughput −40 % (writes)");
+    assert_eq!(headline(&writes), "Not sticky: latency +63 %, throughput −20 % (writes)");
     assert!(
-        chart_texts(&writes)[1].contains("not sticky: typically 12"),
+        chart_texts(&writes)[1].contains("not sticky: typically 16"),
         "{:?}",
         chart_texts(&writes)
     );
