@@ -10,6 +10,7 @@
 mod golden;
 mod hostile;
 mod k6;
+mod recount;
 mod report;
 mod round_trip;
 use fwit_test_support::simulated;

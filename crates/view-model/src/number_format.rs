@@ -135,7 +135,11 @@ pub fn format_mean_and_max(summary: &LatencySummary) -> (String, String) {
     } else {
         format_ms_or_lower_bound(summary.is_max_lower_bound(), summary.max_us)
     };
-    if summary.is_approximate { (format!("≈{mean}"), format!("≈{max}")) } else { (mean, max) }
+    if summary.is_approximate && summary.count > 0 {
+        (format!("≈{mean}"), format!("≈{max}"))
+    } else {
+        (mean, max)
+    }
 }
 
 /// Milliseconds, with `>` if only a lower bound is known.

@@ -83,6 +83,6 @@ pub(super) fn apply_exact_figures(file: &RunFile, view: &mut RunView) {
         .find(|known| (known.0, known.1) == (scope, measure))
     {
         Some((.., exact)) => *summary = *exact,
-        None => summary.is_approximate = summary.count > 0 && summary.reported.is_none(),
+        None => summary.is_approximate = summary.reported.is_none(),
     });
 }

@@ -116,7 +116,9 @@ pub fn comparison_claims(
     whole_runs: &[&RunView],
     percentile: Percentile,
 ) -> Vec<Claim> {
-    if let Some(run) = runs.iter().position(|run| run.total.issued + run.total.completed == 0) {
+    if let Some(run) = runs.iter().position(|run| {
+        run.total.issued == 0 && (run.total.completed == 0 || run.file.source.is_none())
+    }) {
         return vec![Claim::NoRequests(run)];
     }
     let is_pair = runs.len() == 2;
@@ -318,7 +320,7 @@ fn ranking_claim(
     let has_more_errors = |other: usize| {
         runs[run].total.error_share() > runs[other].total.error_share() + NOTABLE_ERROR_SHARE
     };
-    if metric.is_latency() && others.iter().any(|(other, _)| has_more_errors(*other)) {
+    if others.iter().any(|(other, _)| has_more_errors(*other)) {
         return Claim::BestHasMoreErrors { metric, run };
     }
     let baseline = candidate.values[0]
@@ -346,8 +348,8 @@ pub fn latency_metric<'a>(
 ) -> Option<&'a MetricAcrossRuns> {
     let is_complete = |metric: &&MetricAcrossRuns| metric.values.iter().all(Option::is_some);
     let chosen = find_metric(comparison, op, StatColumn::Percentile(percentile));
-    let mean =
-        find_metric(comparison, op, StatColumn::Mean).filter(|_| percentile == Percentile::P50);
+    let mean = find_metric(comparison, op, StatColumn::Mean)
+        .filter(|mean| percentile == Percentile::P50 && !mean.reliable.contains(&false));
     chosen.filter(is_complete).or(mean.filter(is_complete)).or(chosen)
 }
 

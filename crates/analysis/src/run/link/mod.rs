@@ -182,9 +182,7 @@ fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedVi
             &part,
             &mut summary::build_run_view(&part),
             &mut |scope, found, summary| {
-                if [Measure::Cluster, *measure].contains(&found)
-                    && summary.count_including_censored() > 0
-                {
+                if [Measure::Cluster, *measure].contains(&found) {
                     shared.latencies.push((scope, found, *summary));
                 }
             },
