@@ -208,7 +208,7 @@ fn a_build_that_finds_nothing_is_worse_and_periods_share_no_uuid() {
         "--b-nodes",
         &urls[1],
         "--pairs=6",
-        "--period=1",
+        "--period=2",
         "--no-save",
         "--fail-if-worse",
     ];

@@ -80,7 +80,7 @@ fn damaged_link_gives_specific_error() {
     let mut changed = link.clone().into_bytes();
     changed[900] = if changed[900] == b'a' { b'b' } else { b'a' };
     assert_eq!(decode_run_link(std::str::from_utf8(&changed).unwrap()), Err(LinkError::Corrupted));
-    assert_eq!(decode_run_link(&link.replacen("1.", "3.", 1)), Err(LinkError::TooNew("3".into())));
+    assert_eq!(decode_run_link(&format!("3{}", &link[1..])), Err(LinkError::TooNew("3".into())));
     for foreign in ["", "x", "eJyrVkrLz1eyUkpKLFKqBQAdegQ0"] {
         assert_eq!(decode_run_link(foreign), Err(LinkError::NoRun), "{foreign}");
     }

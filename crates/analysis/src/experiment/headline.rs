@@ -104,7 +104,7 @@ pub(super) fn format_headline(
 fn is_large_but_unproven(metric: &MetricComparison) -> bool {
     metric.verdict == ReportedVerdict::Inconclusive
         && metric.ratio.ln().abs() > metric.margin.ln_1p()
-        && metric.ci95.is_some_and(|[low, high]| low > 1.0 || high < 1.0)
+        && metric.p < 0.05
 }
 
 /// Says why a difference that the planned pairs have shown may be undecided with more pairs.

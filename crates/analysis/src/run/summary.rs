@@ -206,6 +206,10 @@ fn apply_exact_mean_and_max(
 ) {
     if let Some(mean) = mean_latency_from_file(file, is_selected, Measure::Cluster) {
         summary.mean_us = mean;
+        // The entries have only successful requests.
+        if summary.is_max_lower_bound() {
+            return;
+        }
         let entries = file.latency.iter().filter(|e| e.measure == Measure::Cluster);
         let matching = entries.filter(|e| is_selected(&e.op, &e.node));
         summary.max_us = matching.map(|e| e.max_us).max().unwrap_or_default();

@@ -867,7 +867,7 @@ function holds(condition, body) {
 
 /** All values at a pointer, in which the step `*` matches any item. */
 function allAt(json, pointer) {
-  const children = (value, step) => (step === "*" && typeof value === "object" ? Object.values(value ?? {}) : [at(value, `/${step}`)]);
+  const children = (value, step) => (step === "*" && Array.isArray(value) ? value : [at(value, `/${step}`)]);
   const found = pointer.split("/").slice(1).reduce((values, step) => values.flatMap((value) => children(value, step)), [json]);
   return found.filter((value) => value !== undefined && value !== null);
 }

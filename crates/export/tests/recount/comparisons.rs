@@ -269,7 +269,7 @@ fn headlines_begin_with_what_makes_runs_unequal() {
             "B: latency −50 %",
         ),
     ] {
-        let headline = compare(runs).headline;
+        let headline = compare(runs).headline.replace(char::is_whitespace, " ");
         assert!(headline.starts_with(expected), "{headline}");
     }
 }

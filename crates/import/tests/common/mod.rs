@@ -73,9 +73,7 @@ impl ExpectedFigures {
         same("requests", self.requests, total.issued);
         same("errors", self.errors, total.errors());
         // The tool's figures may include the failed requests that fwit leaves out.
-        let failed = if view.latencies_include_failures()
-            || self.timed == Some(total.cluster.count)
-            || run.latency.is_empty()
+        let failed = if view.latencies_include_failures() || self.timed == Some(total.cluster.count)
         {
             0
         } else {

@@ -27,8 +27,7 @@ pub(super) fn coarsen_seconds(
     if resolution == before || ops.all(|op| op.cluster.is_empty() && op.response.is_empty()) {
         return false;
     }
-    let (from, to) = selection.seconds.unwrap_or_default();
-    let edges = [first_measured_second(run), from, to];
+    let edges = edges_s(run, selection);
     let group_start = |t_s: u32| {
         let edge = edges.into_iter().filter(|edge| *edge <= t_s).max().unwrap_or_default();
         t_s - (t_s - edge) % resolution.histogram_s
@@ -49,6 +48,16 @@ pub(super) fn coarsen_seconds(
     }
     run.series.coarse = Some(resolution);
     true
+}
+
+fn edges_s(run: &RunFile, selection: &RunSelection) -> [u32; 4] {
+    let (from, to) = selection.seconds.unwrap_or_default();
+    [
+        first_measured_second(run),
+        (run.window.warmup_s + run.window.measured_s - 1e-6).ceil() as u32,
+        from,
+        to,
+    ]
 }
 
 fn merge_adjacent_buckets(histogram: &SparseHistogram, step: u16) -> SparseHistogram {
@@ -75,7 +84,8 @@ const COUNTERS: [Counter; 2] = [|op| &mut op.successes, |op| &mut op.errors];
 
 /// Moves the counts of merged seconds to the second that has their histograms, and replaces each
 /// `t_s` with its distance from the one before. `None` if the seconds are not coarse enough.
-pub(super) fn gather_counts(run: &mut RunFile) -> Option<SecondTotals> {
+pub(super) fn gather_counts(run: &mut RunFile, selection: &RunSelection) -> Option<SecondTotals> {
+    let edges = edges_s(run, selection);
     let (is_coarse, seconds) = (
         run.series.resolution().histogram_s >= MIN_SECONDS_TO_MERGE_COUNTS,
         &mut run.series.seconds,
@@ -83,8 +93,9 @@ pub(super) fn gather_counts(run: &mut RunFile) -> Option<SecondTotals> {
     (is_coarse && !seconds.is_empty()).then_some(())?;
     let totals = COUNTERS
         .map(|counter| seconds.iter().map(|s| *counter(&mut s.sum_over_operations())).collect());
-    let lacks_histograms = |_: &PerSecondRecord, next: &PerSecondRecord| {
-        next.ops.values().all(|op| op.cluster.is_empty() && op.response.is_empty())
+    let lacks_histograms = |before: &PerSecondRecord, next: &PerSecondRecord| {
+        !edges.iter().any(|edge| before.t_s < *edge && *edge <= next.t_s)
+            && next.ops.values().all(|op| op.cluster.is_empty() && op.response.is_empty())
     };
     for group in seconds.chunk_by_mut(lacks_histograms) {
         let Some((first, others)) = group.split_first_mut() else { continue };

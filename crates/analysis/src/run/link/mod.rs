@@ -118,7 +118,7 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
         for cells_per_decade in
             CELLS_PER_DECADE.into_iter().filter(|_| numbers <= options.max_chars)
         {
-            let link = encode_link_at_resolution(run, &view, cells_per_decade)?;
+            let link = encode_link_at_resolution(run, &view, &options.selection, cells_per_decade)?;
             if link.len() <= options.max_chars {
                 return Ok(Some(link));
             }
@@ -200,6 +200,7 @@ fn note_omission(run: &mut RunFile, label: &str) {
 fn encode_link_at_resolution(
     run: &RunFile,
     view: &RunView,
+    selection: &RunSelection,
     cells_per_decade: u32,
 ) -> Result<String, LinkError> {
     let all = run.latency.iter().map(|e| &e.hist).chain(run.censored.iter().map(|e| &e.hist));
@@ -228,7 +229,7 @@ fn encode_link_at_resolution(
     }
     let cells = CompactHistograms::new(&ends, &histograms);
     let mut bare = run.clone();
-    let totals = coarse_seconds::gather_counts(&mut bare);
+    let totals = coarse_seconds::gather_counts(&mut bare, selection);
     let version = LINK_FORMAT_VERSIONS[usize::from(totals.is_some())];
     bare.latency.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
     bare.censored.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
