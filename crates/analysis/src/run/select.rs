@@ -176,6 +176,7 @@ fn filter_by_op_and_node(
 /// Sums over an operation's seconds.
 #[derive(Default)]
 struct OperationSums {
+    errors: u64,
     outcomes: [u64; RequestOutcome::COUNT],
     cluster: SparseHistogram,
     response: SparseHistogram,
@@ -192,6 +193,7 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
         for (op, cell) in &second.ops {
             let sum = ops.entry(op).or_default();
             add_outcome_counts(&mut sum.outcomes, cell);
+            sum.errors += u64::from(cell.errors);
             sum.cluster.merge(&cell.cluster);
             sum.response.merge(&cell.response);
         }
@@ -199,6 +201,9 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     let mut measured = Measurements::default();
     measured.time_sources = part.time_sources;
     for (op, mut sum) in ops {
+        // Older files lack the kinds of failures, and links have them only for merged seconds.
+        let known = StatsRow { outcomes: sum.outcomes, ..StatsRow::default() }.errors();
+        sum.outcomes[RequestOutcome::Unavailable.index()] += sum.errors.saturating_sub(known);
         split_successes(
             &mut sum.outcomes,
             part.totals.get(op).filter(|_| from >= first_measured_second(part)),
@@ -285,9 +290,6 @@ fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &Oper
     add(RequestOutcome::Conflict, second.conflict);
     add(RequestOutcome::Aborted, second.aborted);
     second.kinds.iter().for_each(|(kind, n)| add(*kind, *n));
-    // Older files do not have the kinds of failures.
-    let known = second.kinds.values().fold(0_u32, |sum, n| sum.saturating_add(*n));
-    add(RequestOutcome::Unavailable, second.errors.saturating_sub(known));
 }
 
 /// Subtracts “not found” and conflicts from the successes. Older files have them only in `totals`,
