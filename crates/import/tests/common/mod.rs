@@ -96,7 +96,8 @@ impl ExpectedFigures {
             let rank = fwit_run_file::percentiles::PERCENTILES[i] * total.issued as f64;
             let ms_at = |rank: f64| match rank / successes.len() as f64 {
                 1.0.. => f64::MAX,
-                share => successes.value_at_quantile(share.max(0.0)) as f64 / 1e3,
+                ..=0.0 => 0.0,
+                share => successes.value_at_quantile(share) as f64 / 1e3,
             };
             near(
                 &format!("percentile {i}"),
