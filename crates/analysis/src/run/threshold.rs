@@ -1,12 +1,12 @@
 //! Evaluates thresholds against the measurements so far.
 
 use super::view::{
-    LatencySummary, Measure, PercentileVisibility, RunView, StatsRow, SubscriberResults,
-    percentile_visibility,
+    Measure, PercentileVisibility, RunView, StatsRow, SubscriberResults, percentile_visibility,
 };
 use crate::run::view::Percentile;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::count_format::format_with_commas;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
@@ -52,7 +52,7 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         Some(op) => by_op.iter().find(|row| row.op.as_ref() == Some(op)),
     };
     let value = row.and_then(|row| match threshold.metric {
-        ThresholdMetric::Latency(measure, stat) => latency_stat_us(row.latency(measure), stat),
+        ThresholdMetric::Latency(measure, stat) => latency_stat_us(row, measure, stat),
         ThresholdMetric::Errors => (row.successes() + row.errors() >= MIN_REQUESTS_FOR_ERROR_SHARE)
             .then(|| row.error_share()),
         ThresholdMetric::Rate => (measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
@@ -78,7 +78,7 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
     // Earlier versions called the latency at the cluster, with redirects, “service”.
     let with_redirects = match threshold.metric {
         ThresholdMetric::Latency(Measure::Service, stat) if value.is_some_and(passes) => {
-            row.and_then(|row| latency_stat_us(row.latency(Measure::Cluster), stat))
+            row.and_then(|row| latency_stat_us(row, Measure::Cluster, stat))
         }
         _ => None,
     };
@@ -90,6 +90,11 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
                 format_value(value_with_redirects)
             )
         });
+    let is_unknown = row.is_some_and(|row| is_among_timeouts(row, threshold.metric))
+        && value.is_some_and(passes)
+        && !passes(f64::MAX);
+    let caveat =
+        if is_unknown { " or more, because these requests timed out" } else { &redirect_caveat };
     let without_value = match threshold.metric.is_event_metric() {
         true => "no result yet, or no event was published while a subscriber listened",
         false if threshold.metric == ThresholdMetric::Outage => "no write was attempted",
@@ -101,17 +106,25 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
             ThresholdMetric::Latency(..) | ThresholdMetric::Outage => v / 1e3,
             _ => v,
         }),
-        value_text: value.map_or_else(|| without_value.into(), format_value) + &redirect_caveat,
-        pass: value.map(passes),
+        value_text: value.map_or_else(|| without_value.into(), format_value) + caveat,
+        pass: value.filter(|_| !is_unknown).map(passes),
         stopped: false,
     }
 }
 
 /// The value in µs; `None` if tables would not show it either.
-fn latency_stat_us(summary: &LatencySummary, stat: LatencyStatistic) -> Option<f64> {
+fn latency_stat_us(row: &StatsRow, measure: Measure, stat: LatencyStatistic) -> Option<f64> {
+    let (summary, timeouts) =
+        (row.latency(measure), row.outcome_count(RequestOutcome::Timeout) as f64);
     match stat {
         _ if summary.count_including_censored() == 0 => None,
         LatencyStatistic::Mean if summary.count == 0 => None,
+        // The longest cluster latency is then the timeout.
+        LatencyStatistic::Mean if summary.censored.is_some() && measure != Measure::Wait => Some(
+            summary.mean_us
+                + (row.cluster.max_us as f64 - summary.mean_us).max(0.0) * timeouts
+                    / (timeouts + summary.count as f64),
+        ),
         LatencyStatistic::Mean => Some(summary.mean_us),
         LatencyStatistic::Max => Some(summary.max_us as f64),
         LatencyStatistic::Percentile(p) => {
@@ -121,6 +134,20 @@ fn latency_stat_us(summary: &LatencySummary, stat: LatencyStatistic) -> Option<f
                 .then(|| summary.at_us[percentile] as f64)
         }
     }
+}
+
+fn is_among_timeouts(row: &StatsRow, metric: ThresholdMetric) -> bool {
+    row.outcome_count(RequestOutcome::Timeout) > 0
+        && match metric {
+            ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
+                Percentile::from_quantile(p)
+                    .is_some_and(|p| row.latency(measure).is_percentile_lower_bound(p))
+            }
+            ThresholdMetric::Latency(measure, LatencyStatistic::Max) => {
+                row.latency(measure).is_max_lower_bound()
+            }
+            _ => false,
+        }
 }
 
 #[cfg(test)]

@@ -273,3 +273,24 @@ fn headlines_begin_with_what_makes_runs_unequal() {
         assert!(headline.starts_with(expected), "{headline}");
     }
 }
+
+#[test]
+fn timeouts_never_pass_a_latency_threshold() {
+    let (_, view) = extract(
+        &formats::record(&steady_log(&[(0, 8, 200), (0, 8, 200), (0, 300, 0)])),
+        &Filter::default(),
+    );
+    for (text, expected) in [
+        ("cluster.p50 < 500ms", Some(true)),
+        ("cluster.p90 < 500ms", None),
+        ("cluster.p90 < 100ms", Some(false)),
+        ("cluster.mean < 50ms", Some(false)),
+    ] {
+        let threshold = fwit_plan::plan::threshold::parse_threshold(text, &[]).unwrap();
+        assert_eq!(
+            fwit_analysis::run::threshold::evaluate_threshold(&threshold, (&view).into()).pass,
+            expected,
+            "{text}"
+        );
+    }
+}
