@@ -418,6 +418,11 @@ fn neutralize_changes_of_other_work(
                 None if difference.mix_differs && op.is_none() => {
                     ", but with another mix of operations".into()
                 }
+                None if difference.latencies_include_failures
+                    && metric.unit == ValueUnit::Micros =>
+                {
+                    ", including failed requests".into()
+                }
                 None => continue,
             };
             change.assessment = ChangeAssessment::Neutral;

@@ -64,14 +64,38 @@ pub struct WorkDifference {
     /// The material shifts. Rises come first, then those of all operations, then the largest.
     pub shifts: Vec<OutcomeShift>,
     pub mix_differs: bool,
+    /// Whether a file's latencies include a material share of failed requests.
+    pub latencies_include_failures: bool,
 }
 
 impl WorkDifference {
     pub fn between(baseline: &RunView, other: &RunView) -> WorkDifference {
-        WorkDifference::between_rows(
-            [&baseline.total, &other.total],
-            [&baseline.by_op, &other.by_op],
-        )
+        WorkDifference::between_groups([&[baseline], &[other]])
+    }
+
+    /// Compares the summed counts of repeats.
+    pub fn between_groups(groups: [&[&RunView]; 2]) -> WorkDifference {
+        let [a, b] = groups.map(|runs| {
+            let mut sums = vec![StatsRow::default()];
+            for row in runs.iter().flat_map(|run| run.by_op.iter().chain([&run.total])) {
+                match sums.iter_mut().find(|sum| sum.op == row.op) {
+                    Some(sum) => {
+                        sum.issued = sum.issued.saturating_add(row.issued);
+                        sum.outcomes = std::array::from_fn(|index| {
+                            sum.outcomes[index].saturating_add(row.outcomes[index])
+                        });
+                    }
+                    None => sums.push(row.clone()),
+                }
+            }
+            sums
+        });
+        WorkDifference {
+            latencies_include_failures: groups.into_iter().flatten().any(|run| {
+                run.latencies_include_failures() && run.total.error_share() > MIN_ERROR_RISE
+            }),
+            ..WorkDifference::between_rows([&a[0], &b[0]], [&a[1..], &b[1..]])
+        }
     }
 
     pub(crate) fn between_rows(totals: [&StatsRow; 2], by_op: [&[StatsRow]; 2]) -> WorkDifference {
@@ -93,7 +117,7 @@ impl WorkDifference {
         let rank = |shift: &OutcomeShift| (shift.rise() < 0.0, shift.op.is_some());
         shifts
             .sort_by(|a, b| rank(a).cmp(&rank(b)).then(b.rise().abs().total_cmp(&a.rise().abs())));
-        WorkDifference { shifts, mix_differs }
+        WorkDifference { shifts, mix_differs, latencies_include_failures: false }
     }
 
     pub fn worst_rise(&self) -> Option<&OutcomeShift> {

@@ -1,6 +1,8 @@
 //! Finds the outages of a run. Each has one duration, which all views report.
 
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::format::PerSecondRecord;
 use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
 use fwit_run_file::leadership::WriteGap;
 use serde::{Deserialize, Serialize};
@@ -127,11 +129,29 @@ fn idle_periods(file: &RunFile) -> Vec<Outage> {
     let (first, end) = (first_measured_second(file), end_of_complete_seconds(file));
     let seconds = file.series.seconds.iter().filter(|second| (first..end).contains(&second.t_s));
     let (mut periods, mut successes, mut active_s) = (Vec::<Outage>::new(), 0.0, 0.0);
+    // Scattered timeouts still expire after the load has paused.
+    let timeouts = |second: &PerSecondRecord| {
+        second
+            .ops
+            .values()
+            .filter_map(|op| op.kinds.get(&RequestOutcome::Timeout))
+            .map(|count| u64::from(*count))
+            .sum::<u64>()
+    };
+    let mut usual = Vec::from_iter(
+        seconds
+            .clone()
+            .filter(|second| second.ops.values().any(|op| op.successes > 0))
+            .map(timeouts),
+    );
+    usual.sort_unstable();
+    let max_scattered = usual.get(usual.len() * 3 / 4).map_or(0, |count| 3 * count);
     for second in seconds {
         let count: f64 = second.ops.values().map(|op| f64::from(op.successes)).sum();
         let has_demand = second.in_flight + second.waiting > 0.0
             && !was_frozen_in_second(file, second.t_s)
-            || second.ops.values().any(|op| op.errors > 0);
+            || second.ops.values().map(|op| u64::from(op.errors)).sum::<u64>()
+                > timeouts(second).min(max_scattered);
         let at_s = f64::from(second.t_s);
         if count > 0.0 {
             (successes, active_s) = (successes + count, active_s + 1.0);

@@ -153,6 +153,7 @@ fn is_among_timeouts(row: &StatsRow, metric: ThresholdMetric) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::run::view::LatencySummary;
     use fwit_plan::plan::threshold::parse_threshold;
     use fwit_run_file::subscribers::SubscriberStats;
 

@@ -135,6 +135,12 @@ pub fn comparison_claims(
         return claims;
     }
     let mut candidates = list_candidates(comparison, runs, percentile, mix_differs);
+    if ranked
+        .iter()
+        .any(|run| WorkDifference::between(runs[*run], runs[*run]).latencies_include_failures)
+    {
+        candidates.retain(|candidate| !candidate.metric.is_latency());
+    }
     let mut more = 0;
     if mix_differs {
         candidates.retain(|candidate| ranked.iter().all(|run| candidate.values[*run].is_some()));

@@ -278,6 +278,11 @@ fn missing_interval_message(
              {MIN_SECONDS_FOR_INTERVAL} s are needed. {ADVICE}"
         ));
     };
+    if estimates.count == 0 {
+        return Some(format!(
+            "{label} has no confidence intervals: its seconds have no latencies."
+        ));
+    }
     let affected = match (estimates.rate_correction.factor, estimates.median_correction.factor) {
         (Some(_), Some(_)) => return None,
         (None, Some(_)) => "throughput",
