@@ -24,6 +24,13 @@ pub fn summary_line(view: &ExperimentView) -> String {
         Some(c) if view.is_benchmark && has_constant_metrics_or_hidden_failure(view, c) => {
             c.headline_without_warnings().into()
         }
+        // The headline says why an improvement does not count.
+        Some(c)
+            if !view.is_benchmark
+                && c.primaries.iter().any(|m| m.ci95.is_some() && m.ci90.is_none()) =>
+        {
+            c.headline_without_warnings().into()
+        }
         Some(c) => describe_comparison(c, view.is_benchmark),
     });
     parts.join(" ")

@@ -265,7 +265,19 @@ fn compare_benchmark_variants(
             None => result,
         }
     });
-    let primaries: Vec<_> = primaries.collect();
+    let mut primaries: Vec<_> = primaries.collect();
+    let counts_errors = |m: &&MetricComparison| {
+        benchmark
+            .metrics
+            .iter()
+            .any(|known| known.name == m.name && known.kind == BenchmarkMetricKind::Failures)
+    };
+    if let Some(errors) =
+        primaries.iter().filter(counts_errors).find(|m| m.verdict.is_difference() && !m.improves)
+    {
+        let reason = format!("“{}” is worse", errors.name);
+        super::response_quality::withdraw_improvements(primaries.iter_mut(), variants, &reason);
+    }
     let failure = checks.iter().find(|check| check.status == Failed).map(|c| c.detail.clone());
     let numbers = (!pairs.is_empty() && failure.is_none()).then(|| metrics_vary_check(&family));
     let counts = PairAndPeriodCounts {

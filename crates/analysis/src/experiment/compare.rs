@@ -10,6 +10,7 @@ use super::metrics::{
 };
 use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
 use super::response_quality::ResponseRegression;
+use super::response_quality::{operations_if_mixes_differ, withdraw_improvements};
 use super::view::{
     MetricComparison, MetricUnit, ReportedVerdict, VariantComparison, VariantPercentileRatio,
 };
@@ -148,8 +149,11 @@ fn compare_with_inference_design(
         let periods = periods.each_ref().map(Vec::as_slice);
         let regression = ResponseRegression::find(periods);
         if let Some(regression) = &regression {
-            regression.withdraw_improvements(&mut primaries, variants);
-            regression.withdraw_improvements(&mut more, variants);
+            withdraw_improvements(
+                primaries.iter_mut().chain(&mut more),
+                variants,
+                &regression.describe(),
+            );
             if regression.has_lost_most {
                 primaries.extend(
                     compare_useful_responses(
@@ -163,6 +167,10 @@ fn compare_with_inference_design(
                 );
             }
         }
+        let by_operation = operations_if_mixes_differ(periods).map(|ops| {
+            withdraw_improvements(primaries.iter_mut(), variants, "the mix of operations differs");
+            headline::describe_other_mix(&ops, &more, variants)
+        });
         let counts = count_pairs_and_exclusions(file, &out.pairs, variant);
         let (mut control, mut shift) = (Vec::new(), Vec::new());
         if !primaries_only {
@@ -177,11 +185,12 @@ fn compare_with_inference_design(
             .into_iter()
             .chain(headline::describe_excluded_periods(variants, &counts))
             .collect();
-        let finding = [match &regression {
-            Some(regression) => {
+        let finding = [match (&regression, by_operation) {
+            (Some(regression), _) => {
                 headline::describe_response_regression(regression, &primaries, variants)
             }
-            None => {
+            (None, Some(text)) => text,
+            (None, None) => {
                 headline::format_headline(&primaries, variants, &counts)
                     + headline::explain_added_pairs(&primaries, !file.extended.is_empty())
             }

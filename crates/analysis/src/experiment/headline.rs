@@ -204,3 +204,24 @@ pub(super) fn describe_excluded_periods(
         )
     })
 }
+
+pub(super) fn describe_other_mix(
+    operations: &[String],
+    exploratory: &[MetricComparison],
+    variants: VariantNames<'_>,
+) -> String {
+    let changed = exploratory.iter().filter(|m| {
+        m.latency
+            && m.verdict.is_difference()
+            && m.id
+                .strip_prefix("op.")
+                .and_then(|id| id.rsplit_once('.'))
+                .is_some_and(|(op, _)| operations.iter().any(|known| known == op))
+    });
+    let changes = Vec::from_iter(changed.take(3).map(describe_metric_change)).join(", ");
+    format!(
+        "{} has another mix of operations, so the totals are not comparable. By operation, {}.",
+        capitalize(variants.b),
+        if changes.is_empty() { "no difference was found" } else { &changes }
+    )
+}

@@ -60,18 +60,26 @@ impl ResponseRegression {
         let op = self.shift.op.as_ref().map(|op| format!(" in “{op}”")).unwrap_or_default();
         format!("{} rose from {before} % to {after} %{op}", self.shift.class.label())
     }
+}
 
-    pub fn withdraw_improvements(
-        &self,
-        metrics: &mut [MetricComparison],
-        variants: VariantNames<'_>,
-    ) {
-        for metric in metrics.iter_mut().filter(|metric| {
-            metric.improves && metric.verdict != ReportedVerdict::NoRelevantDifference
-        }) {
-            (metric.verdict, metric.ci90) = (ReportedVerdict::Inconclusive, None);
-            (metric.more_pairs, metric.more_pairs_at_most) = (None, None);
-            metric.text = format!("not comparable: with {}, {}", variants.b, self.describe());
-        }
+/// The operations of the first variant, if the other one has a different mix.
+pub(super) fn operations_if_mixes_differ(periods: [&[&RunFile]; 2]) -> Option<Vec<String>> {
+    let [a, b] = periods.map(pooled_rows);
+    WorkDifference::between_rows([&a[0], &b[0]], [&a[1..], &b[1..]])
+        .mix_differs
+        .then(|| a.into_iter().filter_map(|row| row.op).collect())
+}
+
+pub(super) fn withdraw_improvements<'a>(
+    metrics: impl Iterator<Item = &'a mut MetricComparison>,
+    variants: VariantNames<'_>,
+    reason: &str,
+) {
+    for metric in metrics
+        .filter(|metric| metric.improves && metric.verdict != ReportedVerdict::NoRelevantDifference)
+    {
+        (metric.verdict, metric.ci90) = (ReportedVerdict::Inconclusive, None);
+        (metric.more_pairs, metric.more_pairs_at_most) = (None, None);
+        metric.text = format!("not comparable: with {}, {reason}", variants.b);
     }
 }
