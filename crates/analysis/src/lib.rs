@@ -11,3 +11,4 @@ pub mod checks;
 pub mod experiment;
 pub mod live_summary;
 pub mod run;
+pub mod sweep;

@@ -11,6 +11,7 @@ use fwit_run_file::format::{
     PerSecondRecord, RunFile, TimeSeriesRecord, WindowDurations,
 };
 use fwit_run_file::histogram_codec;
+use fwit_run_file::import_source::file_stem;
 use fwit_run_file::import_source::{IMPORTED_PROTOCOL, ImportSource};
 
 use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
@@ -254,25 +255,6 @@ impl RunDraft {
         };
         self.clients.iter().map(client_file).collect()
     }
-}
-
-/// Extensions of importable files. Any other dot is part of the name, as in `shop-v1.2`.
-const KNOWN_EXTENSIONS: [&str; 20] = [
-    "jtl", "csv", "tsv", "json", "jsonl", "ndjson", "xml", "log", "txt", "out", "md", "html",
-    "hlog", "hgrm", "hdr", "gz", "zst", "zip", "tar", "tgz",
-];
-
-/// A file's name without its extensions.
-pub(crate) fn file_stem(file: &str) -> &str {
-    let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
-    let mut stem = name;
-    while let Some((before, end)) = stem.rsplit_once('.')
-        && !before.is_empty()
-        && KNOWN_EXTENSIONS.iter().any(|known| end.eq_ignore_ascii_case(known))
-    {
-        stem = before;
-    }
-    stem
 }
 
 /// An ID that is the same whenever the same file is opened.

@@ -138,12 +138,17 @@ pub struct RunFile {
     pub left_out: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared_view: Option<SharedView>,
+    /// Only in the link or report of a comparison: the file that the sender opened, which may
+    /// decide the run's group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub opened_from: Option<String>,
 }
 
 impl RunFile {
     /// An empty run of this plan.
     pub fn new(plan: PlanFile) -> RunFile {
         RunFile {
+            opened_from: None,
             format: "fwit-run".into(),
             version: RUN_FORMAT_VERSION,
             id: String::new(),

@@ -106,3 +106,22 @@ pub fn to_latency_summary(reported: &ReportedSummary) -> LatencySummary {
         }),
     }
 }
+
+/// Extensions of importable files. Any other dot is part of the name, as in `shop-v1.2`.
+const KNOWN_EXTENSIONS: [&str; 20] = [
+    "jtl", "csv", "tsv", "json", "jsonl", "ndjson", "xml", "log", "txt", "out", "md", "html",
+    "hlog", "hgrm", "hdr", "gz", "zst", "zip", "tar", "tgz",
+];
+
+/// A file's name without its extensions.
+pub fn file_stem(file: &str) -> &str {
+    let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
+    let mut stem = name;
+    while let Some((before, end)) = stem.rsplit_once('.')
+        && !before.is_empty()
+        && KNOWN_EXTENSIONS.iter().any(|known| end.eq_ignore_ascii_case(known))
+    {
+        stem = before;
+    }
+    stem
+}

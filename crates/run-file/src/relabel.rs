@@ -6,6 +6,7 @@ use crate::labels::UserLabels;
 
 const NAME_KEY: &[u8] = b"\"name\"";
 const ID_KEY: &[u8] = b"\"id\"";
+const OPENED_FROM_KEY: &[u8] = b"\"opened_from\"";
 const LABELS_KEY: &[u8] = b"\"labels\"";
 
 /// The run file with another top-level `name`; all other bytes stay the same. `None` if the text is
@@ -22,7 +23,7 @@ pub fn replace_id_in_json(json: &str, id: &str) -> Option<String> {
 /// The file with its labels replaced by these, or removed if these are empty. `None` as for
 /// [`replace_name_in_json`].
 pub fn replace_labels_in_json(json: &str, labels: &UserLabels) -> Option<String> {
-    let json = remove_labels_from_json(json)?;
+    let json = remove_member(json, LABELS_KEY)?;
     if labels.is_empty() {
         return Some(json);
     }
@@ -31,9 +32,18 @@ pub fn replace_labels_in_json(json: &str, labels: &UserLabels) -> Option<String>
     Some(format!("{},\"labels\":{new}{}", json.get(..end)?, json.get(end..)?))
 }
 
-fn remove_labels_from_json(json: &str) -> Option<String> {
-    let Some(JsonMemberSpan { key, value: (_, end) }) = find_top_level_member(json, LABELS_KEY)
-    else {
+/// The run file with [`RunFile::opened_from`].
+pub fn set_opened_from_in_json(json: &str, path: &str) -> Option<String> {
+    let json = remove_member(json, OPENED_FROM_KEY)?;
+    Some(format!(
+        "{},\"opened_from\":{}}}",
+        json.trim_end().strip_suffix('}')?,
+        fwit_plan::json::to_compact_string(path)
+    ))
+}
+
+fn remove_member(json: &str, name: &[u8]) -> Option<String> {
+    let Some(JsonMemberSpan { key, value: (_, end) }) = find_top_level_member(json, name) else {
         return Some(json.to_string());
     };
     // Removes one comma too: the one before the key, or the one after it if it is the first key.
@@ -50,8 +60,12 @@ fn remove_labels_from_json(json: &str) -> Option<String> {
 /// Whether two files are the same run. Names and labels are ignored, because a user may change
 /// them, and so is the file name of another tool's run.
 pub fn is_same_run_ignoring_labels(json_a: &str, json_b: &str) -> bool {
-    let bare =
-        |json: &str| remove_labels_from_json(json).and_then(|json| replace_name_in_json(&json, ""));
+    let bare = |json: &str| {
+        replace_name_in_json(
+            remove_member(&remove_member(json, LABELS_KEY)?, OPENED_FROM_KEY)?.trim_end(),
+            "",
+        )
+    };
     json_a == json_b
         || bare(json_a).is_some_and(|json_a| Some(json_a) == bare(json_b))
         || parse_imported_run_without_names(json_a)
@@ -66,6 +80,7 @@ fn parse_imported_run_without_names(json: &str) -> Option<RunFile> {
     let mut run: RunFile = fwit_plan::json::parse_json(json.as_bytes()).ok()?;
     run.source.as_mut()?.file.clear();
     run.name.clear();
+    run.opened_from = None;
     run.labels = UserLabels::default();
     run.plan.name.clear();
     Some(run)

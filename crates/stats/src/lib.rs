@@ -38,6 +38,7 @@ pub mod version_search;
 
 pub mod drift;
 pub mod latency_groups;
+pub mod repeats;
 pub mod sections;
 pub mod sequential;
 pub mod series;

@@ -29,7 +29,7 @@ pub(super) fn apply_changes_and_list_problems(
 
 /// The last segment of a path may be new, because plan files may omit fields. Its parents must
 /// exist.
-fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
+pub(crate) fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
     let mut current = plan;
     let (parents, last) = path.rsplit_once('.').unwrap_or(("", path));
     for name in parents.split('.').filter(|p| !p.is_empty()) {

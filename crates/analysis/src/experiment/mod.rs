@@ -9,7 +9,7 @@
 //! Whole experiments are tested on virtual time in crates/runner/tests/experiment/.
 
 mod analyze;
-mod apply_changes;
+pub(crate) mod apply_changes;
 mod assemble;
 pub mod benchmark;
 mod changes;

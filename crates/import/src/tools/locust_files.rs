@@ -10,8 +10,8 @@ use super::locust_history::TEN_SECOND_WINDOW_WARNING;
 use super::{locust, locust_csv};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::run_file::file_stem;
 use fwit_analysis::run::view::ErrorGroup;
+use fwit_run_file::import_source::file_stem;
 
 /// The tool whose files belong together.
 pub(crate) const LOCUST_TOOL_NAME: &str = locust::JSON_IMPORTER.tool;

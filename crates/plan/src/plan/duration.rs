@@ -2,7 +2,7 @@
 
 use fwit_quantities::units::parse_decimal;
 
-pub(super) fn parse_duration_to_seconds(text: &str) -> Option<f64> {
+pub fn parse_duration_to_seconds(text: &str) -> Option<f64> {
     let units = [("ms", 1e-3), ("min", 60.0), ("s", 1.0), ("m", 60.0), ("h", 3_600.0), ("", 1.0)];
     let (number, factor) =
         units.iter().find_map(|(unit, factor)| Some((text.strip_suffix(unit)?, factor)))?;

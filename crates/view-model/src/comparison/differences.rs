@@ -152,7 +152,7 @@ fn setting_differences(runs: &[&RunView]) -> Vec<RunDifference> {
     list
 }
 
-fn load_generator_name(run: &RunView) -> String {
+pub(super) fn load_generator_name(run: &RunView) -> String {
     match &run.file.source {
         Some(source) => source.tool.clone(),
         None if run.is_simulated() => "simulation".into(),

@@ -4,6 +4,7 @@ pub mod change;
 pub mod claims;
 pub mod compared_runs;
 pub mod differences;
+pub mod groups;
 pub mod headline;
 pub mod run_names;
 pub mod settings;

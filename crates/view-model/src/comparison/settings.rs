@@ -29,7 +29,7 @@ impl DifferingSetting {
         self.values.iter().all(|value| value.chars().count() <= MAX_SHORT_VALUE_CHARS)
     }
 
-    fn from_plans(difference: &PlanDifference) -> DifferingSetting {
+    pub(super) fn from_plans(difference: &PlanDifference) -> DifferingSetting {
         let PlanDifference { field, values } = difference;
         let label = field_label(field);
         let values: Vec<String> = values.iter().map(|v| format_field_value(field, v)).collect();
@@ -39,7 +39,7 @@ impl DifferingSetting {
             (_, "–" | "none") => String::new(),
             (_, "yes") => format!("{} on", label.to_lowercase()),
             (_, "no") => format!("{} off", label.to_lowercase()),
-            ("load.rate_per_s", _) => format!("{value}/s"),
+            ("load.rate_per_s", _) => format!("{}/s", value.strip_suffix(".0").unwrap_or(value)),
             ("cluster.dialect", _) => value.clone(),
             _ => format!("{} {value}", label.to_lowercase()),
         };

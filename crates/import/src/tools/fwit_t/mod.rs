@@ -24,7 +24,7 @@ use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::run_file::file_stem;
+use fwit_run_file::import_source::file_stem;
 
 pub const LOG_IMPORTER: Importer = Importer {
     tool: "fwit-t",
