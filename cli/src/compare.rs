@@ -2,8 +2,9 @@
 
 use std::rc::Rc;
 
+use anyhow::bail;
 use anyhow::{Result, ensure};
-use fwit_analysis::run::compare::{ComparedRunHeader, RunComparison, build_run_comparison};
+use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
 };
@@ -14,7 +15,8 @@ use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::compared_runs::RunStyle;
-use fwit_view_model::comparison::run_names::distinguishing_names;
+use fwit_view_model::comparison::groups::{GroupTable, Grouping, GroupingChoice};
+use fwit_view_model::document::Document;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 
 use crate::file_groups::FileGroup;
@@ -23,38 +25,41 @@ use crate::flags::CompareFlags;
 use crate::show;
 use crate::terminal::{self, TerminalTextBuilder};
 
-/// Compares the runs in all files with the first run.
+/// Compares the runs in all files.
 ///
 /// # Errors
 /// When there are fewer than two runs, or a file can't be opened.
 pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     let mut runs = Vec::new();
     for group in FileGroup::from_paths(&flags.files)? {
-        runs.extend(files::expect_runs(group.first_path(), group.open(&flags.read)?)?);
+        for mut run in files::expect_runs(group.first_path(), group.open(&flags.read)?)? {
+            run.source_name =
+                group.first_path().with_file_name(&run.source_name).to_string_lossy().into();
+            runs.push(run);
+        }
     }
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
     rename_paired_operations(&mut runs, &flags.pair)?;
-    let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
-    // The JSON output labels the runs A, B and so on.
-    let names = if flags.json { Vec::new() } else { distinguishing_names(&views) };
-    let comparison = compare_with_confidence_intervals(&runs, &names);
-    let style = |(index, run): (usize, &ComparedRunHeader)| RunStyle {
-        name: run.label.clone(),
-        ..RunStyle::default_for_index(index)
-    };
-    let styles: Vec<_> = comparison.runs.iter().enumerate().map(style).collect();
-    let document = comparison_document(ComparisonInput {
-        comparison: &comparison,
-        runs: &views,
-        whole_runs: &views,
-        styles: &styles,
-        intervals: None,
-        selection: &RunSelection::default(),
-        percentile: Percentile::P50,
-    });
-    if flags.json {
-        terminal::print_stdout(&(fwit_plan::json::to_compact_string(&comparison) + "\n"))?;
-    } else if flags.markdown {
+    let [by, across, baseline] =
+        [&flags.by, &flags.across, &flags.baseline].map(|name| name.clone().unwrap_or_default());
+    let (views, paths): (Vec<_>, Vec<_>) =
+        runs.iter().map(|run| (&run.view, run.source_name.clone())).unzip();
+    let grouping = Grouping::new(&views, &paths, &GroupingChoice { by, across, baseline });
+    if let Some(problem) = &grouping.problem {
+        bail!("{problem}");
+    }
+    if flags.json || flags.csv {
+        // The JSON output labels the runs A, B and so on.
+        let comparison = compare_with_confidence_intervals(&runs, &[]);
+        let table = GroupTable::new(&grouping, &views, comparison.measure, Percentile::P50);
+        return Ok(terminal::print_stdout(&if flags.json {
+            table.to_json_with(&comparison) + "\n"
+        } else {
+            fwit_export::render_groups_csv(&table)?
+        })?);
+    }
+    let document = build_document(&runs, &grouping);
+    if flags.markdown {
         terminal::print_stdout(&fwit_export::render_markdown_summary(&document))?;
     } else {
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
@@ -62,6 +67,32 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         terminal::print_stdout(&sheet.into_text())?;
     }
     Ok(())
+}
+
+pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    let names = grouping.run_names(&views);
+    let comparison = if grouping.is_by_single_run {
+        compare_with_confidence_intervals(runs, &names)
+    } else {
+        build_run_comparison(&views, &names, Measure::Cluster)
+    };
+    let styles = Vec::from_iter(
+        names
+            .into_iter()
+            .enumerate()
+            .map(|(index, name)| RunStyle { name, ..RunStyle::default_for_index(index) }),
+    );
+    comparison_document(ComparisonInput {
+        comparison: &comparison,
+        runs: &views,
+        whole_runs: &views,
+        styles: &styles,
+        intervals: None,
+        selection: &RunSelection::default(),
+        percentile: Percentile::P50,
+        grouping: Some(grouping),
+    })
 }
 
 /// Renames operations of the later runs. `names` has two names per pair.

@@ -57,7 +57,7 @@ pub enum CliCommand {
     Bisect(BisectFlags),
     /// Show result files from fwit or other tools in the terminal
     Show(ShowFlags),
-    /// Compare runs with the first of them
+    /// Compare runs, repeats and sweeps
     Compare(CompareFlags),
     /// Check a saved run, for CI
     Check(CheckFlags),
@@ -446,7 +446,7 @@ pub struct ShowFlags {
 
 #[derive(Debug, Args)]
 pub struct CompareFlags {
-    /// Files with runs; the others are compared with the first run
+    /// Files or folders with runs. Runs with equal settings, tags, folders and names are repeats
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
     /// Print the comparison as JSON (docs/automation.md describes it)
@@ -455,6 +455,20 @@ pub struct CompareFlags {
     /// Print the comparison as Markdown
     #[arg(long)]
     pub markdown: bool,
+    /// Print the table as CSV, with its dimensions
+    #[arg(long, conflicts_with_all = ["json", "markdown"])]
+    pub csv: bool,
+    /// What to compare: a setting, a tag, folder, name or file; `run` compares each run with the
+    /// first [default: automatic]
+    #[arg(long, value_name = "DIMENSION")]
+    pub by: Option<String>,
+    /// The dimension that makes the rows, such as clients [default: automatic]
+    #[arg(long, value_name = "DIMENSION")]
+    pub across: Option<String>,
+    /// The group that the others are compared with [default: one named like before, old or main, or
+    /// else the first]
+    #[arg(long, value_name = "GROUP")]
+    pub baseline: Option<String>,
     /// Compare the operation OTHER of the later runs with the operation FIRST of the first run. May
     /// be repeated
     #[arg(long, num_args = 2, value_names = ["OTHER", "FIRST"])]

@@ -37,6 +37,25 @@ pub struct LineSeries {
     pub band: Option<[Arc<[f64]>; 2]>,
 }
 
+/// A series of [`LineChart::from_curves`].
+#[derive(Clone, Debug)]
+pub struct Curve {
+    pub label: String,
+    pub colour: ColourName,
+    pub is_dashed: bool,
+    pub points: Vec<CurvePoint>,
+}
+
+#[derive(Clone, Debug)]
+pub struct CurvePoint {
+    pub x: f64,
+    pub y: f64,
+    /// The ends of its error bar.
+    pub range: Option<[f64; 2]>,
+    /// Names its position at the cursor.
+    pub label: String,
+}
+
 /// A chart of values over time.
 #[derive(Clone, Debug)]
 pub struct LineChart {
@@ -62,6 +81,8 @@ pub struct LineChart {
     has_error_bars: bool,
     /// A name for each position on the x axis. If empty, its value is shown.
     x_labels: Vec<String>,
+    /// For each series, the indices into `x` that its line connects. If empty, all in order.
+    paths: Vec<Vec<usize>>,
 }
 
 impl LineChart {
@@ -89,6 +110,7 @@ impl LineChart {
             breaks: Vec::new(),
             has_error_bars: false,
             x_labels: Vec::new(),
+            paths: Vec::new(),
         })
     }
 
@@ -103,6 +125,53 @@ impl LineChart {
         }
         self.series.push(series);
         Ok(self)
+    }
+
+    /// A chart whose series each have their own positions, which are connected in the given order.
+    pub fn from_curves(
+        title: &str,
+        x_axis: ChartAxis,
+        y_axis: ChartAxis,
+        curves: Vec<Curve>,
+    ) -> Result<Self, ChartError> {
+        let mut x =
+            Vec::from_iter(curves.iter().flat_map(|curve| &curve.points).map(|point| point.x));
+        x.sort_unstable_by(f64::total_cmp);
+        x.dedup();
+        let mut chart = LineChart::new(title, x_axis, y_axis, x.as_slice().into())?
+            .with_y_from_zero(true)
+            .with_error_bars();
+        chart.x_labels = vec![String::new(); x.len()];
+        for Curve { label, colour, is_dashed, points } in curves {
+            let (mut columns, mut path) = ([(); 3].map(|()| vec![f64::NAN; x.len()]), Vec::new());
+            for point in points {
+                let (index, [low, high]) =
+                    (x.partition_point(|x| *x < point.x), point.range.unwrap_or([f64::NAN; 2]));
+                columns
+                    .iter_mut()
+                    .zip([point.y, low, high])
+                    .for_each(|(column, value)| column[index] = value);
+                chart.x_labels[index] = point.label;
+                path.push(index);
+            }
+            let [y, low, high] = columns.map(Arc::<[f64]>::from);
+            chart.secondary_series.extend(is_dashed.then_some(chart.series.len()));
+            chart.series.push(LineSeries {
+                label,
+                colour,
+                y,
+                band: low.iter().any(|value| value.is_finite()).then_some([low, high]),
+            });
+            chart.paths.push(path);
+        }
+        // The margins keep the outer points off the frame.
+        if let (Some(first), Some(last)) = (x.first(), x.last()) {
+            (chart.x_start, chart.x_end) = (
+                Some(if chart.x_axis.kind == ScaleKind::Log { first * 0.92 } else { 0.0 }),
+                Some(last * 1.06),
+            );
+        }
+        Ok(chart)
     }
 
     /// Adds a series with the next colour. Values may be missing.
@@ -391,7 +460,12 @@ impl Chart for LineChart {
             Vec::with_capacity(self.series.len());
         let mut point_count = 0;
         for (i, s) in self.visible_series(view) {
-            let points = self.series_points(s, &frame);
+            let points = match self.paths.get(i) {
+                Some(path) => {
+                    path.iter().map(|n| frame.to_pixel_point(self.x[*n], s.y[*n])).collect()
+                }
+                None => self.series_points(s, &frame),
+            };
             point_count += points.len();
             lines.push((i, s, points));
         }
@@ -484,6 +558,7 @@ impl Chart for LineChart {
         };
         let mut values: Vec<ReadoutValue> = self
             .visible_series(view)
+            .filter(|(_, s)| self.paths.is_empty() || s.y[i].is_finite())
             .map(|(n, s)| ReadoutValue { series: Some(n), label: s.label.clone(), value: value(s) })
             .collect();
         values.extend(self.annotations.labels_between(self.x[i], self.period_end(i)).map(

@@ -54,6 +54,8 @@ pub struct StripChart {
     strips: Vec<StripRow>,
     /// Clients that are highlighted.
     highlighted: Vec<usize>,
+    /// What a dot stands for.
+    dot_noun: &'static str,
 }
 
 /// Largest distance between the pointer and the centre of a dot that selects it, pixels.
@@ -83,7 +85,20 @@ impl StripChart {
             });
         }
         let title = title.to_owned();
-        Ok(Self { title, x_axis: axis, groups, clients, strips, highlighted: Vec::new() })
+        Ok(Self {
+            title,
+            x_axis: axis,
+            groups,
+            clients,
+            strips,
+            highlighted: Vec::new(),
+            dot_noun: "client",
+        })
+    }
+
+    #[must_use]
+    pub fn with_dot_noun(self, dot_noun: &'static str) -> Self {
+        Self { dot_noun, ..self }
     }
 
     /// Highlights these clients, given by their indices.
@@ -219,8 +234,12 @@ impl Chart for StripChart {
     }
 
     fn summary_text(&self) -> String {
-        let mut out =
-            format!("{}: one dot for each of {} clients.", self.title, self.clients.len());
+        let mut out = format!(
+            "{}: one dot for each of {} {}s.",
+            self.title,
+            self.clients.len(),
+            self.dot_noun
+        );
         let q = self.x_axis.quantity;
         for (row, s) in self.strips.iter().enumerate() {
             let v = self.clients_sorted_by_value(row, &Viewport::default());
@@ -370,7 +389,7 @@ impl Chart for StripChart {
     }
 
     fn data_table(&self) -> ChartTable<'_> {
-        let mut headers = vec!["client".to_owned(), "group".to_owned()];
+        let mut headers = vec![self.dot_noun.to_owned(), "group".to_owned()];
         headers.extend(self.strips.iter().map(|s| s.label.clone()));
         ChartTable::new(headers, self.clients.len(), |i| {
             let e = &self.clients[i];

@@ -17,6 +17,7 @@ mod csv_writer;
 mod error;
 mod export;
 mod format;
+mod groups_csv;
 mod hgrm;
 mod histograms;
 mod hlog;
@@ -31,6 +32,7 @@ mod timestamps;
 pub use error::ExportError;
 pub use export::export_run;
 pub use format::{ExportFormat, ExportSelection, RunExportFile};
+pub use groups_csv::render_groups_csv;
 pub use html::{
     embed_files_in_report, embed_view_state_in_report, pack_file_for_report, render_html_report,
     view_state_of_report,

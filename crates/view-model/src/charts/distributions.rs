@@ -33,16 +33,24 @@ pub fn comparison_histogram(
     let grid_index = |edge: &f64| (edge.ln() / step).round() as i64;
     let indices = || histograms().flat_map(|(h, _)| h.edges_us.iter().map(grid_index));
     let (first, last) = (indices().min().unwrap_or_default(), indices().max().unwrap_or_default());
-    let series = histograms().map(|(h, style)| {
-        let counts: BTreeMap<i64, u64> =
-            h.edges_us.iter().map(grid_index).zip(h.counts.iter().copied()).collect();
-        let counts = (first..last).map(|index| counts.get(&index).copied().unwrap_or_default());
-        HistogramSeries {
-            label: style.name.clone(),
-            colour: style.colour(),
-            counts: counts.collect(),
-        }
-    });
+    let series = distinct_styles(styles)
+        .into_iter()
+        .filter(|style| histograms().any(|(_, other)| other == *style))
+        .map(|style| {
+            let mut counts = BTreeMap::<i64, u64>::new();
+            for (edge, count) in histograms()
+                .filter(|(_, other)| *other == style)
+                .flat_map(|(h, _)| h.edges_us.iter().zip(&h.counts))
+            {
+                *counts.entry(grid_index(edge)).or_default() += count;
+            }
+            let counts = (first..last).map(|index| counts.get(&index).copied().unwrap_or_default());
+            HistogramSeries {
+                label: style.name.clone(),
+                colour: style.colour(),
+                counts: counts.collect(),
+            }
+        });
     let edges = (first..=last).map(|index| (index as f64 * step).exp()).collect();
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     HistogramChart::new(
@@ -64,7 +72,10 @@ pub fn comparison_client_chart(
 ) -> (Result<OptionalChart, ChartError>, usize) {
     let is_selected =
         |client: &&VirtualClientView| selection.includes_node(sticky_or_home_node(client));
-    let clients: Vec<(usize, &RunView, &VirtualClientView)> = (0..)
+    let groups = distinct_styles(styles);
+    let clients: Vec<(usize, &RunView, &VirtualClientView)> = styles
+        .iter()
+        .filter_map(|style| groups.iter().position(|group| *group == style))
         .zip(runs)
         .flat_map(|(index, run)| {
             run.clients.iter().filter(is_selected).map(move |client| (index, *run, client))
@@ -72,7 +83,7 @@ pub fn comparison_client_chart(
         .collect();
     let mut rows = Vec::new();
     for (kind, kind_name) in OPERATION_KINDS {
-        for (row_run, style) in styles.iter().enumerate() {
+        for (row_run, style) in groups.iter().enumerate() {
             let mean_us = |(index, run, client): &(usize, &RunView, &VirtualClientView)| {
                 let ops = run.ops.iter().zip(&client.ops).filter(|((name, op_kind), _)| {
                     *index == row_run
@@ -94,7 +105,7 @@ pub fn comparison_client_chart(
     if rows.is_empty() {
         return (Ok(None), 0);
     }
-    let groups = styles
+    let groups = groups
         .iter()
         .map(|style| StripClientGroup { label: style.name.clone(), colour: style.colour() });
     let clients = clients.iter().map(|(index, _, client)| StripClient {
@@ -110,4 +121,11 @@ pub fn comparison_client_chart(
         rows,
     );
     (chart.map(some_chart), row_count)
+}
+
+/// Repeats have the same style, and follow each other.
+fn distinct_styles(styles: &[RunStyle]) -> Vec<&RunStyle> {
+    let mut distinct = Vec::from_iter(styles);
+    distinct.dedup();
+    distinct
 }

@@ -4,6 +4,7 @@
 //! data.
 
 pub mod distributions;
+pub mod groups;
 pub mod over_time;
 pub mod shift;
 pub mod small_multiples;

@@ -43,6 +43,7 @@ impl ChartedRun<'_> {
         let point = |bucket: &TimeBucket| {
             let point = Point {
                 value: value(bucket)?,
+                range: None,
                 has_idle_second: bucket.has_idle_second && bucket.length_s > 1,
             };
             Some((bucket.from_s.checked_sub(self.origin_s)?, point))
@@ -66,7 +67,10 @@ struct Line {
     points: BTreeMap<u32, Point>,
 }
 
+#[derive(Clone, Copy)]
 struct Point {
+    /// The lowest and highest value of repeats.
+    range: Option<[f64; 2]>,
     value: f64,
     has_idle_second: bool,
 }
@@ -92,7 +96,9 @@ fn should_split_by_kind(runs: &[ChartedRun], percentile: Percentile) -> bool {
         };
         medians().any(|slow| medians().any(|fast| slow >= MIN_SPLIT_RATIO * fast))
     };
-    runs.len() == 2 && runs.iter().all(has_both) && runs.iter().any(differs)
+    runs.chunk_by(|a, b| a.style == b.style).count() == 2
+        && runs.iter().all(has_both)
+        && runs.iter().any(differs)
 }
 
 /// One line per compared run, or one for its reads and one for its writes. A single run at p50 also
@@ -166,6 +172,7 @@ pub fn latency_over_time(
     }
     let axis =
         latency_axis(lines.iter().flat_map(|line| line.points.values()).map(|point| point.value));
+    notes.dedup();
     (build_chart(&title, axis, runs, &lines, false), notes.join(" "))
 }
 
@@ -221,7 +228,37 @@ fn ignored_filter_notes(runs: &[ChartedRun]) -> Vec<String> {
             "All nodes are shown: the data over time is not split by node for this filter.".into(),
         );
     }
+    notes.dedup();
     notes
+}
+
+/// Repeats have the same style. Their lines become one at the median, with their range.
+fn merge_repeats(lines: &[Line]) -> Vec<Line> {
+    let is_alike = |a: &Line, b: &Line| (&a.label, a.colour) == (&b.label, b.colour);
+    let mut merged = Vec::<Line>::new();
+    for line in lines {
+        if merged.iter().any(|known| is_alike(known, line)) {
+            continue;
+        }
+        let repeats = Vec::from_iter(lines.iter().filter(|other| is_alike(other, line)));
+        let mut points = BTreeMap::new();
+        for (t_s, point) in repeats.iter().flat_map(|repeat| &repeat.points) {
+            points.entry(*t_s).or_insert_with(|| {
+                let mut values = Vec::from_iter(
+                    repeats.iter().filter_map(|repeat| Some(repeat.points.get(t_s)?.value)),
+                );
+                values.sort_unstable_by(f64::total_cmp);
+                let last = values.len() - 1;
+                Point {
+                    value: f64::midpoint(values[last / 2], values[last.div_ceil(2)]),
+                    range: (last > 0).then(|| [values[0], values[last]]),
+                    ..*point
+                }
+            });
+        }
+        merged.push(Line { label: line.label.clone(), points, ..*line });
+    }
+    merged
 }
 
 /// With `marks_idle_seconds`, a bucket in which a second had no success gets a bar down to 0.
@@ -235,6 +272,9 @@ fn build_chart(
     if runs.iter().all(|run| run.whole.seconds.is_empty()) {
         return Ok(None);
     }
+    let lines = &merge_repeats(lines);
+    let has_repeats =
+        lines.iter().flat_map(|line| line.points.values()).any(|point| point.range.is_some());
     let starts = runs.iter().flat_map(|run| {
         run.selected
             .buckets
@@ -260,10 +300,12 @@ fn build_chart(
             .with_x_start(0.0)
             .with_x_end(f64::from(end_s.max().unwrap_or_default()))
             .with_y_from_zero(true)
-            .with_error_bars()
             .with_secondary_series((0..lines.len()).filter(|i| lines[*i].is_secondary).collect())
             .with_style_indices(lines.iter().map(|line| line.line_style).collect())
             .with_annotations(annotations(runs));
+    if !has_repeats {
+        chart = chart.with_error_bars();
+    }
     let has_outage = runs.iter().any(|run| !run.whole.outages.is_empty());
     for line in lines {
         let values = |value: &dyn Fn(&Point) -> Option<f64>| -> Arc<[f64]> {
@@ -277,6 +319,11 @@ fn build_chart(
                 values(&|p| p.has_idle_second.then_some(p.value)),
             ]
         });
+        let band = if has_repeats {
+            Some([0, 1].map(|end| values(&|point| Some(point.range?[end]))))
+        } else {
+            band
+        };
         let y = values(&|point| Some(point.value));
         chart = chart.with_series(LineSeries {
             label: line.label.clone(),

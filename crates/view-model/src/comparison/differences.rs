@@ -40,6 +40,17 @@ pub fn list_differences(runs: &[&RunView], names: &[String]) -> Vec<RunDifferenc
     } else if let Some(leader) = leaders.first().filter(|leader| *leader != "–") {
         list.push(difference(ColorTone::Plain, "Leader", leader));
     }
+    let mut problems = list_problems(runs, names);
+    let has_events = |run: &&RunView| run.file.source.is_none() && run.file.leadership.is_some();
+    if problems.is_empty() && runs.iter().all(has_events) {
+        problems.push(difference(ColorTone::Plain, "Faults and outages", "none"));
+    }
+    list.extend(problems);
+    list
+}
+
+/// The faults, outages, errors and failed checks of each run.
+pub fn list_problems(runs: &[&RunView], names: &[String]) -> Vec<RunDifference> {
     let axis = CommonTimeAxis::new(runs.iter().map(|run| &run.file));
     let mut problems = Vec::new();
     for (run, name) in runs.iter().zip(names) {
@@ -90,12 +101,7 @@ pub fn list_differences(runs: &[&RunView], names: &[String]) -> Vec<RunDifferenc
             }
         }
     }
-    let has_events = |run: &&RunView| run.file.source.is_none() && run.file.leadership.is_some();
-    if problems.is_empty() && runs.iter().all(has_events) {
-        problems.push(difference(ColorTone::Plain, "Faults and outages", "none"));
-    }
-    list.extend(problems);
-    list
+    problems
 }
 
 /// The timeline also has the faults that could not be injected.
@@ -114,7 +120,7 @@ fn with_remainder(first: &str, count: usize) -> String {
 }
 
 /// `50 → 20` for two runs; for more, their distinct values.
-fn join_values(values: &[String]) -> String {
+pub fn join_values(values: &[String]) -> String {
     if values.len() <= MAX_RUNS_WITH_VALUES {
         return values.join(" → ");
     }

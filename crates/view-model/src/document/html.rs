@@ -196,6 +196,8 @@ fn render_cell_content(cell: &TableCell) -> Markup {
             a href=(UntrustedText(link)) target="_blank" rel="noopener noreferrer" {
                 (UntrustedText(&cell.text))
             }
+        } @else if let Some(row) = cell.opens_row {
+            span.opens-row data-row=(row) role="link" tabindex="0" { (UntrustedText(&cell.text)) }
         } @else {
             (UntrustedText(&cell.text))
         }

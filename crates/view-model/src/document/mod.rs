@@ -54,7 +54,7 @@ impl Document {
         facts.collect::<Vec<_>>().join(" · ")
     }
 
-    fn new(title: &str, facts: Vec<String>, started_at: &str, lead: Vec<Block>) -> Document {
+    pub fn new(title: &str, facts: Vec<String>, started_at: &str, lead: Vec<Block>) -> Document {
         let has_start =
             !started_at.is_empty() && crate::run::import_source::has_start_time(started_at);
         Document {
@@ -268,6 +268,8 @@ pub enum PageControl {
     MorePairs,
     /// Pairs operations that have different names in the compared runs.
     PairOperations,
+    /// Chooses how compared runs are grouped.
+    Grouping,
     /// Changes the running load.
     Load,
 }
@@ -327,6 +329,9 @@ fn annotated_charts_block(height: f64, link: ChartSync, charts: Vec<ChartWithNot
     };
     Block::Charts(drawn.map(panel).collect())
 }
+
+/// The label of [`Block::Alternatives`] that the page offers as buttons.
+pub const CHART_VIEWS_LABEL: &str = "Kind of chart";
 
 /// Height of the two charts on the first screen, CSS pixels. They fit into a window of 1280 × 800.
 const MAIN_CHART_HEIGHT: f64 = 290.0;

@@ -114,6 +114,8 @@ pub struct TableCell {
     pub legend_symbol: Option<(LegendSymbol, ColourName)>,
     /// An HTTP URL with more information about the cell.
     pub link: Option<String>,
+    /// The row of grouped runs that a click opens in the page.
+    pub opens_row: Option<usize>,
     /// The sort key.
     pub value: Option<f64>,
 }

@@ -1,5 +1,7 @@
 //! Builds the document that compares separate runs: a dashboard, followed by tabs with details.
 
+mod group_tables;
+mod groups;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -24,6 +26,7 @@ use crate::charts::{self, shift};
 use crate::comparison::change::CERTAINTY_LEGEND;
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::list_differences;
+use crate::comparison::groups::Grouping;
 use crate::comparison::headline::comparison_headline;
 use crate::page::share_link_messages::omitted_data_message;
 use crate::page::view_state::{ResultTab, percentile_label};
@@ -31,6 +34,8 @@ use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
+
+pub use self::groups::group_charts_block;
 
 const UNPAIRED_OPERATIONS_HINT: &str = "Operations are compared by name. Pair those with different \
     names in the page, or with `fwit compare --pair`.";
@@ -48,6 +53,8 @@ pub struct ComparisonInput<'a> {
     /// Its seconds are on the runs' [`CommonTimeAxis`].
     pub selection: &'a RunSelection,
     pub percentile: Percentile,
+    /// `None` compares each run with the first.
+    pub grouping: Option<&'a Grouping>,
 }
 
 impl ComparisonInput<'_> {
@@ -62,6 +69,7 @@ impl ComparisonInput<'_> {
         match names.len() {
             0 => None,
             count @ 3.. if count == self.styles.len() => Some(format!("all {count} runs")),
+            count @ 5.. => Some(format!("{count} of {} runs", self.styles.len())),
             _ => Some(names.join(", ")),
         }
     }
@@ -108,6 +116,7 @@ fn comparison_first_screen(input: ComparisonInput) -> Document {
         ),
         Block::Differences(list_differences(whole_runs, &names)),
         caveats_note(input),
+        Block::Control(PageControl::Grouping),
         Block::Control(PageControl::Filter),
         if charts.is_empty() { hint_block("These files have no data over time.") } else { charts },
     ];
@@ -121,13 +130,16 @@ fn comparison_first_screen(input: ComparisonInput) -> Document {
 }
 
 pub fn comparison_document(input: ComparisonInput) -> Document {
+    if let Some(grouping) = input.grouping.filter(|grouping| !grouping.is_by_single_run) {
+        return groups::groups_document(input, grouping);
+    }
     let mut document = comparison_first_screen(input);
     let has_many_runs = input.runs.len() > 2;
     let ops: Vec<_> = input.runs.iter().map(|run| run.op_names()).collect();
     let has_unpaired = !unmatched_operations(&ops).is_empty();
     document.lead.extend(has_many_runs.then(|| tables::runs_table(input)));
     document.lead.extend([
-        distribution_charts(input),
+        distribution_charts(input, false),
         tables::operations_table(input),
         hint_block(input.ignored_nodes_note()),
         hint_block(CERTAINTY_LEGEND),
@@ -137,8 +149,7 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
     document.with_sections(detail_sections(input))
 }
 
-/// All caveats on one line, which names the most important one.
-fn caveats_note(input: ComparisonInput) -> Block {
+fn list_warnings(input: ComparisonInput) -> Vec<String> {
     let ComparisonInput { comparison, whole_runs, .. } = input;
     let is_overloaded = |run: &RunView| {
         !run.is_simulated()
@@ -161,7 +172,13 @@ fn caveats_note(input: ComparisonInput) -> Block {
             .quoted_names_where(RunView::latencies_include_failures)
             .map(|names| format!("latencies include failed requests in {names}")),
     ];
-    let warnings: Vec<String> = warnings.into_iter().flatten().collect();
+    warnings.into_iter().flatten().collect()
+}
+
+/// All caveats on one line, which names the most important one.
+fn caveats_note(input: ComparisonInput) -> Block {
+    let ComparisonInput { comparison, whole_runs, .. } = input;
+    let (warnings, kinds) = (list_warnings(input), comparison.real_or_simulated());
     let is_short =
         |run: &RunView| run.file.window.measured_s + 0.5 < MIN_SECONDS_FOR_INTERVAL as f64;
     let is_repeated = |(i, run): (usize, &&RunView)| {
@@ -200,7 +217,7 @@ fn caveats_note(input: ComparisonInput) -> Block {
 }
 
 /// The distribution of requests, next to that of clients or, without clients, the percentiles.
-fn distribution_charts(input: ComparisonInput) -> Block {
+fn distribution_charts(input: ComparisonInput, has_repeats: bool) -> Block {
     const MAX_OVERLAID_HISTOGRAMS: usize = 3;
     const CLIENT_ROW_HEIGHT: f64 = 44.0;
     let ComparisonInput { comparison, runs, whole_runs, styles, selection, .. } = input;
@@ -217,13 +234,20 @@ fn distribution_charts(input: ComparisonInput) -> Block {
     );
     let histogram = (comparison_histogram(runs, styles), notes.join(" ").trim().to_string());
     let percentiles = || {
+        // Percentile curves can't be merged.
+        if has_repeats {
+            return (Ok(None), String::new());
+        }
         let chart =
             charts::comparison_percentile_chart(runs, styles, comparison.measure, input.intervals);
         (chart, input.ignored_nodes_note().to_string())
     };
     let (clients, rows) = comparison_client_chart(whole_runs, styles, selection);
-    let first =
-        if runs.len() > MAX_OVERLAID_HISTOGRAMS && rows > 0 { percentiles() } else { histogram };
+    let first = if runs.len() > MAX_OVERLAID_HISTOGRAMS && rows > 0 && !has_repeats {
+        percentiles()
+    } else {
+        histogram
+    };
     let second = if rows == 0 {
         percentiles()
     } else if selection.seconds.is_some() {
@@ -256,23 +280,7 @@ fn detail_sections(input: ComparisonInput) -> Vec<Section> {
         .iter()
         .zip(whole_runs)
         .flat_map(|(name, run)| latency_groups::group_blocks_with_heading(name, run));
-    let errors =
-        names.iter().zip(whole_runs).filter(|(_, run)| !run.file.errors.is_empty()).flat_map(
-            |(name, run)| {
-                let mut table =
-                    super::requests::error_messages_table(&Vec::from_iter(&run.file.errors));
-                if let Block::Table(table) = &mut table {
-                    table.label = format!("Errors of {name}");
-                }
-                [Block::Text(TextStyle::Heading, name.clone()), table]
-            },
-        );
-    let problems = names.iter().zip(whole_runs).flat_map(|(name, run)| {
-        let problems = run.file.checks.iter().filter(|check| check.is_failed_or_unchecked());
-        problems.map(move |check| {
-            Block::Check(check.status, format!("“{name}”: {}", checks::describe_check(check)))
-        })
-    });
+    let [errors, checks] = problem_sections(input);
     vec![
         new_section(
             ResultTab::Charts,
@@ -302,10 +310,8 @@ fn detail_sections(input: ComparisonInput) -> Vec<Section> {
         new_section(ResultTab::Clients, "camps", "Latency groups", groups.collect())
             .with_method(statistical_methods::GROUPS)
             .ignoring_selection(),
-        new_section(ResultTab::Errors, "errors", "Errors", errors.collect()).ignoring_selection(),
-        new_section(ResultTab::Errors, "checks", "Checks that did not pass", problems.collect())
-            .with_shown_in_text_reports(true)
-            .ignoring_selection(),
+        errors,
+        checks,
         new_section(ResultTab::Statistics, "says", "Confidence intervals", findings_blocks(input))
             .with_method(statistical_methods::SECTIONS)
             .with_shown_in_text_reports(true),
@@ -351,4 +357,31 @@ fn findings_blocks(
         ))
     });
     c.findings.iter().chain(&c.control_findings).map(text_block).chain(repeat).collect()
+}
+
+fn problem_sections(input: ComparisonInput) -> [Section; 2] {
+    let (names, whole_runs) = (input.names(), input.whole_runs);
+    let errors =
+        names.iter().zip(whole_runs).filter(|(_, run)| !run.file.errors.is_empty()).flat_map(
+            |(name, run)| {
+                let mut table =
+                    super::requests::error_messages_table(&Vec::from_iter(&run.file.errors));
+                if let Block::Table(table) = &mut table {
+                    table.label = format!("Errors of {name}");
+                }
+                [Block::Text(TextStyle::Heading, name.clone()), table]
+            },
+        );
+    let problems = names.iter().zip(whole_runs).flat_map(|(name, run)| {
+        let problems = run.file.checks.iter().filter(|check| check.is_failed_or_unchecked());
+        problems.map(move |check| {
+            Block::Check(check.status, format!("“{name}”: {}", checks::describe_check(check)))
+        })
+    });
+    [
+        new_section(ResultTab::Errors, "errors", "Errors", errors.collect()).ignoring_selection(),
+        new_section(ResultTab::Errors, "checks", "Checks that did not pass", problems.collect())
+            .with_shown_in_text_reports(true)
+            .ignoring_selection(),
+    ]
 }

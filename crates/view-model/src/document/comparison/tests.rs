@@ -36,6 +36,7 @@ fn compare(files: &[RunFile], selection: &RunSelection) -> Document {
     let comparison = &build_run_comparison(runs, &names, Measure::Cluster);
     let percentile = Percentile::P50;
     comparison_document(ComparisonInput {
+        grouping: None,
         comparison,
         runs,
         whole_runs,
