@@ -15,6 +15,7 @@ use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::comparison::groups::entry_path;
 use fwit_view_model::comparison::groups::{GroupTable, Grouping, GroupingChoice};
 use fwit_view_model::document::Document;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
@@ -33,8 +34,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     let mut runs = Vec::new();
     for group in FileGroup::from_paths(&flags.files)? {
         for mut run in files::expect_runs(group.first_path(), group.open(&flags.read)?)? {
-            run.source_name =
-                group.first_path().with_file_name(&run.source_name).to_string_lossy().into();
+            run.source_name = entry_path(&group.first_path().to_string_lossy(), &run.source_name);
             runs.push(run);
         }
     }

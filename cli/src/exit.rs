@@ -2,8 +2,9 @@
 
 use std::process::ExitCode;
 
-/// How a command ended. A command that could not do its work returns an error instead: code 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How a command ended, from best to worst. A command that could not do its work returns an error
+/// instead: code 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ExitOutcome {
     /// The command completed, and all checks passed.
     Success,

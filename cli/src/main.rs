@@ -36,6 +36,7 @@ mod native;
 mod open;
 mod page;
 mod periods;
+mod plan_runner;
 mod progress;
 mod protocol;
 mod run;
@@ -45,6 +46,7 @@ mod show;
 mod simulate;
 mod start_error;
 mod status_line;
+mod sweep;
 mod terminal;
 mod unavailable;
 

@@ -50,6 +50,13 @@ impl ProgressReporter {
         }
     }
 
+    /// Announces the next of several loads.
+    pub fn start_part(&self, text: &str) {
+        // In a log, one line for each is enough.
+        self.last_logged_step.set(BAR_STEPS);
+        self.line_printer()(&terminal::replace_control_chars_with_spaces(text));
+    }
+
     /// Announces a step that may take long.
     pub fn announce_step(&self, text: &str) {
         if self.bar.is_hidden() {

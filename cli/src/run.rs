@@ -1,6 +1,7 @@
 //! `fwit run`, `fwit experiment`, `fwit check` and `fwit plan`: run a load, then show, save and
 //! evaluate the result.
 
+use fwit_analysis::sweep::apply_settings;
 use fwit_plan::plan::{NODES_FIELD, preset_mix_for_protocol};
 use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, built_in_protocol};
 use std::path::{Path, PathBuf};
@@ -22,6 +23,7 @@ use crate::flags::{CheckFlags, ExperimentFlags, PlanFlags, RunFlags, SaveFlags};
 use crate::gate::{self, BaselineRules};
 use crate::interrupt::InterruptFlag;
 use crate::native::{self, NativeClientConfig};
+use crate::plan_runner::PlanRunner;
 use crate::progress::ProgressReporter;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, show, simulate};
@@ -68,43 +70,23 @@ pub fn run_plan(flags: &RunFlags) -> Result<ExitOutcome> {
     if let Some(name) = &flags.sim_and_save.sim {
         plan = simulate::ensure_simulated_cluster(plan, name)?;
     }
+    let plan =
+        apply_settings(&plan, &flags.sweep.set).map_err(|problem| anyhow!("--set {problem}"))?;
     let protocol = plan.cluster.protocol.clone();
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
+    if !flags.sweep.vary.is_empty() || flags.sweep.repeat.is_some() {
+        return crate::sweep::run_sweep(&plan, flags, &baselines);
+    }
     check_stdout_conflict(flags.gate.json, &flags.sim_and_save.save)?;
-    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?
-        .with_timeout(flags.native.fault_timeout);
-    faults.validate_for_plans([&plan])?;
     check_outputs_writable(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
-    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
-    let (progress, stop) =
-        (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
+    let (runner, checkpoint) =
+        (PlanRunner::new(flags, &[&plan])?, CheckpointFile::new(&flags.sim_and_save.save));
+    let PlanRunner { progress, interrupt, .. } = &runner;
     if let Some(warning) = baselines.short_run_warning(plan.load.duration) {
         progress.line_printer()(&warning);
     }
-    let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
-    let before_exit = move || pending_faults.undo_all_detached();
-    let interrupt = InterruptFlag::install_handler(
-        progress.line_printer(),
-        move || stop_handle.request_stop(),
-        before_exit,
-    )?;
-    let (file, browser_outcomes) = if plan.cluster.sim.is_some() {
-        (
-            simulate::run_simulated_plan(plan, None, &interrupt, &progress)?,
-            BrowserOutcomes::default(),
-        )
-    } else if flags.native.native {
-        let client_config = NativeClientConfig::new(&flags.native, &flags.browsers)?
-            .with_checkpoint(&checkpoint)
-            .with_faults(faults);
-        (
-            native::run_plan_natively(plan, None, &client_config, &interrupt, &progress)?,
-            BrowserOutcomes::default(),
-        )
-    } else {
-        browsers::run_plan_in_browsers(&plan, &flags.browsers, &stop, &progress)?
-    };
+    let (file, browser_outcomes) = runner.run(plan, &checkpoint)?;
     progress.finish_and_clear();
     let mut run = LoadedRun::new("the run", file)?;
     let name = run_file_name(&run.view.file.name, &run.view.file.id);

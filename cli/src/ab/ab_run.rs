@@ -59,6 +59,8 @@ pub struct AbRun<'a> {
     client_config: &'a NativeClientConfig,
     interrupt: &'a InterruptFlag,
     progress: &'a ProgressReporter,
+    /// Further environment variables of the benchmark.
+    pub variables: Vec<(String, String)>,
 }
 
 /// Reads a plan, and checks that it can be run against builds.
@@ -167,6 +169,7 @@ impl<'a> AbRun<'a> {
             one_at_a_time,
             load,
             decimal_commas: RefCell::default(),
+            variables: Vec::new(),
             client_config,
             interrupt,
             progress,
@@ -260,6 +263,8 @@ impl<'a> AbRun<'a> {
         let measure = |variant: usize| {
             let mut variables = self.builds.borrow()[variant].env_vars_for_commands();
             variables.push(("FWIT_PERIOD", file.design.period_s.to_string()));
+            variables
+                .extend(self.variables.iter().map(|(name, value)| (name.as_str(), value.clone())));
             command::run_shell_command(load, &variables, self.command_timeout(), self.interrupt)?
                 .parse_metrics(&reader)
         };
@@ -272,6 +277,10 @@ impl<'a> AbRun<'a> {
             self.interrupt,
             self.progress,
         )
+    }
+
+    pub fn into_builds(self) -> [VariantBuild; 2] {
+        self.builds.into_inner()
     }
 
     /// Stops both builds. Their logs are deleted if the run `succeeded`.

@@ -19,15 +19,22 @@ mod guard;
 mod output;
 mod process_faults;
 mod readiness;
+mod sweep;
 mod variant_build;
 mod worktree;
 
 use std::env;
 use std::path::Path;
 
+use self::sweep::AbSweep;
+use anyhow::anyhow;
 use anyhow::{Result, bail, ensure};
 use fwit_analysis::experiment::analyze_experiment;
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::sweep::apply_settings;
 use fwit_plan::json;
+use fwit_plan::plan::Plan;
 use fwit_plan::protocol::LoginCredentials;
 use fwit_view_model::library::run_file_name;
 
@@ -57,12 +64,62 @@ struct BuildPair {
     _worktrees: Vec<Worktree>,
 }
 
+struct AbContext<'a> {
+    flags: &'a AbFlags,
+    client_config: &'a NativeClientConfig,
+    /// `None` unless browsers send the load.
+    browser_stop: Option<&'a BrowserStopHandle>,
+    interrupt: &'a InterruptFlag,
+    progress: &'a ProgressReporter,
+}
+
+impl<'a> AbContext<'a> {
+    /// Runs one experiment, and leaves the builds running.
+    fn compare(
+        &self,
+        builds: [VariantBuild; 2],
+        plan: Option<&Plan>,
+        variables: Vec<(String, String)>,
+    ) -> Result<(AbRun<'a>, ExperimentFile, ExperimentView)> {
+        let AbContext { flags, client_config, interrupt, progress, .. } = *self;
+        let file = ab_run::create_ab_experiment(
+            plan,
+            &builds,
+            PeriodDesign { pairs: flags.pairs, period_s: flags.period, random_order: false },
+        )?;
+        let mut ab_run = AbRun::new(
+            builds,
+            &file,
+            flags.one_at_a_time,
+            &flags.load,
+            client_config,
+            interrupt,
+            progress,
+        )?;
+        ab_run.variables = variables;
+        ab_run.ensure_builds_running(0)?;
+        let (file, view) = if let Some(stop) = self.browser_stop {
+            let (file, _) =
+                browsers::run_experiment_in_browsers(&file, &flags.browsers, stop, progress)?;
+            let view = analyze_experiment(&file)?;
+            (file, view)
+        } else {
+            ab_run.run_remaining_periods(&file)?
+        };
+        Ok((ab_run, file, view))
+    }
+}
+
 /// Runs `fwit ab`: compares two builds.
 ///
 /// # Errors
 /// When a build fails to compile or start, or the result can't be saved.
 pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let plan = ab_run::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
+    let plan = plan
+        .map(|plan| apply_settings(&plan, &flags.set))
+        .transpose()
+        .map_err(|problem| anyhow!("--set {problem}"))?;
     // Validate the arguments before building, which may take an hour.
     let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
     if in_browsers && !cfg!(feature = "webdriver") {
@@ -86,12 +143,17 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         !needs_key || flags.browsers.key_env.is_some(),
         "the plan logs in: put its credentials in an environment variable, and add --key-env NAME"
     );
-    let checkpoint = CheckpointFile::new(&flags.save);
+    let sweep = (!flags.vary.is_empty()).then(|| AbSweep::new(flags, plan.as_ref())).transpose()?;
+    let checkpoint = sweep
+        .as_ref()
+        .map_or_else(|| CheckpointFile::new(&flags.save), |sweep| sweep.folder.checkpoint());
     let client_config = NativeClientConfig::new(&NativeLoadFlags::default(), &flags.browsers)?
         .with_checkpoint(&checkpoint)
         .with_faults(SignalFaultInjector);
     run::check_stdout_conflict(flags.json, &flags.save)?;
-    run::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
+    if sweep.is_none() {
+        run::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
+    }
     let (progress, stop) =
         (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
     let stop_handle = stop.clone();
@@ -101,26 +163,17 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         || {},
     )?;
     let BuildPair { builds, _worktrees: _trees } = prepare_builds(&flags.builds, &progress)?;
-    let design = PeriodDesign { pairs: flags.pairs, period_s: flags.period, random_order: false };
-    let file = ab_run::create_ab_experiment(plan.as_ref(), &builds, design)?;
-    let ab_run = AbRun::new(
-        builds,
-        &file,
-        flags.one_at_a_time,
-        &flags.load,
-        &client_config,
-        &interrupt,
-        &progress,
-    )?;
-    ab_run.ensure_builds_running(0)?;
-    let (file, mut view) = if in_browsers {
-        let (file, _) =
-            browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
-        let view = analyze_experiment(&file)?;
-        (file, view)
-    } else {
-        ab_run.run_remaining_periods(&file)?
+    let context = AbContext {
+        flags,
+        client_config: &client_config,
+        browser_stop: in_browsers.then_some(&stop),
+        interrupt: &interrupt,
+        progress: &progress,
     };
+    if let Some(sweep) = sweep {
+        return sweep.run(&context, builds, &checkpoint);
+    }
+    let (ab_run, file, mut view) = context.compare(builds, plan.as_ref(), Vec::new())?;
     ab_run.stop_builds(view.problem.is_none());
     progress.finish_and_clear();
     let saved = run::save_result(

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use fwit_analysis::sweep::Setting;
 
 use super::{BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags};
 
@@ -25,6 +26,13 @@ pub struct AbFlags {
     /// Length of a period (one turn of load on one build); its first fifth is not measured
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=3600))]
     pub period: u32,
+    /// Change a field of the plan, as for `run`. May be repeated
+    #[arg(long, value_name = "PATH=VALUE", conflicts_with = "load")]
+    pub set: Vec<Setting>,
+    /// Compare the builds at each value, and save the results in the folder of --output:
+    /// clients=2,8,32. --load gets the value as FWIT_CLIENTS. May be repeated
+    #[arg(long, value_name = "PATH=VALUES")]
+    pub vary: Vec<Setting>,
     /// Start and stop the builds for each period, if both need the same ports or most of the memory
     #[arg(long, conflicts_with_all = ["browsers", "webdriver"])]
     pub one_at_a_time: bool,

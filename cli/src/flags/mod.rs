@@ -4,6 +4,7 @@ mod ab;
 
 pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 
+use fwit_analysis::sweep::Setting;
 use fwit_gateway::client_certificate::ClientCertificateFlags;
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -319,6 +320,26 @@ pub struct RunGateFlags {
 }
 
 #[derive(Debug, Args)]
+#[command(next_help_heading = "Sweeps")]
+pub struct SweepFlags {
+    /// Change a field of the plan: a path such as keys.space, or clients, rate, duration, warmup,
+    /// think, timeout, sticky, value_bytes or nodes. May be repeated
+    #[arg(long, value_name = "PATH=VALUE")]
+    pub set: Vec<Setting>,
+    /// Run once for each value, save the runs in the folder of --output, and compare them:
+    /// clients=2,8,32. May be repeated, for all combinations
+    #[arg(long, value_name = "PATH=VALUES", conflicts_with = "baseline")]
+    pub vary: Vec<Setting>,
+    /// Run everything this many times, each round in a new random order. Confidence intervals need
+    /// 3
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
+    pub repeat: Option<u32>,
+    /// Tag the runs. `fwit compare` groups by tags such as build=old. May be repeated
+    #[arg(long, value_name = "TAG")]
+    pub tag: Vec<String>,
+}
+
+#[derive(Debug, Args)]
 pub struct RunFlags {
     /// A plan file, or the name of a plan that `fwit plan` prints
     pub plan: PathBuf,
@@ -326,6 +347,8 @@ pub struct RunFlags {
     pub metrics: MetricsEndpointFlags,
     #[command(flatten)]
     pub sim_and_save: SimAndSaveFlags,
+    #[command(flatten)]
+    pub sweep: SweepFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
     #[command(flatten)]

@@ -10,6 +10,7 @@ mod junit;
 mod markdown;
 
 use std::path::Path;
+use std::path::PathBuf;
 
 use anyhow::Result;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
@@ -17,6 +18,7 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::view::RunView;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
+use fwit_view_model::document::Document;
 use serde_json::{Value, json};
 
 pub use self::baseline::{BaselineRules, unusable_baseline_reason};
@@ -87,17 +89,31 @@ impl ExperimentGateFlags {
 
     /// Writes the files that the flags name.
     pub fn write_reports(&self, view: &ExperimentView) -> Result<()> {
-        if let Some(path) = &self.junit {
-            files::write_output(
-                path,
-                &junit::render_junit_xml(&view.name, 0.0, &view.checks, self.policy),
-            )?;
-        }
-        let text = fwit_export::render_markdown_summary(
+        write_document_reports(
+            [&self.junit, &self.markdown],
+            &view.name,
             &fwit_view_model::document::experiment::experiment_document(view),
-        );
-        markdown::write_report_and_step_summary(self.markdown.as_deref(), &text)
+            &view.checks,
+            self.policy,
+        )
     }
+}
+
+/// Writes the files of `--junit` and `--markdown`.
+pub fn write_document_reports(
+    [junit, markdown]: [&Option<PathBuf>; 2],
+    name: &str,
+    document: &Document,
+    checks: &[Check],
+    policy: ExitPolicyFlags,
+) -> Result<()> {
+    if let Some(path) = junit {
+        files::write_output(path, &junit::render_junit_xml(name, 0.0, checks, policy))?;
+    }
+    markdown::write_report_and_step_summary(
+        markdown.as_deref(),
+        &fwit_export::render_markdown_summary(document),
+    )
 }
 
 /// Prints the result of `--json`: a command's own fields, and those that all commands have.

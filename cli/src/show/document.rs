@@ -98,7 +98,11 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
 /// A cell's change and interval are in lines below its value.
 fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTable) {
     let columns = content.headers.iter().map(|head| {
-        let text = crate::terminal::truncate_to_width(&head.text, MAX_HEADER_CHARS);
+        let text = if head.is_number {
+            crate::terminal::truncate_to_width(&head.text, MAX_HEADER_CHARS)
+        } else {
+            head.text.clone()
+        };
         if head.is_number {
             TerminalColumn::right_aligned(&text)
         } else {
@@ -109,8 +113,19 @@ fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTabl
     let mut table = TerminalTable::new(columns.collect());
     let (rows, omitted) = content.truncated_rows_and_note();
     for row in rows.iter().chain(&content.total) {
-        for line in 0..row.iter().map(|cell| cell.text_lines().count()).max().unwrap_or(0) {
-            let texts = row.iter().map(|cell| cell.text_lines().nth(line).unwrap_or_default());
+        // The pairs of values in a sweep would not fit side by side.
+        let is_sweep = row.first().is_some_and(|cell| cell.opens_row.is_some());
+        let cells = Vec::from_iter(row.iter().map(|cell| {
+            Vec::from_iter(cell.text_lines().flat_map(|(tone, text)| {
+                let (before, after) =
+                    text.split_at(text.find(" → ").filter(|_| is_sweep).unwrap_or(text.len()));
+                [(tone, before)]
+                    .into_iter()
+                    .chain(after.strip_prefix(' ').map(|after| (tone, after)))
+            }))
+        }));
+        for line in 0..cells.iter().map(Vec::len).max().unwrap_or(0) {
+            let texts = cells.iter().map(|lines| lines.get(line).copied().unwrap_or_default());
             table.add_row(
                 texts.map(|(tone, text)| TerminalCell::new(text, to_terminal_tone(tone))).collect(),
             );

@@ -109,6 +109,48 @@ fn evaluate_variant_checks(
     checks.map(of_variant).collect()
 }
 
+/// Corrects the p-values of experiments that lead to one verdict, and withdraws the differences
+/// that are then no longer significant.
+pub fn correct_for_several_experiments(views: &mut [ExperimentView]) {
+    let smallest_p = |view: &ExperimentView| {
+        view.comparisons
+            .iter()
+            .flat_map(|c| &c.primaries)
+            .map(|m| m.p_corrected)
+            .fold(1.0, f64::min)
+    };
+    let corrected =
+        fwit_stats::multiplicity::hochberg_adjust(&Vec::from_iter(views.iter().map(smallest_p)))
+            .unwrap_or_default();
+    for (view, p) in views.iter_mut().zip(corrected) {
+        for comparison in &mut view.comparisons {
+            for index in 0..comparison.primaries.len() {
+                let metric = &mut comparison.primaries[index];
+                metric.p_corrected = metric.p_corrected.max(p);
+                if p <= 0.05 || !metric.verdict.is_difference() {
+                    continue;
+                }
+                (metric.verdict, metric.text) = (
+                    ReportedVerdict::Inconclusive,
+                    "significant alone, but not among all values. More pairs would decide it"
+                        .into(),
+                );
+                comparison.headline =
+                    format!("Not decided yet: the change of {} is {}.", metric.name, metric.text);
+                let new = metric_regression_check(
+                    comparison,
+                    &comparison.primaries[index],
+                    view.min_pairs,
+                );
+                view.checks
+                    .iter_mut()
+                    .filter(|check| check.name == new.name)
+                    .for_each(|check| check.clone_from(&new));
+            }
+        }
+    }
+}
+
 /// The check that B is not worse than A in a metric.
 pub(super) fn new_comparison_check(metric: &str, a: &str, b: &str) -> Check {
     Check::new(CheckKind::Comparison, format!("{metric} of {b} against {a}"))

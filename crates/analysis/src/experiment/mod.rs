@@ -41,6 +41,7 @@ pub mod view;
 pub use self::assemble::ExperimentOutcome;
 pub use analyze::analyze_experiment;
 pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, period_from_run};
+pub use checks::correct_for_several_experiments;
 pub use compare::{VariantComparisons, compare_variants_with_first};
 pub use draft::{ExperimentDraft, ExperimentTemplate, VariantDraft};
 pub use extend::{combine_experiments, extend_experiment};

@@ -142,6 +142,20 @@ pub fn source_path<'a>(file: &'a RunFile, opened: &'a str) -> &'a str {
     stated.filter(|_| opened.is_empty() || opened.ends_with(".html")).unwrap_or(opened)
 }
 
+/// The path of an item that was imported from the file `opened`. An archive counts as a folder.
+pub fn entry_path(opened: &str, entry: &str) -> String {
+    match [".zip", ".tar", ".tgz", ".tar.gz", ".tar.zst"]
+        .iter()
+        .find_map(|extension| opened.strip_suffix(extension))
+    {
+        Some(archive) => format!("{archive}/{entry}"),
+        None => {
+            opened.trim_end_matches(|c| c != '/' && c != '\\').to_string()
+                + entry.rsplit(['/', '\\']).next().unwrap_or(entry)
+        }
+    }
+}
+
 /// The level of each run in all these dimensions together.
 pub(super) fn joint_levels<'a>(
     dimensions: impl IntoIterator<Item = &'a Dimension>,

@@ -10,7 +10,7 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-pub use dimensions::{Dimension, source_path};
+pub use dimensions::{Dimension, entry_path, source_path};
 pub use headline::{Finding, FindingKind, groups_headline, list_findings};
 pub use layout::{GroupRow, Grouping, GroupingChoice, NO_DIMENSION};
 pub use metrics::{GroupMetric, MetricKind};

@@ -1,0 +1,270 @@
+//! `fwit ab --vary`: one experiment for each value, and one verdict for all.
+
+use std::path::PathBuf;
+
+use anyhow::{Result, anyhow, ensure};
+use fwit_analysis::checks::Check;
+use fwit_analysis::experiment::correct_for_several_experiments;
+use fwit_analysis::experiment::view::{ExperimentView, MetricComparison};
+use fwit_analysis::sweep::{
+    Setting, apply_settings, combinations, describe_settings, short_name_of_path,
+};
+use fwit_plan::plan::Plan;
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_quantities::units::Micros;
+use fwit_view_model::document::{
+    Block, Document, DocumentTable, TableCell, TextStyle, number_column, text_block, text_column,
+};
+use fwit_view_model::run::checks::describe_check;
+use fwit_view_model::run::messages::format_planned_duration;
+use serde_json::{Value, json};
+
+use super::variant_build::VariantBuild;
+use super::{AbContext, print_summary_line};
+use crate::checkpoint::CheckpointFile;
+use crate::exit::ExitOutcome;
+use crate::experiment_summary::{result_json, summary_line};
+use crate::flags::AbFlags;
+use crate::sweep::{ResultFolder, incomplete_check};
+use crate::terminal::{self, TerminalTextBuilder};
+use crate::{gate, run, show};
+
+const RESERVED_VARIABLES: [&str; 7] = ["HOST", "NODES", "PORT", "DATA", "SIDE", "PERIOD", "RESULT"];
+const MAX_METRIC_COLUMNS: usize = 5;
+/// The verdicts of [`result_json`] with their wording. The first one that any row has is the
+/// overall verdict.
+const VERDICTS: [(&str, &str); 6] = [
+    ("mixed", "B is partly worse"),
+    ("worse", "B is worse"),
+    ("not_checked", "Not checked"),
+    ("inconclusive", "Not decided"),
+    ("better", "B is better"),
+    ("no_relevant_difference", "No relevant difference"),
+];
+
+pub struct AbSweep {
+    rows: Vec<(Vec<Setting>, Option<Plan>)>,
+    pub folder: ResultFolder,
+}
+
+fn variable_name(setting: &Setting) -> String {
+    setting.name.to_ascii_uppercase().replace(|c: char| !c.is_ascii_alphanumeric(), "_")
+}
+
+impl AbSweep {
+    pub fn new(flags: &AbFlags, plan: Option<&Plan>) -> Result<AbSweep> {
+        for setting in &flags.vary {
+            let is_reserved = if plan.is_some() {
+                ["duration", "warmup", "nodes"].contains(&short_name_of_path(&setting.name))
+            } else {
+                RESERVED_VARIABLES.contains(&variable_name(setting).as_str())
+            };
+            ensure!(
+                !is_reserved,
+                "--vary {}: `fwit ab` sets this itself. Vary something else",
+                setting.name
+            );
+        }
+        let row = |settings: Vec<Setting>| {
+            plan.map(|plan| apply_settings(plan, &settings))
+                .transpose()
+                .map(|plan| (settings, plan))
+        };
+        let rows = combinations(&flags.vary)
+            .and_then(|all| all.into_iter().map(row).collect())
+            .map_err(|problem| anyhow!("--vary {problem}"))?;
+        Ok(AbSweep {
+            rows,
+            folder: ResultFolder::create(
+                &flags.save,
+                [&flags.verdict.junit, &flags.verdict.markdown],
+            )?,
+        })
+    }
+
+    fn measure(
+        &self,
+        context: &AbContext,
+        mut builds: [VariantBuild; 2],
+        checkpoint: &CheckpointFile,
+        done: &mut Vec<(ExperimentView, Option<PathBuf>)>,
+    ) -> Result<()> {
+        for (index, (settings, plan)) in self.rows.iter().enumerate() {
+            let label = describe_settings(settings);
+            context.progress.start_part(&format!(
+                "Comparison {} of {}: {label}",
+                index + 1,
+                self.rows.len()
+            ));
+            let variables = settings
+                .iter()
+                .map(|setting| (format!("FWIT_{}", variable_name(setting)), setting.value.clone()));
+            let (ab_run, mut file, view) =
+                context.compare(builds, plan.as_ref(), variables.collect())?;
+            file.name = format!("{label}: {}", file.name).chars().take(100).collect();
+            done.push((
+                view,
+                self.folder.save(
+                    checkpoint,
+                    index,
+                    &label,
+                    &file.id,
+                    &fwit_plan::json::to_compact_string(&file),
+                )?,
+            ));
+            let is_last = context.interrupt.is_interrupted() || done.len() == self.rows.len();
+            // Each value gets fresh builds.
+            ab_run.stop_builds(is_last && done.iter().all(|(view, _)| view.problem.is_none()));
+            if is_last {
+                break;
+            }
+            builds = ab_run.into_builds();
+        }
+        Ok(())
+    }
+
+    pub fn run(
+        self,
+        context: &AbContext,
+        builds: [VariantBuild; 2],
+        checkpoint: &CheckpointFile,
+    ) -> Result<ExitOutcome> {
+        let (flags, mut done) = (context.flags, Vec::new());
+        let duration =
+            Micros::from_secs(f64::from(2 * flags.pairs * flags.period) * self.rows.len() as f64);
+        context.progress.line_printer()(&format!(
+            "The periods take {} in total.",
+            format_planned_duration(duration)
+        ));
+        let outcome = self.measure(context, builds, checkpoint, &mut done);
+        context.progress.finish_and_clear();
+        if done.is_empty() {
+            return outcome.map(|()| ExitOutcome::Interrupted);
+        }
+        let (mut views, files): (Vec<_>, Vec<_>) = done.into_iter().unzip();
+        correct_for_several_experiments(&mut views);
+        let labels =
+            Vec::from_iter(self.rows.iter().map(|(settings, _)| describe_settings(settings)));
+        let mut checks =
+            Vec::from_iter(incomplete_check(views.len(), labels.len(), outcome.as_ref().err()));
+        let mut exit =
+            if checks.is_empty() { ExitOutcome::Success } else { ExitOutcome::NotChecked }
+                .override_if_interrupted(context.interrupt.is_interrupted());
+        let (mut rows, mut notes) = (
+            Vec::new(),
+            Vec::from_iter(
+                checks.iter().map(|check| Block::Check(check.status, describe_check(check))),
+            ),
+        );
+        for ((view, file), label) in views.iter_mut().zip(&files).zip(&labels) {
+            exit = exit.max(flags.verdict.apply_gate_to_experiment(view));
+            checks.extend(view.checks.iter().map(|check| Check {
+                name: format!("{} at {label}", check.name),
+                ..check.clone()
+            }));
+            let summary = summary_line(view);
+            notes.push(text_block(format!("{label}: {summary}")));
+            let mut row = result_json(view, &summary, file.as_deref());
+            row["settings"] = json!(label);
+            rows.push(row);
+        }
+        let (verdict, answer) = overall_verdict(&labels, &rows);
+        let lead = [
+            vec![Block::Text(TextStyle::Verdict, answer.clone()), changes_table(&labels, &views)],
+            notes,
+        ]
+        .concat();
+        let document = Document::new(
+            "B against A",
+            vec![
+                format!("{} pairs for each value", flags.pairs),
+                "changes with 95 % confidence intervals".into(),
+            ],
+            "",
+            lead,
+        );
+        let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+        show::document::write_document(&mut sheet, &document, |_| ());
+        run::print_result(&flags.save, flags.json, sheet, Ok(self.folder.0))?;
+        print_summary_line(&answer, flags.json)?;
+        gate::write_document_reports(
+            [&flags.verdict.junit, &flags.verdict.markdown],
+            &document.title,
+            &document,
+            &checks,
+            flags.verdict.policy,
+        )?;
+        if flags.json {
+            gate::print_json_result(
+                json!({ "verdict": verdict, "answer": answer, "rows": rows }),
+                &checks,
+                exit,
+            )?;
+        }
+        Ok(exit)
+    }
+}
+
+/// Labels without a row were not measured.
+fn overall_verdict(labels: &[String], rows: &[Value]) -> (&'static str, String) {
+    let verdict_of = |index: usize| {
+        rows.get(index).and_then(|row| row["verdict"].as_str()).unwrap_or("not_checked")
+    };
+    let (found, sentences): (Vec<_>, Vec<_>) = VERDICTS
+        .iter()
+        .filter_map(|(verdict, wording)| {
+            let matching = Vec::from_iter(
+                (0..labels.len())
+                    .filter(|index| verdict_of(*index) == *verdict)
+                    .map(|index| labels[index].as_str()),
+            );
+            (!matching.is_empty())
+                .then(|| (*verdict, format!("{wording} at {}.", matching.join("; "))))
+        })
+        .unzip();
+    (
+        if found.contains(&"worse") && found.contains(&"better") {
+            "mixed"
+        } else {
+            found.first().copied().unwrap_or("not_checked")
+        },
+        sentences.join(" "),
+    )
+}
+
+fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
+    fn metrics(view: &ExperimentView) -> impl Iterator<Item = &MetricComparison> {
+        view.comparisons.iter().flat_map(|comparison| &comparison.primaries)
+    }
+    let mut all = Vec::from_iter(views.iter().flat_map(metrics));
+    all.sort_by_key(|metric| !metric.verdict.is_difference());
+    let mut names = Vec::new();
+    for metric in all {
+        if names.len() < MAX_METRIC_COLUMNS && !names.contains(&&metric.name) {
+            names.push(&metric.name);
+        }
+    }
+    let cell = |metric: &MetricComparison| {
+        let direction = match (metric.verdict.is_difference(), metric.improves) {
+            (false, _) => "",
+            (_, true) => " better",
+            _ => " worse",
+        };
+        TableCell {
+            interval: metric.ci95.map(|[low, high]| format_ratio_range(low, high)),
+            ..(format_ratio_short(metric.ratio) + direction).into()
+        }
+    };
+    let rows = labels.iter().zip(views).map(|(label, view)| {
+        [label.into()]
+            .into_iter()
+            .chain(names.iter().map(|name| {
+                metrics(view).find(|metric| metric.name == **name).map_or("–".into(), cell)
+            }))
+            .collect()
+    });
+    let headers = [text_column("value")].into_iter().chain(
+        (0..).zip(&names).map(|(index, name)| number_column(name).with_hide_priority(index)),
+    );
+    DocumentTable::new("By value", headers.collect(), rows.collect()).into_block()
+}

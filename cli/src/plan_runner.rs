@@ -1,0 +1,69 @@
+//! Runs plans in the way that the flags of `fwit run` select: simulated, natively or in browsers.
+
+use anyhow::{Result, anyhow};
+use fwit_plan::plan::Plan;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::labels::UserLabels;
+
+use crate::browsers::{self, BrowserOutcomes, BrowserStopHandle};
+use crate::checkpoint::CheckpointFile;
+use crate::faults::ShellFaultInjector;
+use crate::flags::RunFlags;
+use crate::interrupt::InterruptFlag;
+use crate::native::{self, NativeClientConfig};
+use crate::progress::ProgressReporter;
+use crate::simulate;
+
+pub struct PlanRunner<'a> {
+    flags: &'a RunFlags,
+    labels: UserLabels,
+    faults: ShellFaultInjector,
+    stop: BrowserStopHandle,
+    pub progress: ProgressReporter,
+    pub interrupt: InterruptFlag,
+}
+
+impl<'a> PlanRunner<'a> {
+    /// Validates the flags for all plans, and begins to handle Ctrl-C.
+    pub fn new(flags: &'a RunFlags, plans: &[&Plan]) -> Result<Self> {
+        let labels = UserLabels::from_user_input(&flags.sweep.tag.join(","), "")
+            .map_err(|problem| anyhow!("--tag: {problem}"))?;
+        let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?
+            .with_timeout(flags.native.fault_timeout);
+        faults.validate_for_plans(plans.iter().copied())?;
+        let (progress, stop) =
+            (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
+        let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
+        let interrupt = InterruptFlag::install_handler(
+            progress.line_printer(),
+            move || stop_handle.request_stop(),
+            move || pending_faults.undo_all_detached(),
+        )?;
+        Ok(PlanRunner { flags, labels, faults, stop, progress, interrupt })
+    }
+
+    pub fn run(
+        &self,
+        plan: Plan,
+        checkpoint: &CheckpointFile,
+    ) -> Result<(RunFile, BrowserOutcomes)> {
+        let PlanRunner { flags, progress, interrupt, .. } = self;
+        let (file, outcomes) = if plan.cluster.sim.is_some() {
+            (
+                simulate::run_simulated_plan(plan, None, interrupt, progress)?,
+                BrowserOutcomes::default(),
+            )
+        } else if flags.native.native {
+            let config = NativeClientConfig::new(&flags.native, &flags.browsers)?
+                .with_checkpoint(checkpoint)
+                .with_faults(self.faults.clone());
+            (
+                native::run_plan_natively(plan, None, &config, interrupt, progress)?,
+                BrowserOutcomes::default(),
+            )
+        } else {
+            browsers::run_plan_in_browsers(&plan, &flags.browsers, &self.stop, progress)?
+        };
+        Ok((RunFile { labels: self.labels.clone(), ..file }, outcomes))
+    }
+}

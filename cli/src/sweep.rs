@@ -1,0 +1,184 @@
+//! `fwit run --vary` and `--repeat`: runs a sweep, saves its runs in one folder, and compares them.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::run::view::{Measure, Percentile, RunEndReason};
+use fwit_analysis::sweep::{SweepRun, describe_settings, plan_sweep};
+use fwit_plan::json;
+use fwit_plan::plan::Plan;
+use fwit_view_model::comparison::groups::{
+    GroupTable, Grouping, GroupingChoice, NO_DIMENSION, groups_headline,
+};
+use fwit_view_model::document::Block;
+use fwit_view_model::library::run_file_name;
+use fwit_view_model::page::sweep_form::describe_sweep;
+use fwit_view_model::run::checks::describe_check;
+
+use crate::checkpoint::CheckpointFile;
+use crate::exit::ExitOutcome;
+use crate::files::LoadedRun;
+use crate::flags::{RunFlags, SaveFlags};
+use crate::gate::{self, BaselineRules};
+use crate::plan_runner::PlanRunner;
+use crate::terminal::{self, TerminalTextBuilder};
+use crate::{compare, run, run_metadata, show};
+
+/// `None` with `--no-save`. File names have unique IDs, so an existing folder keeps its files.
+pub struct ResultFolder(pub Option<PathBuf>);
+
+impl ResultFolder {
+    pub fn create(flags: &SaveFlags, reports: [&Option<PathBuf>; 2]) -> Result<ResultFolder> {
+        let path =
+            flags.output.clone().unwrap_or(format!("sweep-{}", run_metadata::new_run_id()?).into());
+        ensure!(
+            path != Path::new("-")
+                && !path.is_file()
+                && path.extension().is_none_or(|extension| extension != "json"),
+            "a sweep saves several files: name a folder for --output"
+        );
+        if !flags.no_save {
+            std::fs::create_dir_all(&path)
+                .with_context(|| format!("cannot create {}", path.display()))?;
+        }
+        let folder = ResultFolder((!flags.no_save).then_some(path));
+        run::check_outputs_writable(&folder.flags_for("fwit"), reports)?;
+        Ok(folder)
+    }
+
+    fn flags_for(&self, name: &str) -> SaveFlags {
+        SaveFlags {
+            output: self.0.as_ref().map(|folder| folder.join(name)),
+            no_save: self.0.is_none(),
+        }
+    }
+
+    pub fn checkpoint(&self) -> CheckpointFile {
+        CheckpointFile::new(&self.flags_for("fwit"))
+    }
+
+    /// The files sort by `index`.
+    pub fn save(
+        &self,
+        checkpoint: &CheckpointFile,
+        index: usize,
+        name: &str,
+        id: &str,
+        text: &str,
+    ) -> Result<Option<PathBuf>> {
+        let name = run_file_name(&format!("{:02} {name}", index + 1), id);
+        run::save_result(&self.flags_for(&name), checkpoint, &name, text)
+    }
+}
+
+/// The check of a sweep that has ended early.
+pub fn incomplete_check(
+    done: usize,
+    planned: usize,
+    error: Option<&anyhow::Error>,
+) -> Option<Check> {
+    let reason = error.map_or("stopped".into(), |error| format!("{error:#}"));
+    (done < planned).then(|| {
+        Check::new(CheckKind::LoadCompleted, "the sweep ran to its end")
+            .with_result(CheckStatus::NotChecked, format!("{done} of {planned} done: {reason}"))
+    })
+}
+
+/// A run that can't start ends the sweep. The finished runs are reported all the same.
+pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Result<ExitOutcome> {
+    let planned =
+        plan_sweep(plan, &flags.sweep.vary, flags.sweep.repeat.unwrap_or(1), getrandom::u64()?)
+            .map_err(|problem| anyhow!("--vary {problem}"))?;
+    let runner = PlanRunner::new(flags, &Vec::from_iter(planned.iter().map(|run| &run.plan)))?;
+    let folder =
+        ResultFolder::create(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
+    runner.progress.line_printer()(&describe_sweep(&planned));
+    let mut finished = Vec::new();
+    let mut remaining =
+        planned.iter().enumerate().take_while(|_| !runner.interrupt.is_interrupted());
+    let outcome = remaining.try_for_each(|(index, SweepRun { plan, settings, combination })| {
+        runner.progress.start_part(
+            format!("Run {} of {}: {}", index + 1, planned.len(), describe_settings(settings))
+                .trim_end_matches(": "),
+        );
+        let checkpoint = folder.checkpoint();
+        let mut run = LoadedRun::new("", runner.run(plan.clone(), &checkpoint)?.0)?;
+        // An interrupted run is saved, but not compared.
+        let is_interrupted =
+            runner.interrupt.is_interrupted() && run.file.ended != RunEndReason::Completed;
+        let saved = folder.save(
+            &checkpoint,
+            *combination,
+            &run.file.name,
+            &run.file.id,
+            &json::to_compact_string(&run.file),
+        )?;
+        flags.gate.apply_gate_to_run(baselines, &mut run);
+        runner.progress.metrics.publish_run(|| Some(run.file.clone()));
+        finished.extend((!is_interrupted).then_some((*combination, (run, saved))));
+        anyhow::Ok(())
+    });
+    runner.progress.finish_and_clear();
+    if finished.is_empty() {
+        return outcome.map(|()| ExitOutcome::Interrupted);
+    }
+    finished.sort_by_key(|(combination, _)| *combination);
+    let (runs, files): (Vec<_>, Vec<_>) =
+        finished.into_iter().map(|(_, saved_run)| saved_run).unzip();
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    let is_one_group = runs.iter().all(|run| {
+        fwit_analysis::run::intervals::have_same_settings(&run.file.plan, &runs[0].file.plan)
+    });
+    let mut grouping = Grouping::new(
+        &views,
+        &[],
+        &GroupingChoice {
+            by: if is_one_group { NO_DIMENSION } else { "" }.into(),
+            ..GroupingChoice::default()
+        },
+    );
+    grouping.is_by_single_run &= !is_one_group;
+    let mut checks =
+        Vec::from_iter(incomplete_check(runs.len(), planned.len(), outcome.as_ref().err()));
+    let mut document = compare::build_document(&runs, &grouping);
+    document
+        .lead
+        .extend(checks.iter().map(|check| Block::Check(check.status, describe_check(check))));
+    for (run, name) in views.iter().zip(grouping.run_names(&views)) {
+        checks.extend(
+            run.file
+                .checks
+                .iter()
+                .map(|check| Check { variant: Some(name.clone()), ..check.clone() }),
+        );
+    }
+    let exit = flags
+        .gate
+        .policy
+        .exit_outcome(&checks)
+        .override_if_interrupted(runner.interrupt.is_interrupted());
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    show::document::write_document(&mut sheet, &document, |_| ());
+    run::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.0))?;
+    gate::write_document_reports(
+        [&flags.gate.junit, &flags.gate.markdown],
+        &plan.name,
+        &document,
+        &checks,
+        flags.gate.policy,
+    )?;
+    if flags.gate.json {
+        let table = GroupTable::new(&grouping, &views, Measure::Cluster, Percentile::P50);
+        let runs = Vec::from_iter(
+            views.iter().zip(&files).map(|(run, file)| gate::run_json_fields(run, file.as_deref())),
+        );
+        gate::print_json_result(
+            serde_json::json!({ "answer": groups_headline(&table), "groups": table, "runs": runs }),
+            &checks,
+            exit,
+        )?;
+    }
+    runner.progress.metrics.wait_for_final_scrape();
+    Ok(exit)
+}
