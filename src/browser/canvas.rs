@@ -50,6 +50,10 @@ impl CanvasSurface {
         &self.canvas
     }
 
+    pub(super) fn context(&self) -> &CanvasRenderingContext2d {
+        &self.context
+    }
+
     /// Clears the canvas. Sets the size of the backing store only when the size or the ratio has
     /// changed, because that allocates it again.
     fn resize_and_clear(&self, size: ChartSize, pixel_ratio: f64) {

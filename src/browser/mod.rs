@@ -18,6 +18,7 @@ pub mod observers;
 pub mod page_lifecycle;
 pub mod panic_page;
 pub mod permissions;
+pub mod picture;
 pub mod prefs;
 pub mod run_store;
 pub mod storage_quota;

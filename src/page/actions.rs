@@ -7,13 +7,16 @@ mod compare;
 mod import;
 mod library;
 mod recover;
+mod sweep;
 
 use std::rc::Rc;
 use std::sync::Arc;
 
+use self::sweep::RunningSweep;
 use leptos::prelude::*;
 
 pub use self::compare::{PendingBaseline, open_embedded_run};
+use super::state::EngineStatus;
 use super::state::{
     CurrentRoute, EngineClient, ExperimentFormState, ImportQueue, LibraryItem, NoticeQueue,
     PlanFormState, ProgressCheckpoint, RunLibrary, RunOutcome, RunStartOptions, navigate_to,
@@ -56,6 +59,7 @@ pub struct PageActions {
     notices: NoticeQueue,
     pub(super) imports: ImportQueue,
     pub pending_baseline: RwSignal<Option<PendingBaseline>>,
+    pub sweep: RwSignal<Option<RunningSweep>>,
     /// Whether to download the run in progress when its next full checkpoint arrives.
     download_requested: StoredValue<bool>,
     /// Number of library exports started so far.
@@ -73,6 +77,7 @@ impl PageActions {
             notices: expect_context(),
             imports: expect_context(),
             pending_baseline: RwSignal::new(None),
+            sweep: RwSignal::new(None),
             download_requested: StoredValue::new(false),
             export_count: StoredValue::new(0),
         }
@@ -141,13 +146,25 @@ impl PageActions {
                 ));
             }
         });
+        self.start_engine(mode, plan, api_key, on_end, retry_with_trust)?;
+        navigate_to(&Route::Live);
+        Ok(())
+    }
+
+    fn start_engine(
+        self,
+        mode: RunStartOptions,
+        plan: Plan,
+        api_key: Option<String>,
+        on_end: Option<RunEndCallback>,
+        retry_with_trust: RetryWithTrustedOrigins,
+    ) -> Result<(), String> {
         let on_finished = Box::new(move |end| self.handle_run_end(end, on_end, retry_with_trust));
         self.library.reset_checkpoint_counters();
         let on_checkpoint =
-            Box::new(move |on_checkpoint: &ProgressCheckpoint| self.save_checkpoint(on_checkpoint));
+            Box::new(move |checkpoint: &ProgressCheckpoint| self.save_checkpoint(checkpoint));
         self.engine.start_run(plan, api_key, mode, on_checkpoint, on_finished)?;
         self.notices.withdraw_question();
-        navigate_to(&Route::Live);
         Ok(())
     }
 
@@ -344,6 +361,7 @@ impl PageActions {
                 }
                 Err(failure) => Err(failure),
             };
+            let was_stopped = self.engine.status.get_untracked() == EngineStatus::Stopping;
             match &outcome {
                 // If the run is only in memory, the browser still warns before the user leaves the
                 // page.
@@ -365,7 +383,10 @@ impl PageActions {
                 self.notices.show_question(text, vec![(label, yes), no]);
             }
             let outcome = outcome.map(|(item, _)| item);
-            let result = outcome.as_ref().ok().map(|item| self.route_after_run(item));
+            let result = match self.sweep.try_update(Option::take).flatten() {
+                Some(sweep) => self.continue_sweep(sweep, &outcome, was_stopped),
+                None => outcome.as_ref().ok().map(|item| self.route_after_run(item)),
+            };
             if let (Some(result), Route::Live | Route::Experiment(None)) =
                 (result, self.route.get_untracked())
             {

@@ -4,6 +4,8 @@
 use super::state::read_data_file;
 use std::rc::Rc;
 
+use fwit_analysis::run::view::Percentile;
+use fwit_view_model::comparison::groups::{GroupTable, GroupingChoice};
 use js_sys::{Array, Error, Function, JSON, Object, Promise, Reflect};
 use leptos::prelude::WithUntracked;
 use leptos::prelude::*;
@@ -570,6 +572,10 @@ fn compare_runs(library: RunLibrary, ids: JsValue) -> Promise {
             control,
         );
         navigate_to(&Route::Compare(ids.into()));
-        JSON::parse(&fwit_plan::json::to_compact_string(&comparison))
+        let grouping = super::compare::group_runs(&runs, &GroupingChoice::default());
+        JSON::parse(
+            &GroupTable::new(&grouping, &views, comparison.measure, Percentile::P50)
+                .to_json_with(&comparison),
+        )
     })
 }

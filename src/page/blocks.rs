@@ -6,9 +6,11 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
+use fwit_view_model::document::CHART_VIEWS_LABEL;
 use leptos::prelude::*;
 
 use super::chart::ChartOrPlaceholder;
+use super::components::RadioSwitch;
 use fwit_view_model::document::{
     Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, StatusNote, html,
 };
@@ -132,6 +134,17 @@ fn render_selectable_blocks(
         let option = options.iter().find(|option| option.0 == *chosen.read()).or(options.first());
         option.map(|option| option.1.clone()).unwrap_or_default()
     };
+    if label == CHART_VIEWS_LABEL {
+        let index = Signal::derive(move || {
+            names.read().iter().position(|name| *name == *chosen.read()).or(Some(0))
+        });
+        let on_choice = Callback::new(move |index: usize| {
+            chosen.set(names.read_untracked().get(index).cloned().unwrap_or_default());
+        });
+        let switch = move || view! { <RadioSwitch name="chart-kind" legend=label labels=names.get() chosen=index on_choice /> };
+        let charts = render_blocks(Arc::new(selected_blocks), interaction);
+        return view! { <div class="filter-bar">{switch}</div> {charts} }.into_any();
+    }
     let option = move |name: String| {
         let is_chosen = name == chosen.get_untracked();
         view! { <option value=name selected=is_chosen>{name.clone()}</option> }

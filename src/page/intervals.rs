@@ -48,6 +48,7 @@ impl ConfidenceIntervalComputation {
         is_partial: Signal<bool>,
         has_own_control: bool,
         measure: Memo<Measure>,
+        is_needed: Memo<bool>,
     ) -> ConfidenceIntervalComputation {
         let library = expect_context::<RunLibrary>();
         let computation = ConfidenceIntervalComputation {
@@ -69,6 +70,12 @@ impl ConfidenceIntervalComputation {
         let selected_measure = Memo::new(move |_| time_series_measure(measure.get()));
         Effect::new(move |before: Option<OpenedComparisonRuns>| {
             let (measure, runs) = (selected_measure.get(), runs.get());
+            if !is_needed.get() {
+                pending.set_value(None);
+                computation.latest.set(None);
+                computation.state.set(IntervalComputationStatus::Done);
+                return runs;
+            }
             let Some(control) = computation.control.get() else { return runs };
             let mut list: Vec<Arc<OpenedRun>> = runs.to_vec();
             list.extend(control.filter(|_| !computation.is_partial.get_untracked()));

@@ -1,8 +1,15 @@
 //! The live view of the current run: its progress and its results so far.
 
+use fwit_analysis::run::view::{Measure, Percentile};
+use fwit_view_model::comparison::groups::{GroupTable, GroupingChoice};
+use fwit_view_model::document::comparison::group_charts_block;
+use fwit_view_model::document::{Block, TextStyle};
 use leptos::prelude::*;
 
+use super::actions::PageActions;
+use super::blocks::render_plain_blocks;
 use super::blocks::{DocumentInteraction, memo_without_eq};
+use super::compare::group_runs;
 use super::components::{Icon, render_error_list};
 use super::live_controls::LeaderFaultButton;
 use super::live_controls::LiveControls;
@@ -146,7 +153,10 @@ fn RunningView(engine: EngineClient) -> impl IntoView {
     let document = memo_without_eq(move || {
         live_document(&engine.live.read(), &engine.history.read(), total_s, tab.get())
     });
-    let can_change = !engine.is_simulated() && engine.experiment.with_untracked(Option::is_none);
+    let actions = expect_context::<PageActions>();
+    let can_change = !engine.is_simulated()
+        && actions.sweep.read_untracked().is_none()
+        && engine.experiment.with_untracked(Option::is_none);
     let control = move |control| {
         (can_change && control == PageControl::Load)
             .then(|| view! { <LiveControls engine /> })
@@ -161,8 +171,41 @@ fn RunningView(engine: EngineClient) -> impl IntoView {
             <p class="lead">{description}</p>
         </div>
         <RunProgressBar engine can_change />
+        {render_plain_blocks(move || sweep_progress_blocks(actions))}
         <DocumentView document tab interaction />
     }
+}
+
+/// The curves of the runs that a sweep has finished.
+fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
+    let Some(sweep) = actions.sweep.get() else { return Vec::new() };
+    let (runs, varied) =
+        (sweep.finished_runs(), sweep.planned.first().map_or(&[][..], |run| &run.settings));
+    let across = varied
+        .iter()
+        .find(|setting| setting.name != "sticky")
+        .map(|setting| setting.name.clone())
+        .unwrap_or_default();
+    let by = varied
+        .iter()
+        .rfind(|setting| setting.name != across)
+        .map(|setting| setting.name.clone())
+        .unwrap_or_default();
+    let (grouping, views) = (
+        group_runs(&runs, &GroupingChoice { by, across, ..GroupingChoice::default() }),
+        Vec::from_iter(runs.iter().map(|run| &run.view)),
+    );
+    let mut blocks = vec![Block::Text(
+        TextStyle::Lead,
+        format!("Run {} of {}. Stop keeps the finished runs.", runs.len() + 1, sweep.planned.len()),
+    )];
+    blocks.extend((runs.len() > 1).then(|| {
+        group_charts_block(
+            &GroupTable::new(&grouping, &views, Measure::Cluster, Percentile::P50),
+            &views,
+        )
+    }));
+    blocks
 }
 
 #[component]

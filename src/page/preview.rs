@@ -98,7 +98,8 @@ fn run_preview(link: &str, state: &ResultViewState) -> Option<Preview> {
 /// Expects the runs' names in the URL, where Share puts them.
 fn comparison_preview(compared: &ComparedRuns, state: &ResultViewState) -> Option<Preview> {
     let needs_pairs = !compared.pairs.is_empty() && state.selection.filters_operations();
-    if needs_pairs || compared.runs().len() > MAX_COMPARED_RUNS {
+    if needs_pairs || !compared.grouping.by.is_empty() || compared.runs().len() > MAX_COMPARED_RUNS
+    {
         return None;
     }
     let decode = |source: &RunSource| match source {

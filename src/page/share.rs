@@ -1,11 +1,14 @@
-//! The Share button of results and comparisons, and its dialog with a link or a file.
+//! The Share button of results and comparisons, and its dialog with a link, a file, Markdown and a
+//! picture.
 
 use fwit_analysis::run::link::{LinkOptions, MAX_COMPARISON_LINK_CHARS};
 use fwit_analysis::run::operation_aliases::applicable_aliases;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
 use fwit_analysis::run::view::Measure;
 use fwit_plan::plan::BaseUrl;
+use fwit_run_file::relabel::set_opened_from_in_json;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
+use fwit_view_model::comparison::groups::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_view_model::document::Document;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::share_link_messages::{describe_link_contents, describe_link_length};
@@ -16,27 +19,58 @@ use leptos::prelude::*;
 use super::actions::PageActions;
 use super::components::Icon;
 use super::intervals::OpenedComparisonRuns;
+use super::state::file_path;
 use super::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, published_url};
+use crate::browser::picture;
 use crate::browser::{clipboard, document};
+
+/// Firefox opens no longer URL.
+const MAX_SWEEP_LINK_CHARS: usize = 1_000_000;
+
+/// What a link shows.
+#[derive(Clone)]
+pub struct RunLink {
+    /// One run, or the compared runs.
+    pub runs: OpenedComparisonRuns,
+    pub filters: ResultFilters,
+    /// The kind of latency that is shown.
+    pub measure: Signal<Measure>,
+    pub comparison: Option<(Memo<Vec<RunStyle>>, Memo<Grouping>)>,
+}
+
+/// The runs' files, with the paths that decide their groups.
+pub fn with_file_paths(runs: &OpenedComparisonRuns) -> Vec<String> {
+    runs.iter().map(|run| with_file_path(run)).collect()
+}
+
+fn with_file_path(run: &OpenedRun) -> String {
+    Some(file_path(&run.view.file))
+        .filter(|path| !path.is_empty())
+        .and_then(|path| set_opened_from_in_json(&run.json, &path))
+        .unwrap_or_else(|| run.json.clone())
+}
 
 #[component]
 pub fn ShareButton(
-    /// One run, or the compared runs.
-    runs: OpenedComparisonRuns,
-    filters: ResultFilters,
-    /// The kind of latency that is shown.
-    #[prop(into)]
-    measure: Signal<Measure>,
-    /// The styles of compared runs.
+    /// Experiments and trends are too large for a link.
     #[prop(optional)]
-    styles: Option<Memo<Vec<RunStyle>>>,
+    link: Option<RunLink>,
     document: Memo<Document>,
+    /// The report's file name, without its extension.
+    name: &'static str,
+    /// Returns the JSON files that the report contains.
+    #[prop(optional)]
+    files: Option<Callback<(), Vec<String>>>,
     is_primary: bool,
 ) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let (route, actions) = (expect_context::<CurrentRoute>(), expect_context::<PageActions>());
-    let contents = describe_link_contents(&runs.iter().map(|run| &run.view).collect::<Vec<_>>());
-    let (dialog, runs) = (NodeRef::<leptos::html::Dialog>::new(), StoredValue::new(runs));
+    let contents = link
+        .as_ref()
+        .map(|link| describe_link_contents(&Vec::from_iter(link.runs.iter().map(|run| &run.view))));
+    let (has_link, dialog, source) =
+        (link.is_some(), NodeRef::<leptos::html::Dialog>::new(), StoredValue::new(link));
+    let is_summary = RwSignal::new(false);
     let link = RwSignal::new(None::<Result<String, String>>);
     let open = move |_| {
         link.set(None);
@@ -44,15 +78,48 @@ pub fn ShareButton(
             // Fails only if the dialog is not in the page.
             let _ = dialog.show_modal();
         }
+        let Some(RunLink { runs, filters, measure, comparison }) = source.get_value() else {
+            return;
+        };
         let state = untrack(|| ResultViewState { measure: measure.get(), ..filters.view_state() });
-        let compared =
-            styles.map(|styles| untrack(|| route.compared_runs().with_styles(styles.get())));
-        let runs = runs.get_value();
+        let is_grouped =
+            comparison.is_some_and(|(_, grouping)| !grouping.read_untracked().is_by_single_run);
+        let has_rows =
+            comparison.is_some_and(|(_, grouping)| grouping.read_untracked().rows.len() > 1);
+        let compared = comparison.map(|(styles, grouping)| {
+            untrack(|| {
+                let (mut compared, Grouping { by, across, .. }) =
+                    (route.compared_runs(), grouping.get());
+                if !is_grouped {
+                    return compared.with_styles(styles.get());
+                }
+                compared.grouping = GroupingChoice {
+                    by,
+                    across: across.unwrap_or(NO_DIMENSION.into()),
+                    ..compared.grouping
+                };
+                compared
+            })
+        });
         leptos::task::spawn_local(async move {
             let shared = match (compared, runs.first()) {
                 (None, Some(run)) => shareable_run(library, run, &state).await,
                 (compared, _) => {
-                    shareable_comparison(library, compared.unwrap_or_default(), &runs, &state).await
+                    let encode = async |summarizes| {
+                        is_summary.try_set(summarizes);
+                        shareable_comparison(
+                            library,
+                            compared.clone().unwrap_or_default(),
+                            &runs,
+                            &state,
+                            summarizes,
+                        )
+                        .await
+                    };
+                    match encode(has_rows).await {
+                        Err(_) if is_grouped && !has_rows => encode(true).await,
+                        result => result,
+                    }
                 }
             };
             let url = |route: Route| {
@@ -62,22 +129,36 @@ pub fn ShareButton(
         });
     };
     let close = move || dialog.try_get_untracked().flatten().inspect(|dialog| dialog.close());
+    let report_copy = move |what: &str, result: Result<(), String>| {
+        if notices.ok_or_show_error(result).is_some() {
+            notices.show_success(format!("The {what} is on the clipboard."));
+            close();
+        }
+    };
+    let copy_text = move |what, text: String| {
+        leptos::task::spawn_local(
+            async move { report_copy(what, clipboard::copy_text(&text).await) },
+        );
+    };
     let copy = move |_| {
-        let Some(Ok(link)) = link.get_untracked() else { return };
-        leptos::task::spawn_local(async move {
-            if notices.ok_or_show_error(clipboard::copy_text(&link).await).is_some() {
-                notices.show_success("The link is on the clipboard.");
-                close();
-            }
-        });
+        link.get_untracked().into_iter().flatten().for_each(|link| copy_text("link", link));
+    };
+    let copy_markdown = move |_| {
+        copy_text("Markdown", document.with_untracked(fwit_export::render_markdown_summary));
+    };
+    let copy_picture = move |_| {
+        let copied = clipboard::copy_canvas(document.with_untracked(picture::draw_first_screen));
+        leptos::task::spawn_local(async move { report_copy("picture", copied.await) });
     };
     let save = move |_| {
-        let files = runs.read_value().iter().map(|run| run.json.clone()).collect();
-        let name = if styles.is_some() { "comparison" } else { "run" };
-        actions.save_html_report(name, &document.read_untracked(), files);
+        actions.save_html_report(
+            name,
+            &document.read_untracked(),
+            files.map(|files| files.run(())).unwrap_or_default(),
+        );
         close();
     };
-    let has_failed = move || matches!(*link.read(), Some(Err(_)));
+    let has_failed = move || !has_link || matches!(*link.read(), Some(Err(_)));
     let is_loopback =
         BaseUrl::parse(&document::page_origin()).is_ok_and(|origin| origin.is_loopback());
     view! {
@@ -88,6 +169,7 @@ pub fn ShareButton(
         <dialog class="dialog share" aria-labelledby="share-title" node_ref=dialog>
             <h2 id="share-title">"Share this view"</h2>
             {move || match link.get() {
+                None if !has_link => ().into_any(),
                 None => view! { <p class="busy">"Creating the link…"</p> }.into_any(),
                 Some(Err(error)) => view! { <p class="note note-warn" role="alert">{error}</p> }.into_any(),
                 Some(Ok(link)) => view! {
@@ -101,6 +183,7 @@ pub fn ShareButton(
                             on:focus:target=|event| event.target().select()
                         ></textarea>
                         {(!is_loopback).then(|| view! { <p class="hint">{describe_link_length(link.len())}</p> })}
+                        <p class="hint" hidden=move || !is_summary.get()>"The link leaves out the details per second."</p>
                     </div>
                     {is_loopback.then(|| view! {
                         <p class="note note-warn">
@@ -110,7 +193,8 @@ pub fn ShareButton(
                 }.into_any(),
             }}
             <p class="hint">
-                {contents} " The file is an HTML report that opens without fwit. Drop it on this page to explore it."
+                {contents} " The file is an HTML report that opens without fwit."
+                {files.map(|_| " Drop it on this page to explore it.")}
             </p>
             <div class="row">
                 <button
@@ -127,6 +211,8 @@ pub fn ShareButton(
                     <Icon name="down" />
                     "Save as one file"
                 </button>
+                <button type="button" class="button" on:click=copy_markdown>"Copy Markdown"</button>
+                <button type="button" class="button" on:click=copy_picture>"Copy picture"</button>
                 <span class="spacer"></span>
                 <button type="button" class="button-quiet" on:click=move |_| drop(close())>"Close"</button>
             </div>
@@ -157,10 +243,11 @@ async fn shareable_comparison(
     compared: ComparedRuns,
     runs: &OpenedComparisonRuns,
     state: &ResultViewState,
+    is_summary: bool,
 ) -> Result<Route, String> {
     let axis = CommonTimeAxis::new(runs.iter().map(|run| &run.view.file));
     let mut sources = Vec::new();
-    let mut chars_left = MAX_COMPARISON_LINK_CHARS;
+    let mut chars_left = if is_summary { MAX_SWEEP_LINK_CHARS } else { MAX_COMPARISON_LINK_CHARS };
     for (entry, run) in compared.runs().iter().zip(runs.iter()) {
         sources.push(match &entry.source {
             RunSource::Library => {
@@ -191,8 +278,12 @@ async fn shareable_comparison(
             selection,
             measure: state.measure,
             is_for_comparison: true,
+            is_summary,
         };
-        let text = library.analysis_client().encode_link(run, options).await?;
+        let text = library
+            .analysis_client()
+            .encode_link(&OpenedRun::new(with_file_path(run), run.view.clone()), options)
+            .await?;
         chars_left -= text.len();
         *source = RunSource::Embedded(text);
     }

@@ -1,10 +1,13 @@
 //! The trend view: charts and a table of how metrics change from run to run. It uses only the
 //! library's cards, so no run is opened.
 
+use fwit_view_model::document::trend::{trend_document, trend_headline};
 use leptos::prelude::*;
 
+use super::blocks::memo_without_eq;
 use super::chart::ChartOrPlaceholder;
 use super::components::{SimulatedBadge, StatisticalMethodLink};
+use super::share::ShareButton;
 use super::state::{CurrentRoute, RunLibrary, navigate_to};
 use crate::browser::environment::{format_local_date_time, local_epoch_seconds};
 use fwit_quantities::units::format_three_significant_digits;
@@ -36,6 +39,7 @@ pub fn TrendView() -> impl IntoView {
             RunTrend::from_cards(&cards, trend_query.by_time, moment)
         })
     });
+    let document = memo_without_eq(move || trend.with(trend_document));
     let is_loaded = Memo::new(move |_| library.cards.with(Option::is_some));
     let count = Memo::new(move |_| trend.with(|trend| trend.runs.len()));
     view! {
@@ -45,10 +49,14 @@ pub fn TrendView() -> impl IntoView {
                     <h1>"Trend"</h1>
                     {move || trend_query.with(describe_search).map(|text| view! { <p class="lead">{text}</p> })}
                 </div>
-                <RunSpacingSwitch trend_query />
+                <div class="row acts">
+                    <RunSpacingSwitch trend_query />
+                    <ShareButton document name="trend" is_primary=true />
+                </div>
             </div>
             <Show when=move || is_loaded.get() fallback=|| view! { <p class="busy">"Reading the library…"</p> }>
                 <Show when=move || { count.get() > 0 } fallback=|| view! { <EmptyTrendMessage /> }>
+                    <p class="answer">{move || trend.with(trend_headline)}</p>
                     <TrendCharts trend />
                     <TrendTable trend />
                 </Show>

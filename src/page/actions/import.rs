@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use fwit_view_model::comparison::groups::entry_path;
+use fwit_view_model::comparison::groups::source_path;
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};
@@ -11,6 +13,7 @@ use crate::browser::fetch::fetch_blob;
 use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
 use crate::browser::run_store::RunStoreError;
 use crate::page::state::ImportItemResult;
+use crate::page::state::remember_file_path;
 use crate::page::state::{
     AmbiguousImportFile, LibraryItem, navigate_to, published_url, remember_published_url,
     with_current_filters,
@@ -36,6 +39,8 @@ pub struct ImportOutcome {
     pub errors: Vec<(String, String)>,
     /// Whether the user cancelled the import.
     pub cancelled: bool,
+    /// The folder of each imported run, by its route.
+    folders: BTreeMap<String, String>,
 }
 
 fn has_alternative_interpretations(run: &OpenedRun) -> bool {
@@ -53,9 +58,12 @@ impl PageActions {
         }
         leptos::task::spawn_local(async move {
             let mut opened = self.import_files(InputFile::bundle_by_run(&files), &[], &[]).await;
-            // Separate files come in any order, so the oldest run becomes the baseline.
+            // Separate files come in any order, so the oldest run of the first folder becomes the
+            // baseline.
             if files.len() > 1 {
-                opened.routes.sort_by_cached_key(|route| self.start_time_of(route));
+                opened.routes.sort_by_cached_key(|route| {
+                    (opened.folders.get(&route.to_string()).cloned(), self.start_time_of(route))
+                });
             }
             let Some(route) = self.report_import_outcome(opened) else { return };
             let state = match files.as_slice() {
@@ -160,6 +168,7 @@ impl PageActions {
             }
             outcome.errors.extend(imported.errors);
             outcome.routes.extend(imported.routes);
+            outcome.folders.extend(imported.folders);
             if imported.cancelled {
                 return ImportOutcome { cancelled: true, ..outcome };
             }
@@ -206,6 +215,10 @@ impl PageActions {
                     }
                     Err(error) => Err(error),
                 };
+                let mut path = entry_path(picked.get(file_index).map_or("", |file| &file.name), &name);
+                if let Ok(LibraryItem::Run(run)) = &item {
+                    path = source_path(&run.view.file, &path).into();
+                }
                 let is_ambiguous = matches!(&item, Ok(LibraryItem::Run(run)) if has_alternative_interpretations(run));
                 let saved = match item {
                     Ok(item) => self.save_imported_item(&name, item).await,
@@ -215,6 +228,13 @@ impl PageActions {
                     Ok(route) => {
                         if let (true, Route::Result(id)) = (is_ambiguous, &route) {
                             ambiguous.entry(file_index).or_default().push(id.clone());
+                        }
+                        if let Route::Result(id) = &route
+                            && let Ok(run) = self.library.open_run(id).await
+                        {
+                            remember_file_path(&run.view.file, &path);
+                            let folder = path.rsplit_once('/').unwrap_or_default().0;
+                            opened.folders.insert(route.to_string(), folder.into());
                         }
                         opened.routes.push(route);
                     }
@@ -237,7 +257,9 @@ impl PageActions {
 
     /// Reports the errors, and returns the view that shows the imported items.
     fn report_import_outcome(self, outcome: ImportOutcome) -> Option<Route> {
-        let ImportOutcome { routes, errors, cancelled } = outcome;
+        let ImportOutcome { routes, errors, cancelled, folders } = outcome;
+        let is_library_export = routes.len() > MAX_COMPARED_RUNS
+            && folders.values().all(|folder| folder.starts_with("fwit-runs"));
         if cancelled {
             self.notices
                 .show_success("The opening was cancelled. What was opened until then is in Runs.");
@@ -256,9 +278,7 @@ impl PageActions {
             |route: &Route| if let Route::Result(id) = route { Some(id.clone()) } else { None };
         match distinct.iter().map(id).collect::<Option<Vec<String>>>() {
             _ if distinct.len() <= 1 => distinct.pop(),
-            Some(ids) if ids.len() <= MAX_COMPARED_RUNS && !cancelled => {
-                Some(Route::Compare(ids.into()))
-            }
+            Some(ids) if !cancelled && !is_library_export => Some(Route::Compare(ids.into())),
             _ => {
                 self.notices.show_success(format!("{} runs opened.", distinct.len()));
                 Some(Route::LIBRARY)

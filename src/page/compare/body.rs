@@ -6,6 +6,7 @@ use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_plan::plan::validate_plan;
 use fwit_view_model::comparison::compared_runs::{RunSource, RunStyle};
+use fwit_view_model::comparison::groups::GroupTable;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{Document, PageControl};
 use fwit_view_model::page::filter_options::FilterOptions;
@@ -14,6 +15,8 @@ use fwit_view_model::run::table_cells::StatColumn;
 use leptos::prelude::*;
 
 use super::filtered_runs::FilteredRuns;
+use super::grouping::{group_runs, grouping_bar, open_row};
+use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::blocks::{DocumentInteraction, memo_without_eq};
 use crate::page::components::{DropdownMenu, MenuItem};
@@ -23,6 +26,7 @@ use crate::page::intervals::{
 };
 use crate::page::sections::{DocumentView, SaveDocumentItems};
 use crate::page::share::ShareButton;
+use crate::page::share::{RunLink, with_file_paths};
 use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, navigate_to};
 
 /// The comparison of these runs. The first one is the baseline.
@@ -41,6 +45,14 @@ pub(super) fn ComparisonBody(
     let names = Memo::new(move |_| {
         styles.read().iter().map(|style| style.name.clone()).collect::<Vec<_>>()
     });
+    let choice = Memo::new(move |_| route.compared_runs().grouping);
+    let grouping = Memo::new(move |_| group_runs(&whole.read_value(), &choice.read()));
+    // While the runs change, the styles may already be those of the next ones.
+    let styles = Memo::new(move |_| {
+        Vec::from_iter((0..whole.read_value().len()).map(|run| {
+            styles.read().get(run).cloned().unwrap_or_else(|| RunStyle::default_for_index(run))
+        }))
+    });
     let filtered = FilteredRuns::new(runs.clone(), filters);
     let base_comparison = Memo::new(move |_| {
         let mut comparison =
@@ -53,8 +65,13 @@ pub(super) fn ComparisonBody(
     });
     let own_control = base_comparison.with_untracked(|c| c.control.is_some());
     let is_partial = Signal::derive(move || !filtered.selection.read().is_whole_run());
-    let intervals =
-        ConfidenceIntervalComputation::new(filtered.runs, is_partial, own_control, measure);
+    let intervals = ConfidenceIntervalComputation::new(
+        filtered.runs,
+        is_partial,
+        own_control,
+        measure,
+        Memo::new(move |_| grouping.read().is_by_single_run),
+    );
     let document = memo_without_eq(move || {
         let (mut comparison, selection) = (base_comparison.get(), filtered.selection.get());
         let control = intervals.resolve_control_run(comparison.control.clone());
@@ -72,6 +89,7 @@ pub(super) fn ComparisonBody(
             intervals: latest.as_deref(),
             selection: &selection,
             percentile: filters.percentile.get(),
+            grouping: Some(&grouping.read()),
         });
         let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
         document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
@@ -84,6 +102,7 @@ pub(super) fn ComparisonBody(
                 let options = FilterOptions::for_comparison(&run_views(&runs), common);
                 view! { <FilterBar filters options>{computation_status(filtered, intervals)}</FilterBar> }.into_any()
             }
+            PageControl::Grouping if runs.len() > 2 => grouping_bar(grouping),
             PageControl::PairOperations => super::operation_pairing::operation_pairing_menus(&runs),
             PageControl::Repeat => repeat_as_experiment_button(&runs, names).into_any(),
             _ => ().into_any(),
@@ -95,9 +114,31 @@ pub(super) fn ComparisonBody(
         time_range: Some(filters.time_range),
         on_client: None,
     };
+    let open_row = move |event: &web_sys::Event| {
+        untrack(|| open_row(event, &route.compared_runs(), &grouping.read()));
+    };
+    let csv = Callback::new(move |()| {
+        untrack(|| {
+            fwit_export::render_groups_csv(&GroupTable::new(
+                &grouping.read(),
+                &run_views(&filtered.runs.read()),
+                measure.get(),
+                filters.percentile.get(),
+            ))
+            .map_err(|error| error.to_string())
+        })
+    });
+    let link =
+        RunLink { runs, filters, measure: measure.into(), comparison: Some((styles, grouping)) };
     view! {
-        <ComparisonActions runs styles filters measure document />
-        <div class="dashboard" class:is-part=is_partial aria-busy=move || filtered.is_outdated.get().to_string()>
+        <ComparisonActions link document csv />
+        <div
+            class="dashboard"
+            class:is-part=is_partial
+            aria-busy=move || filtered.is_outdated.get().to_string()
+            on:click=move |event| open_row(&event)
+            on:keydown=move |event| if event.key() == "Enter" { open_row(&event) }
+        >
             <DocumentView document tab=filters.tab interaction />
         </div>
     }
@@ -105,28 +146,33 @@ pub(super) fn ComparisonBody(
 
 #[component]
 fn ComparisonActions(
-    runs: OpenedComparisonRuns,
-    styles: Memo<Vec<RunStyle>>,
-    filters: ResultFilters,
-    measure: Memo<Measure>,
+    link: RunLink,
     document: Memo<Document>,
+    csv: Callback<(), Result<String, String>>,
 ) -> impl IntoView {
+    let notices = expect_context::<NoticeQueue>();
+    let save_csv = move |_| {
+        notices.ok_or_show_error(
+            csv.run(())
+                .and_then(|text| files::download_text_file("comparison.csv", "text/csv", &text)),
+        );
+    };
     let (route, actions) = (expect_context::<CurrentRoute>(), expect_context::<PageActions>());
     let sources = untrack(|| route.compared_runs()).locations();
     let has_embedded_run =
         sources.iter().any(|(_, source)| matches!(source, RunSource::Embedded(_)));
-    let stored = StoredValue::new(runs.clone());
-    let files =
-        Callback::new(move |()| stored.read_value().iter().map(|run| run.json.clone()).collect());
+    let stored = StoredValue::new(link.runs.clone());
+    let files = Callback::new(move |()| with_file_paths(&stored.read_value()));
     let show_trend = move |_| {
         let ids = stored.read_value().iter().map(|run| run.view.file.id.clone()).collect();
         navigate_to(&Route::Trend(TrendQuery { ids, ..TrendQuery::default() }));
     };
     view! {
         <div class="row acts">
-            <ShareButton runs filters measure styles document is_primary=true />
+            <ShareButton link document name="comparison" files is_primary=true />
             <DropdownMenu label="More">
                 <SaveDocumentItems document name="comparison" files />
+                <MenuItem label="Save table (CSV)" about="With the dimensions of each group" on_click=save_csv />
                 {if has_embedded_run {
                     let keep = move |_| actions.save_compared_runs(stored.get_value());
                     view! { <MenuItem label="Keep these runs" about="Adds them to Runs" on_click=keep /> }.into_any()

@@ -1,8 +1,9 @@
-//! The comparison view for two to twelve runs. The URL holds their ids in order, baseline first,
+//! The comparison view for two or more runs. The URL holds their ids in order, baseline first,
 //! and the style of each.
 
 mod body;
 mod filtered_runs;
+mod grouping;
 mod operation_pairing;
 mod run_list;
 
@@ -15,6 +16,7 @@ use fwit_chart::scene::MarkerShape;
 use leptos::prelude::*;
 
 use self::body::ComparisonBody;
+pub use self::grouping::group_runs;
 use self::run_list::ComparedRunList;
 use super::actions::PageActions;
 use super::chart::HiddenSeries;
@@ -22,8 +24,6 @@ use super::intervals::OpenedComparisonRuns;
 use super::resource::run_to_completion_resource;
 use super::state::{CurrentRoute, ResultFilters};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
-use fwit_view_model::comparison::run_names::distinguishing_names;
-use fwit_view_model::page::route::{Route, TrendQuery};
 
 /// Opens the runs named in the URL and compares them.
 #[component]
@@ -34,10 +34,7 @@ pub fn CompareView() -> impl IntoView {
     let locations = Memo::new(move |_| compared_runs.with(ComparedRuns::locations));
     let opened_count = RwSignal::new(0);
     let loaded = run_to_completion_resource(move || {
-        let mut locations = locations.get();
-        if locations.len() > MAX_COMPARED_RUNS {
-            locations.clear();
-        }
+        let locations = locations.get();
         async move {
             opened_count.try_set(0);
             // Open them concurrently, so that the store reads the next run while the worker
@@ -54,14 +51,12 @@ pub fn CompareView() -> impl IntoView {
     let opened = Signal::derive(move || loaded.get().and_then(Result::ok).unwrap_or_default());
     // The list of runs stays in the page while the runs change.
     let state = Memo::new(move |_| match loaded.get() {
-        _ if ids.with(|ids| ids.len() > MAX_COMPARED_RUNS) => CompareViewState::TooMany,
         None => CompareViewState::Opening,
         Some(Err(message)) => CompareViewState::Failed(message),
         Some(Ok(_)) => CompareViewState::Ready,
     });
     move || {
         match state.get() {
-        CompareViewState::TooMany => view! { <TooManyRunsMessage ids=ids.get() /> }.into_any(),
         CompareViewState::Opening => view! {
             <p class="busy">
                 {move || format!("Opening the runs: {} of {}", opened_count.get(), ids.with(Vec::len))}
@@ -86,35 +81,9 @@ pub fn CompareView() -> impl IntoView {
 /// What the comparison view currently shows.
 #[derive(Clone, PartialEq)]
 enum CompareViewState {
-    TooMany,
     Opening,
     Failed(String),
     Ready,
-}
-
-/// Shown if there are more runs than colours and line styles.
-#[component]
-fn TooManyRunsMessage(ids: Vec<String>) -> impl IntoView {
-    let first: Vec<String> = ids.iter().take(MAX_COMPARED_RUNS).cloned().collect();
-    let text = format!(
-        "These are {} runs. One chart shows up to {MAX_COMPARED_RUNS}; the trend shows how more of them \
-         changed from one to the next.",
-        ids.len()
-    );
-    let trend = Route::Trend(TrendQuery { ids, ..TrendQuery::default() });
-    view! {
-        <section class="empty">
-            <h1>"Too many runs to compare"</h1>
-            <p>{text}</p>
-            <p>
-                <a class="button button-main" href=trend.to_string()>"Show their trend"</a>
-                " "
-                <a class="button" href=Route::Compare(first.into()).to_string()>
-                    {format!("Compare the first {MAX_COMPARED_RUNS}")}
-                </a>
-            </p>
-        </section>
-    }
 }
 
 /// The list of runs, which stays in the page while they change, and their comparison.
@@ -127,17 +96,26 @@ fn ComparisonLayout(
     let filters = ResultFilters::synced_with_url();
     provide_context(HiddenSeries(filters.hidden));
     let runs = Signal::derive(move || opened.get().1);
+    let choice = Memo::new(move |_| compared_runs.read().grouping.clone());
+    let grouping = Memo::new(move |_| group_runs(&runs.read(), &choice.read()));
     let names = Memo::new(move |_| {
-        distinguishing_names(&runs.read().iter().map(|run| &run.view).collect::<Vec<_>>())
+        grouping.read().run_names(&Vec::from_iter(runs.read().iter().map(|run| &run.view)))
     });
     // The order of the styles changes only once all runs are open.
     let styles = Memo::new(move |before: Option<&Vec<RunStyle>>| match before {
         Some(before) if compared_runs.read().ids() != opened.read().0 => before.clone(),
         _ => compared_runs.read().styles_with_default_names(&names.read()),
     });
+    let legend = Signal::derive(move || {
+        if grouping.read().is_by_single_run {
+            styles.get()
+        } else {
+            grouping.read().styles().into_iter().take(MAX_COMPARED_RUNS).collect()
+        }
+    });
     view! {
-        <article class="compare">
-            <ComparisonHeading styles>
+        <article class="compare" class:is-grouped=move || !grouping.read().is_by_single_run>
+            <ComparisonHeading styles=legend>
                 <ComparedRunList compared_runs runs styles />
             </ComparisonHeading>
             {move || view! { <ComparisonBody runs=runs.get() styles filters /> }}
@@ -151,13 +129,13 @@ fn ComparisonHeading(
     #[prop(into)] styles: Signal<Vec<RunStyle>>,
     children: Children,
 ) -> impl IntoView {
-    let entry = |(index, style): (usize, RunStyle)| {
+    let entry = move |(index, style): (usize, RunStyle)| {
         let marker = LegendSymbol::Marker(MarkerShape::for_series(style.line_style));
         view! {
             <span>
                 <span class="run-sign" aria-hidden="true" inner_html=render_symbol_svg(marker, style.colour())></span>
                 {style.name.clone()}
-                {(index == 0 && style.name != "baseline").then_some(" (baseline)")}
+                {(index == 0 && style.name != "baseline" && styles.read().len() > 1).then_some(" (baseline)")}
             </span>
         }
     };

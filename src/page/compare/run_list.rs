@@ -53,7 +53,7 @@ fn AddRunMenu(compared_runs: Memo<ComparedRuns>) -> impl IntoView {
         let ids = compared_runs.with(ComparedRuns::ids);
         let cards = library.cards.read();
         let runs = cards.iter().flatten().filter(|card| card.kind == LibraryCardKind::Run);
-        let others = runs.filter(|card| ids.len() < MAX_COMPARED_RUNS && !ids.contains(&card.id));
+        let others = runs.filter(|card| !ids.contains(&card.id));
         others.map(|card| (card.id.clone(), card.name.clone())).collect::<Vec<_>>()
     });
     let add = move |id: String| {

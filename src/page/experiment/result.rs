@@ -12,6 +12,7 @@ use crate::page::components::{DropdownMenu, Icon, MenuItem};
 use crate::page::labels::TagsAndNoteLine;
 use crate::page::resource::run_to_completion_resource;
 use crate::page::sections::{DocumentView, SaveDocumentItems, render_document_metadata_line};
+use crate::page::share::ShareButton;
 use crate::page::state::{NoticeQueue, RunLibrary, navigate_to};
 use fwit_view_model::document::Document;
 use fwit_view_model::document::experiment::experiment_document;
@@ -119,6 +120,7 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) ->
                         </button>
                     }
                 })}
+            <ShareButton document name="experiment" files is_primary=!has_no_pairs />
             <DropdownMenu label="More">
                 <MenuItem label="Save JSON" on_click=save />
                 <SaveDocumentItems document name="experiment" files />

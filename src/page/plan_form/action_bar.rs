@@ -2,6 +2,7 @@
 
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_view_model::page::plan_form::has_leader;
+use fwit_view_model::page::sweep_form::describe_sweep;
 use leptos::prelude::*;
 
 use super::capacity::CapacitySearchPanel;
@@ -51,6 +52,10 @@ pub fn PlanActionBar(
             d.to_plan().map_or_else(
                 |_| String::new(),
                 |plan| {
+                    if let Some(Ok(runs)) = form.sweep.read().plan_runs(d, &plan, 0) {
+                        return describe_sweep(&runs)
+                            + " Only Start runs it; other actions use the highest load.";
+                    }
                     let duration_text = simulated::describe_simulation_wall_time(&plan);
                     let duration_text =
                         duration_text.map(|t| format!(" Takes {t}.")).unwrap_or_default();

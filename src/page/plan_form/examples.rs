@@ -1,6 +1,7 @@
 //! Ready-made examples on simulated clusters, for visitors who have no cluster. They do not change
 //! the form.
 
+use fwit_analysis::sweep::{Setting, plan_sweep};
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
@@ -15,9 +16,10 @@ use fwit_quantities::units::Micros;
 type StartExampleFn = fn(PageActions, Plan) -> Result<(), String>;
 
 /// Each example's question, its simulation preset, and the function that starts it.
-const EXAMPLES: [(&str, &str, StartExampleFn); 4] = [
+const EXAMPLES: [(&str, &str, StartExampleFn); 5] = [
     ("What does a far leader cost?", "three regions", start_near_and_far_leader),
     ("Should clients stick to the leader?", "three regions", start_example_experiment),
+    ("At what load does stickiness stop paying?", "busy leader", start_example_sweep),
     ("How much load does a cluster sustain?", "busy leader", start_example_capacity_search),
     ("Does this database lose values?", "loses values", start_example_run),
 ];
@@ -35,6 +37,20 @@ fn start_near_and_far_leader(actions: PageActions, mut plan: Plan) -> Result<(),
         sim.leader = sim.nodes.last().map(|node| node.name.clone()).unwrap_or_default();
     }
     actions.run_both_and_compare(near, Plan { name: "Far leader".into(), ..plan })
+}
+
+fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), String> {
+    (plan.name, plan.load.warmup, plan.load.duration) =
+        ("Busy leader".into(), Micros::from_secs(1.0), Micros::from_secs(10.0));
+    actions.start_sweep(
+        plan_sweep(
+            &plan,
+            &[Setting::new("clients", "3,6,12,24,48"), Setting::new("sticky", "true,false")],
+            3,
+            1,
+        )?,
+        None,
+    )
 }
 
 fn start_example_experiment(actions: PageActions, plan: Plan) -> Result<(), String> {

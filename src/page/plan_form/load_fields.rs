@@ -2,6 +2,7 @@
 //! others are under "More settings".
 
 use fwit_view_model::page::plan_form::apply_preset;
+use fwit_view_model::page::sweep_form::{describe_sweep, takes_list};
 use leptos::prelude::*;
 
 use super::field::{SelectField, TextAreaField, TextField, ToggleField};
@@ -33,8 +34,20 @@ fn render_section_fields(form: PlanFormState, section: &'static str) -> impl Int
 /// Renders a drop-down or a text field, depending on the field's kind.
 fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyView {
     let path = &*field.path;
-    let value = Signal::derive(move || form.draft.with(|d| d.field_text(path).unwrap_or_default()));
-    let set = move |new: String| form.edit_draft(|d| d.set_field_text(path, new));
+    let value = Signal::derive(move || {
+        form.draft.with(|d| {
+            form.sweep
+                .read()
+                .list_in(d, path)
+                .map(String::from)
+                .or_else(|| d.field_text(path))
+                .unwrap_or_default()
+        })
+    });
+    let set = move |new: String| {
+        let text = form.sweep.write().enter(path, &new);
+        form.edit_draft(|d| d.set_field_text(path, text));
+    };
     if let PlanFieldKind::Choice(all) = field.kind {
         let options: Vec<(String, String)> = all
             .iter()
@@ -50,7 +63,7 @@ fn render_field_control(form: PlanFormState, field: &'static PlanField) -> AnyVi
             label=&*field.label
             unit=field.unit
             hint=field.description
-            keyboard=input_mode(field.kind)
+            keyboard=if takes_list(path) { "text" } else { input_mode(field.kind) }
             value
             set
         />
@@ -79,7 +92,42 @@ pub fn EssentialLoadFields(form: PlanFormState) -> impl IntoView {
         <fieldset class="panel">
             <legend>{SECTION_LOAD}</legend>
             {render_section_fields(form, SECTION_LOAD)}
+            <SweepLine form />
         </fieldset>
+    }
+}
+
+/// Says how to get a sweep, or how long the one in the form takes.
+#[component]
+fn SweepLine(form: PlanFormState) -> impl IntoView {
+    let summary = Memo::new(move |_| {
+        form.draft.with(|draft| {
+            Some(
+                form.sweep
+                    .read()
+                    .plan_runs(draft, &draft.to_plan().ok()?, 0)?
+                    .map(|runs| describe_sweep(&runs)),
+            )
+        })
+    });
+    let text = move || {
+        summary
+            .get()
+            .map_or("For a sweep, type a list into Clients or Rate: 2, 8, 32.".into(), |summary| {
+                summary.unwrap_or_else(|problem| problem)
+            })
+    };
+    let option = move |count: u32| view! { <option prop:selected=move || form.sweep.read().repeats() == count>{count}</option> };
+    view! {
+        <div class="filter-bar">
+            <span class=move || if matches!(*summary.read(), Some(Err(_))) { "wrong" } else { "hint" }>{text}</span>
+            <label hidden=move || summary.read().is_none()>
+                "Repeats "
+                <select id="f-repeats" on:change:target=move |event| form.sweep.write().repeats = event.target().value().parse().ok()>
+                    {[1, 2, 3, 5, 10].map(option)}
+                </select>
+            </label>
+        </div>
     }
 }
 
@@ -93,6 +141,9 @@ pub fn StickinessSwitch(form: PlanFormState) -> impl IntoView {
     let explanation = move || match (has_no_leader.get(), sticky.get()) {
         (true, _) => {
             "This protocol does not report a leader, so each client stays with its first node."
+        }
+        _ if form.sweep.read().varies_stickiness => {
+            "Runs with and without stickiness, and compares them."
         }
         (_, true) => "After its first redirect, a client sends all requests to the leader.",
         (_, false) => {
@@ -108,6 +159,15 @@ pub fn StickinessSwitch(form: PlanFormState) -> impl IntoView {
         >
             {explanation}
         </ToggleField>
+        <label class="sticky-both" hidden=move || has_no_leader.get()>
+            <input
+                type="checkbox"
+                id="f-sticky-both"
+                prop:checked=move || form.sweep.read().varies_stickiness
+                on:change:target=move |event| form.sweep.write().varies_stickiness = event.target().checked()
+            />
+            " Both: sticky and not sticky"
+        </label>
     }
 }
 

@@ -114,7 +114,17 @@ impl RunStarter {
     fn start_run(self) {
         let Some(plan) = plan_or_show_problems(self.form) else { return };
         self.form.save_as_last_plan(&plan);
-        let started = self.actions.start_run(plan, self.form.entered_api_key(), None, false);
+        let sweep = self.form.sweep.read_untracked().plan_runs(
+            &self.form.draft.read_untracked(),
+            &plan,
+            js_sys::Math::random().to_bits(),
+        );
+        let started = match sweep {
+            Some(runs) => {
+                runs.and_then(|runs| self.actions.start_sweep(runs, self.form.entered_api_key()))
+            }
+            None => self.actions.start_run(plan, self.form.entered_api_key(), None, false),
+        };
         self.notices.ok_or_show_error(started);
     }
 }

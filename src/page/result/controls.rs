@@ -76,6 +76,7 @@ pub fn render_control(
         PageControl::MorePairs
         | PageControl::Repeat
         | PageControl::PairOperations
+        | PageControl::Grouping
         | PageControl::Load => ().into_any(),
     }
 }

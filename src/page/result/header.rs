@@ -12,6 +12,7 @@ use crate::page::actions::PageActions;
 use crate::page::components::{DropdownMenu, Icon, MenuItem, RenameForm};
 use crate::page::labels::TagsAndNoteLine;
 use crate::page::sections::render_document_metadata_line;
+use crate::page::share::RunLink;
 use crate::page::share::ShareButton;
 use crate::page::state::ResultFilters;
 use crate::page::state::{
@@ -285,7 +286,11 @@ pub(super) fn RunActionButtons(
         <div class="row acts">
             {toggled}
             {run_again_button}
-            <ShareButton runs=Arc::new(vec![for_link]) filters measure=filters.measure document is_primary=is_share_primary />
+            {
+                let link = RunLink { runs: Arc::new(vec![for_link.clone()]), filters, measure: filters.measure.into(), comparison: None };
+                let files = Callback::new(move |()| vec![for_link.json.clone()]);
+                view! { <ShareButton link document name="run" files is_primary=is_share_primary /> }
+            }
             <Show when=move || is_in_library && others.with(|o| !o.is_empty())>
                 <select
                     class="button wide-only"

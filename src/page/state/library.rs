@@ -27,9 +27,8 @@ use fwit_view_model::library::{
 };
 use fwit_worker_protocol::{OpenedExperiment, OpenedRun, RunKey};
 
-/// Enough for a comparison of twelve runs, its control and the previous run, so that a comparison
-/// never reads its runs twice.
-const MAX_CACHED_ITEMS: usize = 14;
+/// Enough for a large sweep, so that a comparison does not read its runs twice.
+const MAX_CACHED_ITEMS: usize = 256;
 
 /// Maximum total size of the cached items' files.
 const MAX_CACHE_BYTES: usize = 200_000_000;
@@ -269,7 +268,20 @@ impl RunLibrary {
                 inner.unsaved.push(item);
             }
         });
-        self.refresh_cards().await;
+        // Reading all cards after each of many imported files would take quadratic time.
+        let is_list_current = self.inner.with_value(|inner| {
+            inner.refreshes_started > 0 && inner.refreshes_started == inner.last_finished_refresh
+        });
+        if is_new && saved.is_ok() && is_list_current {
+            self.cards.update(|cards| {
+                let cards = cards.get_or_insert_default();
+                cards.retain(|known| known.id != card.id);
+                cards.push(card.clone());
+                sort_newest_first(cards);
+            });
+        } else {
+            self.refresh_cards().await;
+        }
         self.broadcast_change(&card.id);
         saved
     }

@@ -1,6 +1,7 @@
 //! The state of the plan form.
 
 use fwit_view_model::page::plan_form::select_protocol;
+use fwit_view_model::page::sweep_form::SweepDraft;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use leptos::prelude::*;
@@ -28,11 +29,13 @@ use fwit_view_model::page::route::{PlanPrefill, Route};
 
 /// The session storage key of the draft, so that it survives a reload.
 const DRAFT_STORAGE_KEY: &str = "draft";
+const SWEEP_STORAGE_KEY: &str = "sweep";
 
 #[derive(Clone, Copy)]
 pub struct PlanFormState {
     /// The fields as typed.
     pub draft: RwSignal<PlanDraft>,
+    pub sweep: RwSignal<SweepDraft>,
     /// A key for the row of each node, in the order of the draft's nodes.
     pub row_keys: RwSignal<Vec<u32>>,
     /// What is known about the nodes' extra addresses beyond the draft.
@@ -81,6 +84,17 @@ impl PlanFormState {
         Effect::new(move |_| {
             prefs::set_session_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
         });
+        let sweep = RwSignal::new(
+            prefs::get_session_value(SWEEP_STORAGE_KEY)
+                .and_then(|json| json::parse_json(json.as_bytes()).ok())
+                .unwrap_or_default(),
+        );
+        Effect::new(move |_| {
+            prefs::set_session_value(
+                SWEEP_STORAGE_KEY,
+                &sweep.with(json::to_compact_string::<SweepDraft>),
+            );
+        });
         let rows = draft.with_untracked(|d| d.nodes.iter().map(|_| next_row_key()).collect());
         let problems = Memo::new(move |_| {
             let mut problems = draft.with(|d| d.to_plan().err().unwrap_or_default());
@@ -89,6 +103,7 @@ impl PlanFormState {
         });
         PlanFormState {
             draft,
+            sweep,
             row_keys: RwSignal::new(rows),
             address_cache: RwSignal::new(AddressSearchOutcomes::new()),
             node_statuses: RwSignal::new(NodeProbeResults::default()),
@@ -151,6 +166,7 @@ impl PlanFormState {
     pub fn fill_from_plan(self, plan: &Plan) {
         // A plan from a file may name nodes that this user does not want to contact.
         self.may_probe.set(false);
+        self.sweep.set(SweepDraft::default());
         self.address_cache
             .update(|cache| extra_addresses::mark_chosen_by_user(cache, &plan.cluster.nodes));
         self.replace_draft_and_reset_rows(PlanDraft::from_plan(plan));

@@ -1,7 +1,8 @@
-//! Remembers the URLs that runs were opened from, so that links can name them instead of embedding
-//! the runs.
+//! Remembers where runs were opened from. Links name URLs instead of embedding the runs, and
+//! comparisons group by folders and file names.
 
 use fwit_run_file::format::RunFile;
+use fwit_view_model::comparison::groups::source_path;
 
 use crate::browser::{document, prefs};
 
@@ -22,4 +23,20 @@ pub fn remember_published_url(run: &RunFile, url: &str) {
     if (is_absolute || is_hosted_file) && !url.contains(['?', '@', '#']) {
         prefs::set_preference(&preference_name(run), Some(url));
     }
+}
+
+/// Empty if it is not known.
+pub fn file_path(run: &RunFile) -> String {
+    let remembered = || {
+        prefs::get_preference(&format!("path.{}", preference_name(run)))
+            .filter(|_| run.left_out.is_empty())
+    };
+    source_path(run, &published_url(run).or_else(remembered).unwrap_or_default()).into()
+}
+
+pub fn remember_file_path(run: &RunFile, opened: &str) {
+    prefs::set_preference(
+        &format!("path.{}", preference_name(run)),
+        Some(source_path(run, opened)),
+    );
 }

@@ -4,6 +4,7 @@
 //! The first run is always the baseline. A run keeps its name, colour and line style when it is
 //! moved.
 
+use super::groups::GroupingChoice;
 use std::fmt;
 
 use fwit_analysis::run::compare::run_letter;
@@ -13,7 +14,7 @@ use fwit_chart::figure::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
 use fwit_plan::protocol::encode_query_value;
 
-/// Limited by the number of distinct colours and line styles.
+/// The runs or groups in one chart are limited by the number of distinct colours and line styles.
 pub const MAX_COMPARED_RUNS: usize = SERIES_COLOUR_COUNT;
 
 /// Maximum length of a run's name in a comparison.
@@ -123,6 +124,7 @@ impl RunSource {
 pub struct ComparedRuns {
     list: Vec<ComparedRun>,
     pub pairs: OperationAliases,
+    pub grouping: GroupingChoice,
 }
 
 impl From<Vec<String>> for ComparedRuns {
@@ -134,7 +136,7 @@ impl From<Vec<String>> for ComparedRuns {
         };
         ComparedRuns {
             list: ids.into_iter().enumerate().map(entry).collect(),
-            pairs: OperationAliases::new(),
+            ..ComparedRuns::default()
         }
     }
 }
@@ -210,7 +212,9 @@ impl ComparedRuns {
     /// `names`.
     pub fn styles_with_default_names(&self, names: &[String]) -> Vec<RunStyle> {
         let mut styles = self.styles();
-        let is_letter = |name: &str| (0..MAX_COMPARED_RUNS).any(|n| run_letter(n) == name);
+        let is_letter = |name: &str| {
+            (0..MAX_COMPARED_RUNS + 2 * self.list.len()).any(|n| run_letter(n) == name)
+        };
         if names.len() == styles.len() {
             for (style, name) in styles.iter_mut().zip(names) {
                 if is_letter(&style.name) {
@@ -229,7 +233,7 @@ impl ComparedRuns {
             let entry = list.remove(from);
             list.insert(to, entry);
         }
-        ComparedRuns { list, pairs: self.pairs.clone() }
+        ComparedRuns { list, ..self.clone() }
     }
 
     /// Adds a run of the library, with the first style that no other run has.
@@ -246,9 +250,22 @@ impl ComparedRuns {
     /// Removes a run.
     pub fn without_run(&self, run_index: usize) -> ComparedRuns {
         let remaining = self.list.iter().enumerate().filter(|(i, _)| *i != run_index);
+        ComparedRuns { list: remaining.map(|(_, entry)| entry.clone()).collect(), ..self.clone() }
+    }
+
+    /// Only these runs, with default styles.
+    #[must_use]
+    pub fn with_only(&self, indexes: &[usize]) -> ComparedRuns {
+        let kept = indexes.iter().filter_map(|index| self.list.get(*index)).enumerate();
         ComparedRuns {
-            list: remaining.map(|(_, entry)| entry.clone()).collect(),
+            list: kept
+                .map(|(n, run)| ComparedRun {
+                    style: RunStyle::default_for_index(n),
+                    ..run.clone()
+                })
+                .collect(),
             pairs: self.pairs.clone(),
+            grouping: GroupingChoice::default(),
         }
     }
 
@@ -286,6 +303,18 @@ impl fmt::Display for ComparedRuns {
         let names: Vec<String> = names.map(|name| encode_query_value(name)).collect();
         if !names.is_empty() {
             write!(f, "{}pairs={}", std::mem::replace(&mut separator, '&'), names.join(","))?;
+        }
+        let GroupingChoice { by, across, baseline } = &self.grouping;
+        for (name, value) in [("by", by), ("across", across), ("baseline", baseline)]
+            .into_iter()
+            .filter(|(_, value)| !value.is_empty())
+        {
+            write!(
+                f,
+                "{}{name}={}",
+                std::mem::replace(&mut separator, '&'),
+                encode_query_value(value)
+            )?;
         }
         let sources: Vec<String> =
             self.list.iter().map(|run| run.source.to_query_value()).collect();

@@ -16,6 +16,7 @@ pub mod live;
 mod requests;
 pub mod run;
 mod table;
+pub mod trend;
 
 pub use fwit_analysis::checks::CheckStatus;
 use fwit_chart::figure::ChartError;

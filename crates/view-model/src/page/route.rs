@@ -9,6 +9,7 @@ use fwit_plan::plan::{BaseUrl, MAX_NODES};
 use fwit_plan::protocol::encode_query_value;
 
 use crate::comparison::compared_runs::ComparedRuns;
+use crate::comparison::groups::GroupingChoice;
 
 /// A view of the page.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -151,6 +152,9 @@ impl Route {
                     let pairs = query_list_values(query, "pairs");
                     let pairs = pairs.as_chunks().0.iter().cloned();
                     runs.pairs = pairs.map(|[from, to]| (from, to)).collect();
+                    let [by, across, baseline] =
+                        ["by", "across", "baseline"].map(|name| query_values(query, name).concat());
+                    runs.grouping = GroupingChoice { by, across, baseline };
                     Route::Compare(runs)
                 } else {
                     Route::Unknown(hash.to_string())
@@ -214,7 +218,7 @@ impl fmt::Display for Route {
     }
 }
 
-const MAX_FILES_PER_LINK: usize = 50;
+const MAX_FILES_PER_LINK: usize = 2_000;
 
 /// Whether a text can be a run's ID: letters, digits, `-`, `_` and `.`, at most 100 characters.
 pub fn is_valid_run_id(text: &str) -> bool {

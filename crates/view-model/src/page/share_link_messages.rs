@@ -26,6 +26,7 @@ pub fn describe_link_contents(runs: &[&RunView]) -> String {
     if runs.iter().any(|run| !run.file.labels.is_empty()) {
         contents.push("tags and notes".into());
     }
+    contents.extend((runs.len() > 1).then(|| "the names of files and folders".into()));
     if runs.iter().any(|run| !run.file.errors.is_empty()) {
         contents.push("the nodes’ error messages".into());
     }

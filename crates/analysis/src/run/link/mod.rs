@@ -103,6 +103,7 @@ impl Default for LinkOptions {
             selection: RunSelection::default(),
             measure: Measure::Cluster,
             is_for_comparison: false,
+            is_summary: false,
         }
     }
 }
@@ -115,8 +116,10 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
         let ops = run.series.seconds.iter().flat_map(|second| second.ops.values());
         let numbers: usize = ops.map(|op| op.cluster.bucket_counts().len()).sum::<usize>()
             + run.series.seconds.len();
-        for cells_per_decade in
-            CELLS_PER_DECADE.into_iter().filter(|_| numbers <= options.max_chars)
+        for cells_per_decade in CELLS_PER_DECADE
+            .into_iter()
+            .skip(options.is_summary.into())
+            .filter(|_| numbers <= options.max_chars)
         {
             let link = encode_link_at_resolution(run, &view, &options.selection, cells_per_decade)?;
             if link.len() <= options.max_chars {
@@ -134,7 +137,8 @@ pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, 
     } else {
         0
     });
-    for omission in unused {
+    for omission in unused.iter().chain(options.is_summary.then_some(&omissions::SUMMARY_OMISSION))
+    {
         if (omission.remove)(&mut run, options) {
             note_omission(&mut run, omission.label);
         }
@@ -167,7 +171,7 @@ fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedVi
         seconds: 0,
         estimates: Vec::new(),
     };
-    if options.is_for_comparison && selection.nodes.is_empty() {
+    if options.is_for_comparison && selection.nodes.is_empty() && !options.is_summary {
         let seconds = PerSecondLatencies::from_run(&part, *measure);
         shared.seconds = seconds.len();
         for op in [None].into_iter().chain(seconds.operations().map(|op| Some(op.as_str()))) {

@@ -17,6 +17,8 @@ pub struct LinkOptions {
     pub measure: Measure,
     /// A comparison needs the seconds and events, but not the details of single requests.
     pub is_for_comparison: bool,
+    /// For one of many runs: omits all that the tables of groups don't need.
+    pub is_summary: bool,
 }
 
 /// One kind of data that can be omitted.
@@ -32,6 +34,22 @@ type RemoveData = fn(&mut RunFile, &LinkOptions) -> bool;
 const fn omit(label: &'static str, remove: RemoveData) -> OmittableData {
     OmittableData { label, remove }
 }
+
+pub(super) const SUMMARY_OMISSION: OmittableData =
+    omit("details per second and per client", |run, options| {
+        let (from, to) = options.selection.seconds.unwrap_or_default();
+        run.series.seconds.retain(|second| (from..to).contains(&second.t_s));
+        coarsen_seconds(run, 60, 16, &options.selection);
+        remove_per_second_nodes_and_outcomes(run, options);
+        remove_secondary_latencies(run, options);
+        run.clients.clear();
+        run.parts.clear();
+        // These decide the run's group.
+        run.environment.retain(|name, _| {
+            ["client", "threads", "pipelining", "workers"].contains(&name.as_str())
+        });
+        true
+    });
 
 /// Comparisons never show this many of the first entries of [`OMISSION_ORDER`].
 pub(super) const NOT_IN_COMPARISONS: usize = 4;

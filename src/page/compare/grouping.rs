@@ -1,0 +1,135 @@
+//! The menus that choose how compared runs are grouped, and opening one row of a sweep.
+
+use std::sync::Arc;
+
+use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
+use fwit_view_model::comparison::groups::{Grouping, GroupingChoice, NO_DIMENSION};
+use fwit_view_model::page::route::Route;
+use fwit_worker_protocol::OpenedRun;
+use leptos::prelude::*;
+use wasm_bindgen::JsCast as _;
+
+use crate::browser::document;
+use crate::page::state::{CurrentRoute, file_path, with_current_filters};
+
+pub fn group_runs(runs: &[Arc<OpenedRun>], choice: &GroupingChoice) -> Grouping {
+    let (views, paths): (Vec<_>, Vec<_>) =
+        runs.iter().map(|run| (&run.view, file_path(&run.view.file))).unzip();
+    Grouping::new(&views, &paths, choice)
+}
+
+/// The selected value, and all values with their labels.
+type MenuContent = (String, Vec<(String, String)>);
+
+fn menu(
+    label: &'static str,
+    grouping: Memo<Grouping>,
+    content: fn(&Grouping) -> MenuContent,
+    choose: fn(&mut GroupingChoice, String),
+) -> AnyView {
+    let (route, content) =
+        (expect_context::<CurrentRoute>(), Memo::new(move |_| grouping.with(content)));
+    let change = move |value| {
+        let mut runs = untrack(|| route.compared_runs());
+        choose(&mut runs.grouping, value);
+        route.replace_compared_runs(runs);
+    };
+    let option = move |(value, label): (String, String)| {
+        let own = value.clone();
+        view! { <option value=value prop:selected=move || content.read().0 == own>{label}</option> }
+    };
+    view! {
+        <label hidden=move || content.read().1.len() < 2>
+            {label} " "
+            <select id=format!("group-{}", label.to_lowercase()) on:change:target=move |event| change(event.target().value())>
+                {move || content.get().1.into_iter().map(option).collect_view()}
+            </select>
+        </label>
+    }
+    .into_any()
+}
+
+pub(super) fn grouping_bar(grouping: Memo<Grouping>) -> AnyView {
+    let by = menu(
+        "Compare",
+        grouping,
+        |grouping| (grouping.by.clone(), grouping.by_options()),
+        |choice, by| *choice = GroupingChoice { by, ..GroupingChoice::default() },
+    );
+    let across_options = |grouping: &Grouping| {
+        let others = grouping
+            .by_options()
+            .into_iter()
+            .take(grouping.dimensions.len())
+            .filter(|(name, _)| *name != grouping.by);
+        (
+            grouping.across.clone().unwrap_or(NO_DIMENSION.into()),
+            others.chain([(NO_DIMENSION.into(), "nothing".into())]).collect(),
+        )
+    };
+    let across = menu("Across", grouping, across_options, |choice, across| {
+        (choice.across, choice.baseline) = (across, String::new());
+    });
+    let baselines = |grouping: &Grouping| {
+        (
+            grouping.names.first().cloned().unwrap_or_default(),
+            grouping
+                .names
+                .iter()
+                .filter(|_| !grouping.is_by_single_run)
+                .map(|name| (name.clone(), name.clone()))
+                .collect(),
+        )
+    };
+    let baseline =
+        menu("Baseline", grouping, baselines, |choice, baseline| choice.baseline = baseline);
+    view! {
+        <div class="filter-bar" role="group" aria-label="Grouping">
+            {by} {across} {baseline}
+            <span class="hint">{move || grouping.with(|grouping| grouping.problem.clone().unwrap_or_else(|| grouping.describe()))}</span>
+        </div>
+    }
+    .into_any()
+}
+
+/// Opens the runs of the table row in which an event happened.
+pub(super) fn open_row(
+    event: &web_sys::Event,
+    compared: &ComparedRuns,
+    grouping: &Grouping,
+) -> Option<()> {
+    let line = event.target()?.dyn_into::<web_sys::Element>().ok()?.closest("tr").ok()??;
+    let row = grouping.rows.get(
+        line.query_selector("[data-row]")
+            .ok()??
+            .get_attribute("data-row")?
+            .parse::<usize>()
+            .ok()?,
+    )?;
+    let mut runs = compared.with_only(&row.runs.concat());
+    let present = Vec::from_iter(
+        grouping
+            .styles()
+            .into_iter()
+            .zip(&row.runs)
+            .filter(|(_, group)| !group.is_empty())
+            .map(|(style, _)| style),
+    );
+    if present.len() == runs.runs().len() {
+        runs = runs.with_styles(present);
+    } else if !row.runs[0].is_empty() {
+        runs.grouping.baseline.clone_from(&compared.grouping.baseline);
+    }
+    let route = match runs.runs() {
+        [only] => {
+            if let RunSource::Embedded(link) = &only.source {
+                Route::Linked(link.clone())
+            } else {
+                Route::Result(only.id.clone())
+            }
+        }
+        _ => Route::Compare(runs),
+    };
+    document::navigate_to_hash(&with_current_filters(&route));
+    web_sys::window().map(|window| window.scroll_to_with_x_and_y(0.0, 0.0))
+}
