@@ -21,16 +21,7 @@ impl FileGroup {
     /// # Errors
     /// When a folder can't be read, is empty, or has too many files.
     pub fn from_paths(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
-        let mut file_paths = Vec::new();
-        for path in paths {
-            if path.is_dir() {
-                let before = file_paths.len();
-                collect_files_recursively(path, &mut file_paths)?;
-                ensure!(file_paths.len() > before, "{} is a folder without files", path.display());
-            } else {
-                file_paths.push(path.clone());
-            }
-        }
+        let file_paths = expand_folders(paths)?;
         let names: Vec<String> =
             file_paths.iter().map(|path| path.to_string_lossy().into()).collect();
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -69,6 +60,20 @@ impl FileGroup {
             &files::import_options(flags),
         )
     }
+}
+
+pub fn expand_folders(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
+    let mut file_paths = Vec::new();
+    for path in paths {
+        if path.is_dir() {
+            let before = file_paths.len();
+            collect_files_recursively(path, &mut file_paths)?;
+            ensure!(file_paths.len() > before, "{} is a folder without files", path.display());
+        } else {
+            file_paths.push(path.clone());
+        }
+    }
+    Ok(file_paths)
 }
 
 /// Adds the files in a folder, sorted by name.

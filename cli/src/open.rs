@@ -5,7 +5,7 @@ use std::io::Read as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
@@ -21,11 +21,10 @@ use crate::{page, serve};
 
 /// Serves the page and the files, and opens them in the browser, until Ctrl-C.
 pub fn run_open(flags: &OpenFlags) -> Result<()> {
-    for path in &flags.files {
-        ensure!(!path.is_dir(), "{} is a folder: name the files in it", path.display());
+    let files = Arc::new(crate::file_groups::expand_folders(&flags.files)?);
+    for path in files.iter() {
         File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
     }
-    let files = Arc::new(flags.files.clone());
     let link = url_fragment_for_files(&files);
     let handler = move |Path((index, _)): Path<(usize, String)>| serve_file(files.clone(), index);
     let file_routes = Router::new().route("/files/{place}/{name}", get(handler));
@@ -47,10 +46,19 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
 
 /// The URL fragment that opens the files.
 fn url_fragment_for_files(files: &[PathBuf]) -> String {
+    // The page groups runs by the folders that differ.
+    let common = files
+        .iter()
+        .take(1)
+        .flat_map(|first| first.ancestors().skip(1))
+        .find(|folder| files.iter().all(|path| path.starts_with(folder)));
     let name = |path: &PathBuf| {
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let name = common
+            .and_then(|folder| path.strip_prefix(folder).ok())
+            .unwrap_or(path)
+            .to_string_lossy();
         // Escaped for a path. The route escapes the characters that have a meaning in the link.
-        name.replace('%', "%25").replace('?', "%3F").replace('#', "%23")
+        name.replace('%', "%25").replace('?', "%3F").replace('#', "%23").replace(['/', '\\'], "%2F")
     };
     let runs = files.iter().enumerate().map(|(i, path)| format!("./files/{i}/{}", name(path)));
     Route::Open { runs: runs.collect(), titles: Vec::new() }.to_string()

@@ -124,7 +124,7 @@ pub struct DemoFlags {
 
 #[derive(Debug, Args)]
 pub struct OpenFlags {
-    /// Runs, experiments, other tools' files, archives
+    /// Runs, experiments, other tools' files, archives, folders
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
     /// Port of the page on 127.0.0.1 and [::1]; 0 chooses a free port

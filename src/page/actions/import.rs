@@ -159,8 +159,13 @@ impl PageActions {
             // The last segment of a `data:` URL is file content, not a name.
             let name = if link.starts_with("data:") { "link" } else { last };
             let title = titles.get(i..=i).unwrap_or_default();
-            let imported =
-                self.import_files(vec![InputFile::from_blob(name, blob)], title, &[]).await;
+            let imported = self
+                .import_files(
+                    vec![InputFile::from_blob(&name.replace("%2F", "/"), blob)],
+                    title,
+                    &[],
+                )
+                .await;
             if let [Route::Result(id)] = imported.routes.as_slice()
                 && let Ok(run) = self.library.open_run(id).await
             {
