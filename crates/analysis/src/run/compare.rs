@@ -368,7 +368,16 @@ fn neutralize_changes_confounded_by_errors(metrics: &mut [MetricAcrossRuns], run
         Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, StatsRow::error_share),
     };
     for metric in metrics.iter_mut().filter(|m| m.id != StatColumn::Errors.id()) {
-        let shares: Vec<f64> = runs.iter().map(|run| share(run, &metric.op)).collect();
+        // The rate of one operation depends on all others.
+        let of_others = |run| {
+            if metric.unit == ValueUnit::PerSecond && metric.op.is_some() {
+                share(run, &None)
+            } else {
+                0.0
+            }
+        };
+        let shares: Vec<f64> =
+            runs.iter().map(|run| share(run, &metric.op) + of_others(run)).collect();
         let Some(first) = shares.first() else { return };
         for (change, share) in metric.changes.iter_mut().zip(&shares) {
             let Some(change) = change else { continue };
