@@ -23,7 +23,7 @@ struct Compared {
     headline: String,
 }
 
-fn extract(file: &RunFile, filter: &Filter) -> (RunFile, RunView) {
+pub fn extract(file: &RunFile, filter: &Filter) -> (RunFile, RunView) {
     ComparedPart::new([file].into_iter(), selection_of(filter), Default::default())
         .extract_from(file)
 }
@@ -73,7 +73,7 @@ fn table_texts(comparison: &RunComparison) -> Vec<String> {
         .collect()
 }
 
-fn with_operation(filter: &Filter, name: Option<&str>) -> Filter {
+pub fn with_operation(filter: &Filter, name: Option<&str>) -> Filter {
     Filter {
         op: OPERATIONS.iter().position(|op| Some(*op) == name).or(filter.op),
         ..filter.clone()

@@ -3,6 +3,7 @@
 
 mod comparisons;
 mod formats;
+mod groups;
 mod reference;
 mod single_run;
 
@@ -77,6 +78,9 @@ fn check_case(seed: u64) {
     single_run::check_locust(&Log { window_ms: None, ..logs[0].clone() }, random.pick(&[1, 2, 5]));
     comparisons::check(&files, &links, &logs, &filter);
     comparisons::check_fast_failures(&files[0], &logs[0], convert, random);
+    if seed % 15 < 2 {
+        groups::check(convert, warmup_s, &filter, random);
+    }
 }
 
 #[test]

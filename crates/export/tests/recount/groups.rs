@@ -1,0 +1,110 @@
+//! Recounts a sweep of two builds, two sizes and three repeats, with one file missing.
+
+use fwit_analysis::run::view::{Measure, Percentile};
+use fwit_view_model::charts::groups::ChartedGroups;
+use fwit_view_model::comparison::groups::{
+    GroupTable, Grouping, GroupingChoice, MetricKind, groups_headline,
+};
+
+use super::comparisons::{extract, with_operation};
+use super::*;
+
+pub fn check(
+    convert: fn(&Log) -> RunFile,
+    warmup_s: Option<u64>,
+    filter: &Filter,
+    random: &mut Random,
+) {
+    let logs = Vec::from_iter((0..11).map(|_| Log::generate(random, 8, warmup_s)));
+    let files = Vec::from_iter(logs.iter().enumerate().map(|(run, log)| {
+        let mut file = RunFile {
+            opened_from: Some(format!(
+                "{}/size{}k-{}.json",
+                ["old", "new"][run % 2],
+                [4, 8][run / 2 % 2],
+                run / 4
+            )),
+            ..convert(log)
+        };
+        file.plan.cluster.nodes.clear();
+        saved(&file)
+    }));
+    let options = LinkOptions {
+        selection: selection_of(filter),
+        is_for_comparison: true,
+        is_summary: true,
+        ..LinkOptions::default()
+    };
+    let links = Vec::from_iter(
+        files
+            .iter()
+            .map(|file| decode_run_link(&encode_run_link(file, &options).unwrap()).unwrap()),
+    );
+    let [sent, received] = [files, links].map(|files| {
+        let views = Vec::from_iter(files.iter().map(|file| extract(file, filter).1));
+        let runs = Vec::from_iter(&views);
+        let grouping = Grouping::new(&runs, &[], &GroupingChoice::default());
+        assert_eq!(grouping.names, ["old", "new"]);
+        let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50);
+        (0..table.metrics.len()).for_each(|metric| check_metric(&table, metric, &logs, filter));
+        groups_headline(&table)
+    });
+    assert_eq!(sent, received, "{filter:?}");
+}
+
+fn check_metric(table: &GroupTable, index: usize, logs: &[Log], filter: &Filter) {
+    let metric = &table.metrics[index];
+    let value = |log: &Log| match &metric.kind {
+        MetricKind::Throughput => Some(log.count(filter).rate).filter(|rate| *rate > 0.0),
+        MetricKind::TailLatency => {
+            log.count(filter).percentile_us(metric.name[1..].parse().unwrap())
+        }
+        MetricKind::LatencyOfKind(kind) => log
+            .count(&Filter { is_write: Some(*kind == OperationKind::Write), ..filter.clone() })
+            .percentile_us(50),
+        _ => log.count(&with_operation(filter, metric.operation())).percentile_us(50),
+    };
+    let chart = ChartedGroups { table, rows: &[0, 1], groups: &[0, 1] }
+        .across_number(&[index])
+        .unwrap()
+        .unwrap();
+    let what = format!("{}, {filter:?}", metric.name);
+    for (row, points) in chart.data_table().rows(0, 2).enumerate() {
+        let [old, new] = [0, 1].map(|build| {
+            let usable = logs
+                .iter()
+                .skip(2 * row + build)
+                .step_by(4)
+                .filter(|log| log.count(filter).errors() <= log.count(filter).successes());
+            let values = Vec::from_iter(usable.filter_map(value));
+            let (expected, shown) = (
+                (!values.is_empty())
+                    .then(|| values.iter().product::<f64>().powf(1.0 / values.len() as f64)),
+                table.cells[row][build].metrics[index].typical,
+            );
+            assert_near(shown, expected, precision_of(filter), &what);
+            let quantity = if metric.is_latency() {
+                fwit_chart::number::AxisQuantity::Micros
+            } else {
+                fwit_chart::number::AxisQuantity::PerSecond
+            };
+            assert!(
+                shown.is_none_or(|shown| points.contains(&quantity.format_value(shown))),
+                "{what}: {points:?}"
+            );
+            expected
+        });
+        if let Some(change) = &table.cells[row][1].metrics[index].change {
+            assert_near(
+                Some(change.ratio),
+                Some(new.unwrap() / old.unwrap()),
+                2.0 * precision_of(filter),
+                &what,
+            );
+            assert!(
+                row == 0 || change.interval.is_none(),
+                "two repeats give no confidence interval"
+            );
+        }
+    }
+}
