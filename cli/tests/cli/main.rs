@@ -19,6 +19,8 @@ mod manual_examples;
 mod native;
 mod own_api;
 mod shell;
+#[cfg(unix)]
+mod sweeps;
 
 use std::path::Path;
 use std::process::{Command, Stdio};

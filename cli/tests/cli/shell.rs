@@ -16,13 +16,13 @@ fn exit_code_and_output(output: &Output) -> (Option<i32>, String, String) {
     (output.status.code(), text(&output.stdout), text(&output.stderr))
 }
 
-fn run_fwit(folder: &Path, args: &[&str]) -> (Option<i32>, String, String) {
+pub fn run_fwit(folder: &Path, args: &[&str]) -> (Option<i32>, String, String) {
     exit_code_and_output(&fwit_command(folder, args).output().unwrap())
 }
 
 /// A plan of the simulated cluster without followers, whose reads take `read_latency_factor` times
 /// as long.
-fn write_simulated_plan(
+pub fn write_simulated_plan(
     folder: &Path,
     name: &str,
     seconds: f64,
@@ -268,7 +268,7 @@ fn runs_experiments_on_simulated_clusters() {
 }
 
 #[cfg(unix)]
-fn send_sigint(child: &Child) {
+pub fn send_sigint(child: &Child) {
     let id = rustix::process::Pid::from_child(child);
     rustix::process::kill_process(id, rustix::process::Signal::INT).unwrap();
 }

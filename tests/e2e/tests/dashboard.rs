@@ -16,11 +16,11 @@ const CONTENT_JS: &str =
     "return [...document.querySelectorAll('.first-screen :is(.answer, .chart-sentence, .table)')]
     .map((element) => element.textContent);";
 
-fn wait(browser: &Browser, condition: &str) -> Value {
+pub fn wait(browser: &Browser, condition: &str) -> Value {
     browser.wait_for(condition, RUN_TIMEOUT).unwrap()
 }
 
-fn text_of(browser: &Browser, selector: &str) -> String {
+pub fn text_of(browser: &Browser, selector: &str) -> String {
     wait(browser, &format!("document.querySelector({selector:?})?.innerText"))
         .as_str()
         .unwrap()
@@ -28,12 +28,12 @@ fn text_of(browser: &Browser, selector: &str) -> String {
 }
 
 /// Waits until the URL has this parameter and the dashboard follows it, and returns its content.
-fn content_with(browser: &Browser, parameter: &str) -> Vec<String> {
+pub fn content_with(browser: &Browser, parameter: &str) -> Vec<String> {
     wait(browser, &format!("location.hash.includes('{parameter}') && {IS_READY_JS}"));
     serde_json::from_value(browser.eval(CONTENT_JS, &[]).unwrap()).unwrap()
 }
 
-fn choose(browser: &Browser, label: &str) {
+pub fn choose(browser: &Browser, label: &str) {
     let script = "[...document.querySelectorAll('.filter-bar label')].find((l) => l.innerText === args[0]).click();";
     browser.eval(script, &[label.into()]).unwrap();
 }
@@ -53,7 +53,7 @@ fn open_simulated_comparison(browser: &Browser, duration_s: u32) {
 }
 
 /// Whether each element that a selector matches first is completely inside the window.
-fn is_on_first_screen(browser: &Browser, selectors: &[&str]) -> Value {
+pub fn is_on_first_screen(browser: &Browser, selectors: &[&str]) -> Value {
     let script = "scrollTo(0, 0);
         await new Promise(requestAnimationFrame);
         return args.map((selector) => {
@@ -63,7 +63,7 @@ fn is_on_first_screen(browser: &Browser, selectors: &[&str]) -> Value {
     browser.eval(script, &selectors.iter().map(|s| json!(s)).collect::<Vec<_>>()).unwrap()
 }
 
-fn shared_link(browser: &Browser) -> String {
+pub fn shared_link(browser: &Browser) -> String {
     click_button(browser, "Share");
     let link = wait(browser, "document.querySelector('.share-link')?.value");
     link.as_str().unwrap().into()

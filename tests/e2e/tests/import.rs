@@ -18,7 +18,7 @@ fn fixture_path(path: &str) -> PathBuf {
 }
 
 /// Drops files and folders on the page with real drag events.
-fn drag_and_drop_files(browser: &Browser, paths: &[&Path]) {
+pub fn drag_and_drop_files(browser: &Browser, paths: &[&Path]) {
     let data = json!({ "items": [], "files": paths, "dragOperationsMask": 1 });
     for kind in ["dragEnter", "dragOver", "drop"] {
         let event = json!({ "type": kind, "x": 300, "y": 300, "data": data });

@@ -51,6 +51,7 @@ mod smoke;
 mod soak;
 mod storage;
 mod streams;
+mod sweeps;
 mod systems;
 mod tabs;
 mod vitals;

@@ -1,0 +1,101 @@
+//! Sweeps in the page: running one, grouping dropped folders, and sharing the comparison.
+
+use std::process::Command;
+
+use fwit_e2e::{Browser, PageServer};
+use serde_json::json;
+
+use crate::clicks::{click_button, fill_field};
+use crate::dashboard::{choose, content_with, is_on_first_screen, shared_link, text_of, wait};
+use crate::import::drag_and_drop_files;
+
+fn open(page: &PageServer, route: &str) -> Browser {
+    let browser = Browser::start_headless_shell().unwrap();
+    browser.resize_viewport(1280, 800).unwrap();
+    browser.open(&page.url(route)).unwrap();
+    wait(&browser, "window.fwit");
+    browser
+}
+
+#[test]
+fn lists_in_the_form_run_a_sweep_whose_curve_grows_until_stop() {
+    let page = PageServer::serve().unwrap();
+    let browser = open(&page, "#/?preset=busy%20leader");
+    fill_field(&browser, "f-load-entities", "2, 4, 8");
+    fill_field(&browser, "f-load-duration_s", "60");
+    browser.eval("document.getElementById('f-sticky-both').click();", &[]).unwrap();
+    wait(&browser, "document.body.innerText.includes('A sweep of 18 runs')");
+    click_button(&browser, "Start");
+    wait(&browser, "/Run ([7-9]|1.) of 18[^]*Throughput by clients/.test(document.body.innerText)");
+    click_button(&browser, "Stop");
+    let grouping = text_of(&browser, "[aria-label=Grouping] .hint");
+    assert!(
+        grouping.contains("by sticky across clients") && !grouping.starts_with("18"),
+        "{grouping}"
+    );
+    assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+#[test]
+fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
+    let (page, folder) = (PageServer::serve().unwrap(), tempfile::tempdir().unwrap());
+    let fwit = |args: &[&str]| {
+        String::from_utf8(
+            Command::new(fwit_e2e::fwit_binary_path().unwrap())
+                .args(args)
+                .current_dir(&folder)
+                .output()
+                .unwrap()
+                .stdout,
+        )
+        .unwrap()
+    };
+    for (build, seed) in [("v1", "--set=seed=1"), ("v2", "--set=seed=9")] {
+        fwit(&[
+            "run",
+            "busy leader",
+            "--set=duration=4",
+            "--set=warmup=1",
+            seed,
+            "--vary=clients=2,4,8",
+            "--repeat=3",
+            "-o",
+            build,
+        ]);
+    }
+    let browser = open(&page, "#/runs");
+    drag_and_drop_files(&browser, &[&folder.path().join("v2"), &folder.path().join("v1")]);
+    let all = content_with(&browser, "compare");
+    assert_eq!(
+        is_on_first_screen(&browser, &["#group-across", ".charts > :nth-child(2) .chart"]),
+        json!([true, true])
+    );
+
+    browser.eval("navigator.clipboard.writeText = async (text) => window.text = text; navigator.clipboard.write = async ([item]) => window.png = await createImageBitmap(await item.getType('image/png'));", &[]).unwrap();
+    for (button, copied, expected) in [
+        ("Copy Markdown", "window.text", json!(fwit(&["compare", "v1", "v2", "--markdown"]))),
+        ("Copy picture", "window.png?.height > 700", json!(true)),
+    ] {
+        click_button(&browser, "Share");
+        click_button(&browser, button);
+        assert_eq!(wait(&browser, copied), expected);
+    }
+
+    choose(&browser, "Writes");
+    let writes = content_with(&browser, "kind=writes");
+    assert_ne!(writes, all);
+    let link = shared_link(&browser);
+    let recipient = open(&page, &link[link.find('#').unwrap()..]);
+    assert_eq!(content_with(&recipient, "kind=writes"), writes);
+    assert!(text_of(&recipient, ".verdict").contains("details per second"));
+    click_button(&browser, "Close");
+
+    choose(&browser, "Latency against throughput");
+    wait(&browser, "document.body.innerText.includes('p50 latency against throughput')");
+    browser.eval("document.querySelector('.first-screen td').click();", &[]).unwrap();
+    wait(
+        &browser,
+        "/6 runs, compared by folder, 3 repeats[^]*latency over time/.test(document.body.innerText)",
+    );
+    assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
