@@ -58,7 +58,7 @@ impl Dimension {
         );
         let quantities = quantities.filter(|all| {
             all.iter().all(|(unit, _)| *unit == all[0].0 && unit != "v")
-                && levels_of(all.iter().map(|(_, number)| number.to_bits() as usize)) == levels
+                && levels_of(all.iter().map(|(_, number)| number.to_bits())) == levels
         });
         let phrase = |value: &String| match value.as_str() {
             MISSING => format!("no {name}"),
@@ -116,7 +116,9 @@ impl Dimension {
     }
 
     fn couple_with(&mut self, mut other: Dimension) {
-        if self.members().any(|member| other.restates(member)) {
+        if self.members().any(|member| {
+            other.restates(member) || (&*member.name, &*other.name) == ("sticky", "send_to_leader")
+        }) {
             return;
         }
         let rank = |dimension: &Dimension| {

@@ -10,6 +10,8 @@ use super::table::{GroupChange, GroupTable};
 use crate::number_format::{format_count_with_noun, format_percent};
 
 const MAX_SENTENCES: usize = 3;
+/// A row is the example for a single operation's change only if that is much the largest.
+const OPERATION_WEIGHT: f64 = 0.25;
 const MAX_LISTED: usize = 3;
 const HIGH_ERROR_SHARE: f64 = 0.01;
 
@@ -51,14 +53,29 @@ pub fn list_findings(table: &GroupTable) -> Vec<Finding> {
 
 pub fn groups_headline(table: &GroupTable) -> String {
     let findings = list_findings(table);
-    let (equal, different): (Vec<_>, Vec<_>) =
+    let (equal, mut different): (Vec<_>, Vec<_>) =
         findings.iter().partition(|finding| finding.kind == FindingKind::NoDifference);
+    // A trade-off begins with its larger side.
+    let is_trade_off = matches!(different[..], [a, b] if a.group == b.group && (a.kind, b.kind) == (FindingKind::Slower, FindingKind::Faster));
+    let size = |finding: &Finding| {
+        finding
+            .rows
+            .iter()
+            .flat_map(|row| table.evidence(*row, finding.group, finding.kind))
+            .map(|(_, change)| change.ratio.ln().abs())
+            .fold(0.0, f64::max)
+    };
+    if is_trade_off && size(different[1]) > size(different[0]) {
+        different.reverse();
+    }
     let mut sentences =
         Vec::from_iter(table.describe_high_errors().filter(|_| {
             findings.iter().all(|finding| finding.kind != FindingKind::OtherResponses)
         }));
     sentences.extend(
-        different.iter().take(MAX_SENTENCES).filter_map(|finding| table.describe_finding(finding)),
+        different.iter().take(MAX_SENTENCES).enumerate().filter_map(|(index, finding)| {
+            table.describe_finding(finding, is_trade_off && index > 0)
+        }),
     );
     let names = &table.grouping.names;
     sentences.extend(match (different.as_slice(), equal.is_empty()) {
@@ -180,7 +197,18 @@ impl GroupTable<'_> {
             _ if self.starts_at_first_row(finding) => format!(" from {} on", first.label),
             _ if is_whole_facet => format!(" with {}", first.facet),
             count if count == 1 || count <= MAX_LISTED && first.facet.is_empty() => {
-                format!(" at {}", list_briefly(&labels))
+                format!(
+                    " at {}",
+                    list_briefly(&labels).replacen(
+                        " clients",
+                        "",
+                        labels
+                            .iter()
+                            .filter(|label| label.ends_with(" clients"))
+                            .count()
+                            .saturating_sub(1)
+                    )
+                )
             }
             count => format!(" in {count} of {} rows", all.len()),
         }
@@ -222,7 +250,7 @@ impl GroupTable<'_> {
             .join(", ")
     }
 
-    fn describe_finding(&self, finding: &Finding) -> Option<String> {
+    fn describe_finding(&self, finding: &Finding, is_other_side: bool) -> Option<String> {
         let (Finding { kind, group, rows }, names) = (finding, &self.grouping.names);
         let (name, baseline, scope) = (
             if names[*group].ends_with("sticky") {
@@ -243,7 +271,14 @@ impl GroupTable<'_> {
         };
         let size = |row: &usize| match kind {
             FindingKind::OtherResponses => shift_in(*row).map_or(0.0, OutcomeShift::rise),
-            _ => shown(*row).first().map_or(0.0, |(_, change)| change.ratio.ln().abs()),
+            _ => shown(*row).first().map_or(0.0, |(metric, change)| {
+                change.ratio.ln().abs()
+                    * if self.metrics[*metric].operation().is_some() {
+                        OPERATION_WEIGHT
+                    } else {
+                        1.0
+                    }
+            }),
         };
         let row = rows.iter().copied().max_by(|a, b| size(a).total_cmp(&size(b)))?;
         let most = if rows.len() > 1 {
@@ -288,9 +323,14 @@ impl GroupTable<'_> {
                 } else {
                     ["is faster", "is slower"]
                 };
+                let verb = verbs[usize::from(*kind == FindingKind::Slower)];
                 format!(
-                    "{name} {} than {baseline}{scope}{most}: {changes}{}",
-                    verbs[usize::from(*kind == FindingKind::Slower)],
+                    "{}{scope}{most}: {changes}{}",
+                    if is_other_side {
+                        format!("But it {verb}")
+                    } else {
+                        format!("{name} {verb} than {baseline}")
+                    },
                     if work.mix_differs { ", with another mix of operations" } else { "" }
                 )
             }
