@@ -44,6 +44,10 @@ pub struct GatewayFlags {
     /// on.
     #[arg(long, value_name = "NAME", value_parser = parse_protocol_name)]
     pub protocol: Option<String>,
+    /// The nodes' Raft addresses, in their order, by which insi and Consul name the leader. Needed
+    /// only if nodes share a host.
+    #[arg(long, value_name = "HOST:PORT,…", value_delimiter = ',')]
+    pub raft: Vec<String>,
     /// Port of the first node; the others follow. 0 chooses free ports.
     #[arg(long, default_value_t = 7201)]
     pub port: u16,
@@ -162,6 +166,11 @@ impl GatewayFlags {
             }
             nodes.push(node);
         }
+        ensure!(
+            [0, nodes.len()].contains(&self.raft.len()),
+            "--raft needs one address for each of the {} nodes",
+            nodes.len()
+        );
         let last = u16::try_from(nodes.len() - 1).ok().and_then(|more| self.port.checked_add(more));
         let last = last.with_context(|| {
             format!(

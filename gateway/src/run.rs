@@ -171,7 +171,17 @@ fn startup_lines(
             nodes.iter().map(|proxied| format!("{}={}", proxied.node.name, url(proxied))).collect();
         let protocol = flags.protocol.as_ref();
         let protocol = protocol.map_or_else(String::new, |name| format!("&dialect={name}"));
-        lines.push(format!("open: {page}/#/?nodes={}{protocol}", list.join(",")));
+        // The page sees only the gateway's host, so it needs those of the nodes.
+        let hosts = Vec::from_iter(nodes.iter().filter_map(|proxied| proxied.node.url.host_str()));
+        let are_distinct = hosts.len() > 1
+            && hosts.iter().enumerate().all(|(index, host)| !hosts[..index].contains(host));
+        let raft = if flags.raft.is_empty() && are_distinct {
+            hosts.join(",")
+        } else {
+            flags.raft.join(",")
+        };
+        let raft = if raft.is_empty() { raft } else { format!("&raft={raft}") };
+        lines.push(format!("open: {page}/#/?nodes={}{protocol}{raft}", list.join(",")));
     }
     lines
 }

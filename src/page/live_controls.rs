@@ -39,7 +39,7 @@ pub fn LiveControls(engine: EngineClient) -> impl IntoView {
             <div class="live-controls">
                 {plan.map(|plan| view! {
                     <LoadLevelControl engine open=matches!(plan.load.model, LoadModel::Open { .. }) />
-                    <FaultInjectionForm engine plan />
+                    <div hidden=move || engine.live.read().lacks_faults><FaultInjectionForm engine plan /></div>
                 })}
                 <RunNoteForm engine />
             </div>
@@ -55,7 +55,7 @@ pub fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
     let name = &fault.filter(|_| protocol.supports_leader_discovery())?.name;
     let command = format!("{name} leader for 5s");
     Some(view! {
-        <button type="button" class="button" on:click=move |_| engine.send_control(RunControl::InjectFault(command.clone()))>
+        <button type="button" hidden=move || engine.live.read().lacks_faults class="button" on:click=move |_| engine.send_control(RunControl::InjectFault(command.clone()))>
             {format!("{} leader for 5 s", fwit_quantities::units::capitalize(name))}
         </button>
     })

@@ -32,6 +32,7 @@ pub async fn handle_ping(State(node): State<ClusterNode>) -> Response {
         "node": node.name,
         "term": view.term,
         "caught_up": node.is_caught_up(),
+        "faults": node.flags.faults,
     });
     responses::json_response(StatusCode::OK, &body)
 }

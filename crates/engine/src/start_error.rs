@@ -6,7 +6,9 @@ use crate::cluster::trust::UntrustedLeader;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RunStartError {
     /// No node responds.
-    #[error("None of the plan's nodes responds. Are they running, and are their addresses right?")]
+    #[error(
+        "None of the plan's nodes responds. Are they running, and are their addresses right? Some servers also close the connection if the API key is missing."
+    )]
     NoNodeResponds,
     /// The nodes reject the API key. Contains their message.
     #[error(
@@ -18,6 +20,10 @@ pub enum RunStartError {
     /// The variants of an experiment would not differ. Contains the reason.
     #[error("Both variants would send the same requests, because {0}. Compare something else.")]
     IdenticalVariants(String),
+    #[error(
+        "The nodes name their leader only by its Raft address, and don't redirect. Give each node its `raft` address in the plan, or start the gateway with --raft."
+    )]
+    UnidentifiedLeader,
     /// A fault of the plan can't be injected with this transport. The message says what is needed.
     #[error("{0}")]
     UnsupportedFault(String),

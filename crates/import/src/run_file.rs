@@ -183,6 +183,7 @@ impl RunDraft {
         let nodes =
             self.measurements.nodes.iter().enumerate().filter(|(_, url)| url.contains("://"));
         let nodes = nodes.map(|(i, url)| NodeEntry {
+            raft: None,
             name: self.node_name(i),
             url: url.clone(),
             extra_addresses: Vec::new(),

@@ -82,7 +82,7 @@ fn add_missing_nodes(nodes: &mut Vec<NodeDraft>, found: &[String]) -> Vec<String
         let name = names.into_iter().find(|name| nodes.iter().all(|node| node.name != *name));
         let (url, name) = (url.clone(), name.unwrap_or_default());
         added.push(url.clone());
-        nodes.push(NodeDraft { name, url, extra_addresses: String::new() });
+        nodes.push(NodeDraft { raft: None, name, url, extra_addresses: String::new() });
     }
     added
 }
@@ -139,6 +139,7 @@ mod tests {
     fn one_command_leaves_the_other_nodes_in_the_form() {
         let mut draft = PlanDraft::from_plan(&fwit_plan::plan::preset_plan("quick").unwrap());
         let node = |(i, port): (usize, u32)| NodeDraft {
+            raft: None,
             name: format!("v{i}"),
             url: format!("http://127.0.0.1:{port}"),
             extra_addresses: String::new(),

@@ -194,6 +194,9 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
             None => env.clock.sleep_until(env.clock.now() + LEADER_RETRY_INTERVAL).await,
         }
     }
+    if shared.leader_cache.is_unidentified.get() {
+        return Err(RunStartError::UnidentifiedLeader);
+    }
     same_variants_error("no node names the leader")
 }
 

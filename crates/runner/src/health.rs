@@ -649,7 +649,10 @@ mod tests {
     fn mentions_proxy_limit_above_32_remote_connections() {
         let nodes = |host: &str, count: usize| -> Vec<NodeConfig> {
             let url = BaseUrl::parse(&format!("http://{host}")).unwrap();
-            vec![NodeConfig { name: "n1".into(), url, extra_addresses: Vec::new() }; count]
+            vec![
+                NodeConfig { raft: None, name: "n1".into(), url, extra_addresses: Vec::new() };
+                count
+            ]
         };
         assert!(proxy_limit_hint(&nodes("db.example", 6)).contains("32 connections"));
         assert_eq!(proxy_limit_hint(&nodes("db.example", 5)), "");

@@ -247,6 +247,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             events_received: shared.ledger.borrow().total_received(),
             pending_user_actions: cluster_events::pending_user_prompts(self.run),
             target_load: shared.target_load(),
+            lacks_faults: shared.faults.is_unsupported.get(),
             progress: shared.session.describe_progress(),
         }
     }

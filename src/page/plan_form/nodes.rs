@@ -389,6 +389,14 @@ fn NodeRow(form: PlanFormState, row: u32) -> impl IntoView {
                 on:toggle:target=move |event| addresses_open.set(event.target().open())
             >
                 <summary>{summary}</summary>
+                <TextField
+                    form
+                    field=path("raft")
+                    label="Raft address"
+                    value=Signal::derive(move || form.node_index(row).and_then(|i| form.draft.read().nodes.get(i)?.raft.clone()).unwrap_or_default())
+                    set=move |text: String| write(&|n| n.raft = Some(text.clone()))
+                    hint="Only for nodes that share a host and name their leader by it, such as insi and Consul."
+                />
                 <TextAreaField
                     form
                     field=path("lanes")

@@ -223,6 +223,11 @@ impl PlanFormState {
             self.address_cache.update(AddressSearchOutcomes::clear);
             let mut draft = draft_with_nodes(self.draft.get_untracked(), &prefill.nodes);
             for (index, node) in draft.nodes.iter_mut().enumerate() {
+                node.raft = prefill
+                    .raft
+                    .as_ref()
+                    .and_then(|list| list.split(',').nth(index))
+                    .map(Into::into);
                 if let Some(addresses) = prefill.addresses_with_extra_ports(index) {
                     let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
                     node.extra_addresses = lines.join("\n");

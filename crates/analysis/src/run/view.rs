@@ -492,12 +492,16 @@ pub struct LiveSnapshot {
     pub target_load: f64,
     /// The progress of the preloading or the cleanup, while one is running.
     pub progress: Option<String>,
+    /// Whether the nodes don't offer the protocol's faults.
+    #[serde(default)]
+    pub lacks_faults: bool,
 }
 
 impl Default for LiveSnapshot {
     fn default() -> LiveSnapshot {
         LiveSnapshot {
             progress: None,
+            lacks_faults: false,
             view: RunView::new(RunFile::new(PlanFile::default())),
             phase: LiveRunPhase::default(),
             elapsed_us: 0,

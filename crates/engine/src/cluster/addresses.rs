@@ -176,6 +176,7 @@ mod tests {
             .iter()
             .enumerate()
             .map(|(i, url)| NodeConfig {
+                raft: None,
                 name: format!("n{}", i + 1),
                 url: BaseUrl::parse(url).unwrap(),
                 extra_addresses: Vec::new(),

@@ -22,6 +22,8 @@ pub struct FaultState {
     pub(crate) rolling: RefCell<Option<Box<RollingObservations>>>,
     /// The manual actions that the user is prompted for. `None` once an action is done.
     pub manual_actions: RefCell<Vec<Option<String>>>,
+    /// Whether the nodes' status shows that they don't offer the protocol's faults.
+    pub is_unsupported: std::cell::Cell<bool>,
     /// How many clients faults have removed.
     pub removed_clients: Cell<u32>,
 }

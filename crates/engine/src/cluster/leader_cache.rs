@@ -1,6 +1,7 @@
 //! The state of the leader search that all clients share, and its cached result.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::task::Waker;
 
 use fwit_quantities::units::Micros;
@@ -13,6 +14,10 @@ pub struct LeaderCache {
     /// When the last search ended, and its result.
     pub(crate) last_result: Cell<Option<(Micros, Option<u16>)>>,
     pub(crate) search_count: Cell<u32>,
+    /// Whether the latest status that names a leader has an address of no known node.
+    pub is_unidentified: Cell<bool>,
+    /// The nodes that did not redirect while they named this Raft address.
+    pub(crate) not_redirecting: RefCell<BTreeSet<(u16, String)>>,
     /// Whether a node has ever reported that it is the leader.
     pub(crate) leader_ever_reported: Cell<bool>,
     /// The node that has redirected a request since the last search. The request went to the last

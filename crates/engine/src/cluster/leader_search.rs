@@ -9,6 +9,8 @@ use std::task::{Poll, Waker};
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::OperationKind;
 
 use super::leader_cache::LeaderCache;
 use crate::environment::RedirectMode;
@@ -247,18 +249,73 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 None => hosts.extend(status.leader_host),
             }
         }
-        // If a status only names an address on another port, its host identifies a node, unless
-        // several nodes are on that host.
-        let by_host = |host: &String| self.topology.borrow().sole_node_on_host(host);
-        leader = leader.or_else(|| hosts.iter().find_map(by_host));
+        // A restarted node may still name an earlier leader.
+        let most_named =
+            hosts.iter().max_by_key(|host| hosts.iter().filter(|other| other == host).count());
+        if let (None, Some(named)) = (
+            leader,
+            most_named.and_then(|host| self.topology.borrow().node_with_raft_address(host)),
+        ) {
+            (0..)
+                .zip(self.leader_claims.borrow_mut().iter_mut())
+                .for_each(|(node, leads)| *leads = leads.or(Some(node == named)));
+            leader = Some(named);
+        }
         leader.or_else(|| {
             leader_urls.iter().find_map(|(url, from)| self.leader_node_from_url(url, *from))
         })
     }
 
-    /// Requests one node's status. The request gets the next free permit, ahead of all waiting
-    /// requests, because they may depend on the result.
+    /// Requests one node's status. If that names the leader by an unknown Raft address, the node's
+    /// redirect reveals whose it is.
     pub async fn fetch_node_status(&self, node: u16) -> Option<NodeStatus> {
+        let status = self.request_status(node).await?;
+        let is_unknown = status.is_leader.is_none()
+            && self.topology.borrow().leader_named_in_status(&status).is_none();
+        if let Some(host) = status.leader_host.as_ref().filter(|_| is_unknown)
+            && let Some(leader) = Box::pin(self.probe_redirect_target(node, host)).await
+        {
+            // An election in between would link the address to the wrong node.
+            let again = self.request_status(node).await?;
+            if again.leader_host == status.leader_host {
+                self.topology.borrow_mut().set_raft_address(leader, host);
+                self.record_status(node, Some(&again));
+            }
+            return Some(again);
+        }
+        Some(status)
+    }
+
+    /// The probe is a write without effect, so a plan that only reads does not send it.
+    async fn probe_redirect_target(&self, node: u16, named: &str) -> Option<u16> {
+        let (key, not_redirecting) =
+            ((node, named.to_string()), &self.leader_cache.not_redirecting);
+        let is_needed = self.plan.operations_in_mix().any(|op| op.kind != OperationKind::Read)
+            && !not_redirecting.borrow().contains(&key);
+        let request = self.protocol.leader_probe_request().filter(|_| is_needed)?;
+        let (address, base) = self.topology.borrow().first_address(node)?;
+        let _permit = self.permits.acquire_with_priority(address).await;
+        self.recorder.borrow_mut().record_status_request(node);
+        let call = TransportRequest {
+            address,
+            base: &base,
+            request: &request,
+            wants_text: &|_| false,
+            redirects: RedirectMode::Manual,
+        };
+        let reply = self.auth().send(&call).await.ok()?;
+        let target = reply
+            .leader
+            .and_then(|url| self.topology.borrow().find_node(&BaseUrl::parse(&url).ok()?, None));
+        not_redirecting
+            .borrow_mut()
+            .extend((target.is_none() && reply.status < 429).then_some(key));
+        target
+    }
+
+    /// The request gets the next free permit, ahead of all waiting requests, because they may
+    /// depend on the result.
+    async fn request_status(&self, node: u16) -> Option<NodeStatus> {
         let (address, base) = self.topology.borrow().first_address(node)?;
         let permit = self.permits.acquire_with_priority(address).await;
         self.recorder.borrow_mut().record_status_request(node);
@@ -289,12 +346,24 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.leader_cache.leader_ever_reported.set(true);
         }
         self.topology.borrow_mut().mark_responded(node);
-        let leader = status.as_ref().and_then(|status| match status.is_leader {
-            Some(leads) => leads.then_some(node),
-            None => self.topology.borrow().leader_named_in_status(status),
-        });
-        let term = status.as_ref().and_then(|status| status.term);
-        self.leadership.borrow_mut().record_leader_report(node, leader, term, self.clock.now());
+        self.record_status(node, status.as_ref());
         status
+    }
+
+    fn record_status(&self, node: u16, status: Option<&NodeStatus>) {
+        let Some(status) = status else { return self.record_missing_status(node) };
+        let (topology, mut leadership) = (self.topology.borrow(), self.leadership.borrow_mut());
+        let leader = status
+            .is_leader
+            .map_or_else(|| topology.leader_named_in_status(status), |leads| leads.then_some(node));
+        if status.is_leader.is_none()
+            && status.term.is_none()
+            && (leader.is_some() || status.leader_host.is_some())
+        {
+            leadership.required_votes = topology.nodes.len().div_ceil(2);
+            self.leader_cache.is_unidentified.set(leader.is_none());
+        }
+        self.faults.is_unsupported.set(status.lacks_faults);
+        leadership.record_leader_report(node, leader, status.term, self.clock.now());
     }
 }

@@ -57,6 +57,9 @@ pub struct LeadershipTracker {
     /// The leader as last seen, and its term.
     current_leader: (Option<u16>, Option<u64>),
     spans: Vec<ObservedLeaderSpan>,
+    /// How many nodes must name a new leader, if statuses have neither a role nor a term. Otherwise
+    /// 0.
+    pub required_votes: usize,
     /// Changes that were not stored.
     pub forgotten: u64,
     /// How often the nodes were polled.
@@ -78,6 +81,7 @@ impl LeadershipTracker {
         *self = LeadershipTracker {
             reports,
             current_leader: self.current_leader,
+            required_votes: self.required_votes,
             ..LeadershipTracker::default()
         };
         self.spans.extend(last.map(|span| ObservedLeaderSpan { from: now, ..span }));
@@ -99,10 +103,30 @@ impl LeadershipTracker {
         (report.leader, report.term) = (leader, term);
         // A leader that was cut off still reports that it leads. So the higher term counts, or else
         // the newer report.
-        let claims = self.reports.iter().filter(|w| w.leader.is_some());
-        let best = claims.max_by_key(|w| (w.term, w.since));
+        let last_leader = self.spans.iter().rev().find_map(|span| span.leader);
+        let votes = |w: &NodeLeaderReport| {
+            self.reports
+                .iter()
+                .filter(|other| self.required_votes > 0 && other.leader == w.leader)
+                .count()
+        };
+        let claims = self.reports.iter().filter(|w| {
+            w.leader.is_some()
+                && (last_leader.is_none()
+                    || w.leader == last_leader
+                    || votes(w) >= self.required_votes)
+        });
+        let best = claims.max_by_key(|w| {
+            (w.term, votes(w), self.required_votes > 0 && w.leader == last_leader, w.since)
+        });
         let (leader, term) = best.map_or((None, None), |w| (w.leader, w.term));
         self.current_leader = (leader, term);
+        if self.required_votes > 0 && leader.is_some() && leader == last_leader {
+            // Without a term, a moment of empty statuses proves no election.
+            self.spans.pop_if(|span| {
+                span.leader.is_none() && now.since(span.from) < RESPONSIVENESS_WINDOW
+            });
+        }
         let full = self.spans.len() >= MAX_LEADER_SPANS;
         // Every election starts a new term. If a new leader was first reported with the previous
         // leader's term, a higher term corrects that report, and is no second election.
@@ -387,5 +411,31 @@ mod tests {
         let spans: Vec<_> =
             roles.leader_spans().iter().map(|span| (span.leader, span.term)).collect();
         assert_eq!(spans, [(Some(0), Some(2)), (Some(1), Some(3)), (Some(1), Some(4))]);
+    }
+
+    #[test]
+    fn an_empty_or_outdated_status_is_no_election() {
+        let mut tracker = LeadershipTracker { required_votes: 2, ..LeadershipTracker::default() };
+        let reports = [
+            (0, Some(0)),
+            (1, Some(0)),
+            (2, Some(0)),
+            (0, None),
+            (1, Some(1)),
+            (2, Some(1)),
+            (0, Some(0)),
+            (1, None),
+            (2, None),
+            (1, Some(1)),
+            (0, None),
+            (0, Some(0)),
+        ];
+        (0..).zip(reports).for_each(|(ms, (node, leader))| {
+            tracker.record_leader_report(node, leader, None, Micros(1000 * ms));
+        });
+        assert_eq!(
+            Vec::from_iter(tracker.leader_spans().iter().map(|span| span.leader)),
+            [Some(0), Some(1)]
+        );
     }
 }

@@ -17,6 +17,8 @@ pub struct ClusterTopology {
     pub nodes: Vec<TopologyNode>,
     /// The addresses. `PermitPool` uses these indices.
     pub addresses: Vec<TopologyAddress>,
+    /// The nodes by their Raft addresses, as the plan declares them or redirects reveal them.
+    by_raft_address: BTreeMap<BaseUrl, u16>,
 }
 
 /// A node of the run.
@@ -52,9 +54,14 @@ impl ClusterTopology {
 
     /// The plan's nodes and addresses.
     pub fn new(cluster: &ClusterConfig) -> ClusterTopology {
-        let mut topology = ClusterTopology { nodes: Vec::new(), addresses: Vec::new() };
+        let mut topology = ClusterTopology {
+            nodes: Vec::new(),
+            addresses: Vec::new(),
+            by_raft_address: BTreeMap::new(),
+        };
         for node in &cluster.nodes {
             let index = topology.add_node(node.name.clone(), node.url.clone(), false);
+            node.raft.iter().for_each(|address| topology.set_raft_address(index, address));
             for url in node.request_target_urls() {
                 topology.add_address(index, url.clone());
             }
@@ -178,13 +185,25 @@ impl ClusterTopology {
     pub fn leader_named_in_status(&self, status: &NodeStatus) -> Option<u16> {
         match status.leader_url.as_deref().and_then(|url| BaseUrl::parse(url).ok()) {
             Some(url) => self.find_node(&url, None).filter(|node| self.can_be_leader(*node)),
-            None => self.sole_node_on_host(status.leader_host.as_deref()?),
+            None => self.node_with_raft_address(status.leader_host.as_deref()?),
         }
     }
 
-    /// The node on the host of an address (`10.0.0.2:8300`), if there is exactly one.
-    pub fn sole_node_on_host(&self, address: &str) -> Option<u16> {
+    pub fn set_raft_address(&mut self, node: u16, address: &str) {
+        self.by_raft_address
+            .extend(BaseUrl::parse(address).map(|address| (address.with_localhost_name(), node)));
+    }
+
+    /// The node with this Raft address (`10.0.0.2:8300`), or else the only one on its host.
+    pub fn node_with_raft_address(&self, address: &str) -> Option<u16> {
         let address = BaseUrl::parse(address).ok()?;
+        // A host that is declared without a port has the default one.
+        if let Some(node) = [address.clone(), address.with_port(80)]
+            .iter()
+            .find_map(|known| self.by_raft_address.get(&known.with_localhost_name()))
+        {
+            return Some(*node);
+        }
         let mut on_host = (0..).zip(&self.nodes).filter(|(_, n)| n.url.host() == address.host());
         let (node, _) = on_host.next()?;
         on_host.next().is_none().then_some(node)
@@ -221,11 +240,13 @@ mod tests {
             protocol: built_in_protocol("insi").unwrap(),
             nodes: vec![
                 NodeConfig {
+                    raft: None,
                     name: "a".into(),
                     url: parse_base_url("http://127.0.0.1:1"),
                     extra_addresses: vec![],
                 },
                 NodeConfig {
+                    raft: None,
                     name: "b".into(),
                     url: parse_base_url("http://127.0.0.1:2"),
                     extra_addresses: vec![

@@ -348,7 +348,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
                 "the login ({label}) succeeded, but {missing}. Correct “token” in the protocol"
             ),
             None if is_permanent => format!(
-                "the login ({label}) was rejected with “{}”. Check the credentials",
+                "the login ({label}) was rejected with “{}”. Check the credentials. If the login creates a token whose name must be new, put ${{run}} into that name",
                 failure_message(&response, &|text| values.mask(text))
             ),
             None => {

@@ -24,7 +24,7 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         );
     }
     if let Some(leader) = &mut file.leader {
-        leader.redirected = None;
+        (leader.redirected, leader.faults_when) = (None, None);
         normalize_request(&mut leader.request, false);
     }
     file

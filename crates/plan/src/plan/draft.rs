@@ -49,6 +49,8 @@ pub struct NodeDraft {
     /// One address per line.
     #[serde(rename = "lanes")]
     pub extra_addresses: String,
+    #[serde(default)]
+    pub raft: Option<String>,
 }
 
 impl PlanDraft {
@@ -68,6 +70,7 @@ impl PlanDraft {
                 .into_iter()
                 .map(|n| NodeDraft {
                     name: n.name,
+                    raft: n.raft,
                     url: n.url,
                     extra_addresses: n.extra_addresses.join("\n"),
                 })
@@ -234,6 +237,7 @@ impl PlanDraft {
             .map(|n| NodeEntry {
                 name: n.name.clone(),
                 url: n.url.clone(),
+                raft: n.raft.clone(),
                 extra_addresses: split_on_whitespace(&n.extra_addresses),
             });
         let weights = self.mix.iter().map(|(op, weight)| {

@@ -145,6 +145,9 @@ pub struct NodeEntry {
     #[serde(default)]
     #[serde(rename = "lanes")]
     pub extra_addresses: Vec<String>,
+    /// The address by which other nodes name it as their leader: `host:port`, or only the host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub raft: Option<String>,
 }
 
 /// `load` of a plan file.

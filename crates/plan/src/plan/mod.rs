@@ -203,6 +203,8 @@ pub struct NodeConfig {
     /// Extra addresses of the same node, for more connections: the browser has separate ones for
     /// each origin.
     pub extra_addresses: Vec<BaseUrl>,
+    /// The address by which other nodes name it as their leader.
+    pub raft: Option<String>,
 }
 
 impl NodeConfig {

@@ -102,7 +102,22 @@ pub(super) fn validate_nodes(
                 }
             }
         }
-        nodes.extend(url.map(|url| NodeConfig { name, url, extra_addresses }));
+        let raft = file
+            .raft
+            .as_ref()
+            .map(|address| address.trim().to_string())
+            .filter(|address| !address.is_empty());
+        if raft.as_ref().is_some_and(|address| {
+            address.contains('/')
+                || BaseUrl::parse(address).is_err()
+                || entries[..i].iter().any(|other| other.raft == file.raft)
+        }) {
+            problems.add(
+                &format!("{path}.raft"),
+                "must be a host and port that no other node has, such as 10.0.0.1:2222",
+            );
+        }
+        nodes.extend(url.map(|url| NodeConfig { name, url, extra_addresses, raft }));
     }
     nodes
 }
@@ -117,6 +132,7 @@ mod tests {
         let files: Vec<NodeEntry> = list
             .iter()
             .map(|(url, extra_addresses)| NodeEntry {
+                raft: None,
                 name: String::new(),
                 url: (*url).into(),
                 extra_addresses: extra_addresses.iter().map(|l| (*l).into()).collect(),

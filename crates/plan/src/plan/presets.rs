@@ -93,7 +93,12 @@ pub fn default_nodes() -> Vec<NodeConfig> {
     (0..3)
         .filter_map(|i| {
             let url = BaseUrl::parse(&format!("http://127.0.0.1:{}", 7101 + i)).ok()?;
-            Some(NodeConfig { name: format!("n{}", i + 1), url, extra_addresses: Vec::new() })
+            Some(NodeConfig {
+                raft: None,
+                name: format!("n{}", i + 1),
+                url,
+                extra_addresses: Vec::new(),
+            })
         })
         .collect()
 }

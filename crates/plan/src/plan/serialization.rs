@@ -82,6 +82,7 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
                 .map(|n| NodeEntry {
                     name: n.name.clone(),
                     url: n.url.to_string(),
+                    raft: n.raft.clone(),
                     extra_addresses: n.extra_addresses.iter().map(ToString::to_string).collect(),
                 })
                 .collect(),

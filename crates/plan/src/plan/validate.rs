@@ -528,7 +528,7 @@ mod tests {
             let mut plan = preset_plan("quick").unwrap();
             (plan.name, plan.seed) = (name.trim().to_string(), seed);
             plan.cluster.nodes = (0..nodes)
-                .map(|i| NodeConfig {
+                .map(|i| NodeConfig { raft: None,
                     name: format!("node {i}"),
                     url: BaseUrl::parse(&format!("https://h{i}.example:{}/base", 1 + i)).unwrap(),
                     extra_addresses: (0..extra_addresses).map(|l| BaseUrl::parse(&format!("http://l{l}.h{i}.localhost")).unwrap()).collect(),

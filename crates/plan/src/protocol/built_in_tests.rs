@@ -96,7 +96,10 @@ fn classifies_insi_responses() {
     assert_eq!(status.leader_url.as_deref(), Some("http://127.0.0.1:7101"));
     // A real insi node reports neither a role nor a URL, but the leader's Raft address.
     let real = insi.parse_node_status(r#"{"status":"ok","leader":"a:1"}"#).unwrap();
-    assert_eq!(real, NodeStatus { leader_host: Some("a:1".into()), ..NodeStatus::default() });
+    assert_eq!(
+        real,
+        NodeStatus { lacks_faults: true, leader_host: Some("a:1".into()), ..NodeStatus::default() }
+    );
     assert_eq!(insi.parse_node_status("404 page not found"), None);
     assert_eq!(insi.parse_node_status(r#"{"x":1}"#), None);
 }

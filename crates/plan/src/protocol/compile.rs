@@ -355,6 +355,8 @@ impl ProtocolCompiler {
         let leader = LeaderDiscovery {
             request: request?,
             is_following: self.compile_body_condition("leader.follows", spec.follows.as_ref()),
+            offers_faults: self
+                .compile_body_condition("leader.faults_when", spec.faults_when.as_ref()),
             leader_id: self.compile_pointer_extractor("leader.leader_at", leader_at),
             recognized: self.compile_body_condition("leader.recognized", spec.recognized.as_ref()),
             name: self.compile_pointer_extractor("leader.name_at", spec.name_at.as_ref()),
@@ -381,6 +383,7 @@ impl ProtocolCompiler {
             name: None,
             is_leader: None,
             is_following: None,
+            offers_faults: None,
             leader_id: None,
             url: None,
             host: None,

@@ -477,6 +477,9 @@ pub struct LeaderDiscoverySpec {
     /// A condition that a follower's response meets only while it is connected to a leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follows: Option<BodyConditionSpec>,
+    /// A condition that a status meets if its node offers the protocol's faults.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub faults_when: Option<BodyConditionSpec>,
     /// A pointer to any name of the leader that is the same at all nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_at: Option<String>,

@@ -237,6 +237,8 @@ pub struct NodeStatus {
     pub is_leader: Option<bool>,
     /// Whether it reports a connection to a leader, without naming it.
     pub is_following: bool,
+    /// Whether the node does not offer the protocol's faults.
+    pub lacks_faults: bool,
     /// A name of the leader that can only be compared with those from other nodes.
     pub leader_id: Option<String>,
     /// The leader's URL, if reported.

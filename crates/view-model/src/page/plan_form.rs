@@ -60,6 +60,7 @@ pub fn field_label(field: &str) -> String {
         |i: &str| i.parse::<usize>().map_or_else(|_| i.to_string(), |i| (i + 1).to_string());
     match parts.as_slice() {
         ["cluster", "nodes", i, "url"] => format!("Node {}, address", number(i)),
+        ["cluster", "nodes", i, "raft"] => format!("Node {}, Raft address", number(i)),
         ["cluster", "nodes", i, "name"] => format!("Node {}, name", number(i)),
         ["cluster", "nodes", i, "lanes", j] => {
             format!("Node {}, extra address {}", number(i), number(j))
@@ -253,6 +254,7 @@ pub fn use_own_cluster(draft: &mut PlanDraft) {
         draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
         if draft.nodes.is_empty() {
             let node = |n: NodeConfig| NodeDraft {
+                raft: None,
                 name: n.name,
                 url: n.url.to_string(),
                 extra_addresses: String::new(),
@@ -290,7 +292,12 @@ pub fn draft_with_nodes(mut draft: PlanDraft, nodes: &[(String, String)]) -> Pla
         draft.nodes.clear();
         for (name, url) in nodes {
             let name = if name.is_empty() { next_unused_node_name(draft) } else { name.clone() };
-            draft.nodes.push(NodeDraft { name, url: url.clone(), extra_addresses: String::new() });
+            draft.nodes.push(NodeDraft {
+                raft: None,
+                name,
+                url: url.clone(),
+                extra_addresses: String::new(),
+            });
         }
     });
     draft

@@ -68,6 +68,8 @@ pub struct PlanPrefill {
     pub nodes: Vec<(String, String)>,
     /// `extra_ports=17101-17108,17109-17116`: a range of additional ports for each node.
     pub extra_ports: String,
+    /// `raft=a:2222,b:2222`: the Raft address of each node, which may be empty.
+    pub raft: Option<String>,
     /// `dialect=etcd`: the protocol.
     pub protocol: Option<String>,
     /// `demo_rtt=400`: the nodes are those of the demo, which delays the first one by this
@@ -248,6 +250,7 @@ fn parse_prefill(query: &str) -> PlanPrefill {
             "plan" => prefill.plan = Some(percent_decode(value)),
             "nodes" => prefill.nodes = parse_node_list(value),
             "extra_ports" => prefill.extra_ports = percent_decode(value),
+            "raft" => prefill.raft = Some(percent_decode(value)),
             "demo_rtt" => prefill.demo_rtt_ms = value.parse().ok(),
             "dialect" => prefill.protocol = Some(percent_decode(value)),
             _ => {}
@@ -291,6 +294,7 @@ fn format_prefill_query(prefill: &PlanPrefill) -> String {
     if !prefill.extra_ports.is_empty() {
         pairs.push(format!("extra_ports={}", encode_query_value(&prefill.extra_ports)));
     }
+    pairs.extend(prefill.raft.as_ref().map(|list| format!("raft={}", encode_query_value(list))));
     pairs.extend(prefill.demo_rtt_ms.map(|ms| format!("demo_rtt={ms}")));
     if let Some(protocol) = &prefill.protocol {
         pairs.push(format!("dialect={}", encode_query_value(protocol)));
@@ -330,6 +334,7 @@ mod tests {
     #[test]
     fn routes_round_trip_through_url() {
         let prefill = PlanPrefill {
+            raft: None,
             demo_rtt_ms: Some(400),
             extra_ports: "1-2,3-4".into(),
             preset: Some("quick".into()),

@@ -300,7 +300,12 @@ impl SimCluster {
     pub fn to_plan_nodes(&self) -> Vec<NodeConfig> {
         let node = |i| {
             let url = BaseUrl::parse(&sim_node_url(i)).ok()?;
-            Some(NodeConfig { name: self.node_name(i), url, extra_addresses: Vec::new() })
+            Some(NodeConfig {
+                raft: None,
+                name: self.node_name(i),
+                url,
+                extra_addresses: Vec::new(),
+            })
         };
         (0..self.nodes.len()).filter_map(node).collect()
     }
