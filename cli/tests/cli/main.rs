@@ -14,6 +14,8 @@ mod client_certificates;
 mod contract;
 mod faults;
 #[cfg(unix)]
+mod insi;
+#[cfg(unix)]
 mod interruptions;
 mod manual_examples;
 mod native;

@@ -20,7 +20,7 @@ pub enum ViolationKind {
     Foreign,
     /// The key has a value whose write the cluster had refused.
     Refused,
-    /// The nodes of a cluster without a leader still have different values.
+    /// The nodes still have different values.
     Differs,
     /// A counter is lower than the sum of its acknowledged increments.
     CounterLow,
@@ -151,6 +151,9 @@ pub struct VerificationResult {
     /// Keys that were read at several nodes of a cluster without a leader.
     #[serde(default)]
     pub compared_across_nodes: u64,
+    /// The comparison of the replicas of a cluster with a leader.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<ReplicaComparison>,
     /// Keys that could not be checked.
     pub unchecked: u64,
     /// Why they could not be checked. The counts add up to `unchecked`.
@@ -170,6 +173,31 @@ pub struct VerificationResult {
     /// Whether the keys are linearizable; null in older files, and if no operation was recorded.
     #[serde(default)]
     pub linearizable: Option<LinearizabilityResult>,
+}
+
+/// Keys and counters, as each node has them in its own copy of the data.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplicaComparison {
+    pub equal: u64,
+    /// They still differed after the time that is allowed for lag.
+    pub different: u64,
+    /// They differed, and the check ended before they could be read again.
+    pub unconfirmed: u64,
+    /// The nodes at which some or all could not be read.
+    pub unreachable: std::collections::BTreeSet<String>,
+}
+
+impl ReplicaComparison {
+    pub fn merge(&mut self, other: &ReplicaComparison) {
+        for (sum, count) in [
+            (&mut self.equal, other.equal),
+            (&mut self.different, other.different),
+            (&mut self.unconfirmed, other.unconfirmed),
+        ] {
+            *sum = sum.saturating_add(count);
+        }
+        self.unreachable.extend(other.unreachable.iter().cloned());
+    }
 }
 
 /// The counters that a run incremented, read before and after.

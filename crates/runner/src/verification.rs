@@ -80,6 +80,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
         foreign: found.foreign,
         refused: found.rejected,
         differs: found.differs,
+        replicas: found.replicas.clone(),
         not_compared: found.not_compared,
         values_compared: Some(found.values_compared + history.values_compared),
         has_value_location: readers.any(|op| protocol.response_has_value(op)),

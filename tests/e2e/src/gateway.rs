@@ -26,13 +26,21 @@ impl TestGateway {
     /// # Errors
     /// When `FWIT_GATEWAY_BIN` or `FWIT_DIST` is not set, or the gateway does not become ready.
     pub fn start(nodes: &[String], api_key: Option<(&str, &str)>) -> Result<Self> {
+        Self::start_with_flags(nodes, api_key, &[])
+    }
+
+    pub fn start_with_flags(
+        nodes: &[String],
+        api_key: Option<(&str, &str)>,
+        flags: &[&str],
+    ) -> Result<Self> {
         let mut command = Command::new(test_env::path_from_env("FWIT_GATEWAY_BIN")?);
         let first = find_free_port_range(u16::try_from(nodes.len())? + 1)?;
         command
             .arg("--page")
             .arg(PageServer::dist_folder()?)
             .args(["--page-port", &first.to_string()]);
-        command.args(["--port", &(first + 1).to_string(), "--exit-on-stdin-eof"]);
+        command.args(["--port", &(first + 1).to_string(), "--exit-on-stdin-eof"]).args(flags);
         for node in nodes {
             command.args(["--node", node]);
         }

@@ -31,6 +31,7 @@ mod gate;
 mod gateway;
 mod hosted;
 mod import;
+mod insi;
 mod k6;
 mod keyboard;
 mod library;

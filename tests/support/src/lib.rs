@@ -4,6 +4,7 @@
 pub mod erased;
 pub mod faulty_server;
 pub mod hashed_run;
+pub mod insi;
 pub mod linearizability;
 pub mod redirecting_api;
 pub mod rest_api;

@@ -206,6 +206,8 @@ fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Inst
         let is_preflight = request.headers.contains_key("access-control-request-method");
         let (status, body) =
             if is_preflight { (200, Value::Null) } else { state.lock().unwrap().handle(request) };
+        // The status 0 closes the connection.
+        (status > 0).then_some(())?;
         let location = location_of(status, &body)
             .map(|path| format!("Location: {path}\r\n"))
             .unwrap_or_default();

@@ -4,6 +4,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::verification::ReplicaComparison;
 use fwit_run_file::verification::{
     ReadVerification, UncheckedCount, VerificationResult, ViolationKind,
 };
@@ -52,6 +53,7 @@ pub(super) fn evaluate_correctness_check(
                 .issued
                 .max(file.plan.keys.preload.into()),
         ),
+        CheckKind::NodesAgree if v.replicas.is_some() => evaluate_replicas(v.replicas.as_ref()?),
         CheckKind::NodesAgree => match v.compared_across_nodes {
             0 => (Inconclusive, "no key was read at more than one node".into()),
             keys => (Passed, format!("{} compared", format_count_with_noun(keys, "key"))),
@@ -81,6 +83,33 @@ pub(super) fn evaluate_correctness_check(
     })
 }
 
+fn evaluate_replicas(
+    ReplicaComparison { equal, unconfirmed, unreachable, .. }: &ReplicaComparison,
+) -> StatusAndDetail {
+    let (status, detail) = match (*equal, *unconfirmed) {
+        (0, 0) => (Inconclusive, "no key was read at more than one node".into()),
+        (keys, 0) => (Passed, format!("{} compared", format_count_with_noun(keys, "key"))),
+        (_, keys) => (
+            NotChecked,
+            format!(
+                "{} differed, and could not be read again",
+                format_count_with_noun(keys, "key")
+            ),
+        ),
+    };
+    (
+        status,
+        if unreachable.is_empty() {
+            detail
+        } else {
+            format!(
+                "{detail}; unreachable: {}",
+                Vec::from_iter(unreachable.iter().cloned()).join(", ")
+            )
+        },
+    )
+}
+
 fn sum_read_counts(v: &VerificationResult, count: fn(&ReadVerification) -> u64) -> u64 {
     v.reads.iter().map(count).fold(0, u64::saturating_add)
 }
@@ -94,7 +123,7 @@ fn describe_violations(kind: CheckKind, v: &VerificationResult) -> Option<String
             (v.outdated, "key has an older value", "keys have an older value"),
         ],
         CheckKind::NodesAgree => &[(
-            v.differs,
+            v.differs.max(v.replicas.as_ref().map_or(0, |replicas| replicas.different)),
             "key still differed 30 s after the load",
             "keys still differed 30 s after the load",
         )],

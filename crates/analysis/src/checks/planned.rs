@@ -72,7 +72,15 @@ fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> 
         (CheckKind::WritesKept, is_read_back),
         (
             CheckKind::NodesAgree,
-            is_read_back && !protocol.supports_leader_discovery() && plan.cluster.nodes.len() > 1,
+            plan.cluster.nodes.len() > 1
+                && if protocol.supports_leader_discovery() {
+                    pools.iter().any(|pool| {
+                        (stores(*pool) || increments && *pool == KeyPool::Values)
+                            && protocol.local_read_index(*pool).is_some()
+                    })
+                } else {
+                    is_read_back
+                },
         ),
         (CheckKind::ValuesMatch, is_read_back),
         (CheckKind::ReadsAreFresh, pools.iter().any(|pool| stores(*pool) && reads(*pool))),

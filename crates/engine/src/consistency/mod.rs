@@ -5,5 +5,6 @@ pub(crate) mod history_recording;
 pub mod linearizability;
 pub(crate) mod read_back;
 pub mod register;
+mod replicas;
 pub mod results;
 pub mod value_locator;

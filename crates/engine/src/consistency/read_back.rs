@@ -1,6 +1,6 @@
 //! Verification after the load: reads back every key that the run wrote, and every counter. It
-//! reads from the leader, because other nodes may not have the last writes yet. If the protocol has
-//! no leader, it reads from every reachable node. It uses the same connections as the load.
+//! reads from the leader, because other nodes may not have the last writes yet. Without a known
+//! leader, it reads from every reachable node. It uses the same connections as the load.
 //! Counters are also read before the load.
 
 use std::future::Future;
@@ -36,9 +36,9 @@ const LEADER_SEARCH_INTERVAL: Micros = Micros(250_000);
 /// How long after the load a wrong result may still become right. A leader may get the last writes
 /// a moment late, and replicas without a leader much later.
 const SETTLE_TIME: Micros = Micros(2_000_000);
-const SETTLE_TIME_WITHOUT_LEADER: Micros = Micros(30_000_000);
+pub(super) const SETTLE_TIME_WITHOUT_LEADER: Micros = Micros(30_000_000);
 /// The pause between two rounds.
-const ROUND_INTERVAL: Micros = Micros(1_000_000);
+pub(super) const ROUND_INTERVAL: Micros = Micros(1_000_000);
 const READ_BACK_TIMEOUT: Micros = Micros(120_000_000);
 /// How many responses are read to find out where the value is located in them.
 const MAX_LOCATION_PROBES: usize = 8;
@@ -86,7 +86,7 @@ struct ReadBackProgress {
 }
 
 /// The node that responded, what it returned, and the value's text if the response has it.
-type KeyReadResult = (u16, ObservedValue, Option<String>);
+pub(super) type KeyReadResult = (u16, ObservedValue, Option<String>);
 
 /// The result for an item.
 enum ItemVerdict {
@@ -108,7 +108,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if !increments || !self.plan.verify && !self.plan.cleanup {
             return;
         }
-        let node = if self.protocol.supports_leader_discovery() {
+        let node = if self.protocol.supports_leader_discovery()
+            && !self.leader_cache.is_unidentified.get()
+        {
             self.leader_cache.cached_leader()
         } else {
             self.find_reachable_nodes().await.first().copied()
@@ -196,8 +198,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .check_all_keys(self.leadership.borrow().leader_and_start_time());
         let end = match nodes {
             Ok(nodes) => {
-                let rounds = pin!(self.read_in_rounds(nodes, &items, &mut progress));
-                select(rounds, limit).await.factor_first().0
+                let rounds = async {
+                    let end = self.read_in_rounds(nodes, &items, &mut progress).await;
+                    // Counters come first, in case the time does not suffice for all.
+                    let (counters, keys): (Vec<_>, Vec<_>) =
+                        items.iter().partition(|item| matches!(item, ReadBackItem::Counter(..)));
+                    Box::pin(self.compare_replicas(
+                        counters.into_iter().chain(keys).map(ReadBackItem::pool_and_key).collect(),
+                        &mut progress.result.replicas,
+                    ))
+                    .await;
+                    end
+                };
+                select(pin!(rounds), limit).await.factor_first().0
             }
             Err(reason) => reason,
         };
@@ -322,7 +335,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         items
     }
 
-    /// The leader, or every reachable node if the protocol has no leader.
+    /// The leader, or every reachable node if the protocol has none or it can't be identified.
     async fn find_read_back_nodes(&self) -> Vec<u16> {
         if !self.protocol.supports_leader_discovery() {
             return self.find_reachable_nodes().await;
@@ -330,6 +343,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         for _ in 0..MAX_LEADER_SEARCHES {
             if let Some(leader) = self.find_leader(self.clock.now()).await {
                 return vec![leader];
+            }
+            if self.leader_cache.is_unidentified.get() {
+                return self.find_reachable_nodes().await;
             }
             self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
         }
@@ -398,12 +414,17 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 evaluate_counter(*node, *counter, *found, text.as_deref())
             }
         });
-        // The most serious result counts: a wrong one, then one that can't be evaluated.
-        let worst = results.max_by_key(|verdict| match verdict {
+        let severity = |verdict: &ItemVerdict| match verdict {
             ItemVerdict::Correct(_) => 0,
             ItemVerdict::Unknown(_) => 1,
             ItemVerdict::Wrong(..) | ItemVerdict::CounterMismatch(..) => 2,
-        });
+        };
+        if self.replica_read_index(pool).is_some() {
+            // Any of these nodes may be the leader. The comparison of replicas reports the others.
+            return results.min_by_key(severity).map(|best| (best, responses.len())).ok_or(error);
+        }
+        // The most serious result counts.
+        let worst = results.max_by_key(severity);
         let (Some(worst), Some((node, first, _))) = (worst, responses.first()) else {
             return Err(error);
         };
@@ -522,6 +543,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let Some(op) = self.protocol.read_back_operation_index(pool) else {
             return Err(UncheckedReason::NoReadOperation.description().into());
         };
+        self.read_key_with(op, node, pool, key).await
+    }
+
+    pub(super) async fn read_key_with(
+        &self,
+        op: usize,
+        node: u16,
+        pool: KeyPool,
+        key: &str,
+    ) -> Result<KeyReadResult, String> {
         let item = self.written_items.borrow().get(&(pool, key.into())).cloned();
         let args = OperationArgs { key, ..OperationArgs::default() };
         let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
@@ -584,7 +615,7 @@ impl ItemVerdict {
 }
 
 /// Whether two nodes have different values.
-fn values_differ(a: ObservedValue, b: ObservedValue) -> bool {
+pub(super) fn values_differ(a: ObservedValue, b: ObservedValue) -> bool {
     match (a, b) {
         (ObservedValue::Value(a), ObservedValue::Value(b)) => a != b,
         (a, b) => (a == ObservedValue::Absent) != (b == ObservedValue::Absent),

@@ -1,6 +1,7 @@
 //! The results of a run's consistency checks: of reads during the load, and of the read-back after
 //! it.
 
+use fwit_run_file::verification::ReplicaComparison;
 use fwit_run_file::verification::{MAX_FINDINGS_PER_KIND, UncheckedCount, ViolationKind};
 
 use super::register::WriteAcknowledgement;
@@ -103,6 +104,7 @@ pub struct ReadBackResult {
     pub values_compared: u64,
     /// Keys that were read at several nodes.
     pub compared_across_nodes: u64,
+    pub replicas: Option<ReplicaComparison>,
     /// Keys that could not be checked.
     pub unchecked: Vec<UncheckedCount>,
     /// Counters with a right value.

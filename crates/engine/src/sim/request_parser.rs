@@ -66,7 +66,7 @@ pub fn parse_request_and_op_index(request: &ProtocolRequest) -> (SimRequest, usi
         "set" => (SimRequest::Write(set("value", json_key(), false)), 0),
         "get" => (SimRequest::Read(store::hash_key("value", query_key())), 1),
         "delete" => (SimRequest::Write(SimWrite::Delete(store::hash_key("value", json_key()))), 2),
-        "cache/set" => (SimRequest::Write(SimWrite::Nothing), 3),
+        "cache/set" | "cache/delete" => (SimRequest::Write(SimWrite::Nothing), 3),
         "events" => (SimRequest::Write(SimWrite::Publish), 4),
         "bump" => (SimRequest::Write(SimWrite::Count(store::hash_key("value", json_key()))), 5),
         "blob/set" => (

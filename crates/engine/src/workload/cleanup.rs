@@ -216,7 +216,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     }
                 }
                 Err(error) => {
-                    let name = &self.protocol.operations()[keys[index].0].name;
+                    let name = &self.protocol.delete_operation(keys[index].0).name;
                     result.errors = vec![format!("“{name}” failed: {error}")];
                     if self.clock.now().since(last_success) >= self.plan.load.timeout {
                         return;
@@ -240,7 +240,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         (delete, key, created): &KeyToDelete,
         visible_at: Micros,
     ) -> Result<Exchange, String> {
-        let operation = &self.protocol.operations()[*delete];
+        let operation = self.protocol.delete_operation(*delete);
         let version = match &created.item {
             Some(item) => Some(item.borrow().version.clone()),
             None => self.session.blob_versions.borrow().get(key).cloned(),

@@ -14,7 +14,7 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
     (file.notes, file.tested, file.spare_parameter) = (String::new(), String::new(), None);
     (file.events, file.vitals, file.faults) = (None, None, Vec::new());
     for operation in &mut file.operations {
-        operation.deleted_by = None;
+        (operation.deleted_by, operation.cleanup, operation.local) = (None, None, false);
         if file.version >= 3 && operation.request.has_untyped_json(&file.headers) {
             operation.request.content_type = Some("application/json".into());
         }

@@ -131,6 +131,8 @@ impl ProtocolCompiler {
             operations.extend(self.compile_operation(&field_path, operation, &shared));
         }
         self.assign_cleanup_rules(&file.operations, &mut operations);
+        let cleanup_requests =
+            self.compile_cleanup_requests(&file.operations, &mut operations, &shared);
         assign_create_traits(&file.operations, &mut operations);
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
         let hint = file.hint.as_ref().and_then(|hint| {
@@ -170,6 +172,7 @@ impl ProtocolCompiler {
             login,
             setup,
             teardown,
+            cleanup_requests,
             named_pools: std::mem::take(&mut self.named_pools),
             leader_hint: hint,
             leader,

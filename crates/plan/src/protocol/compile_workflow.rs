@@ -185,6 +185,49 @@ impl ProtocolCompiler {
         compiled
     }
 
+    /// They are numbered after the operations.
+    pub(super) fn compile_cleanup_requests(
+        &mut self,
+        specs: &[OperationSpec],
+        operations: &mut [Operation],
+        shared_rules: &[ResponseRule],
+    ) -> Vec<Operation> {
+        let (first_index, mut compiled) = (operations.len(), Vec::new());
+        for (i, (spec, writer)) in specs.iter().zip(operations).enumerate() {
+            let Some(request) = &spec.cleanup else { continue };
+            let (path, delete) = (
+                format!("operations.{i}.cleanup"),
+                OperationSpec::new(
+                    request.label(),
+                    OperationKind::Write,
+                    KeySelectionSpec::Any,
+                    NO_POOL,
+                    request.clone(),
+                ),
+            );
+            let Some(delete) = self.compile_request_and_rules(
+                &path,
+                &delete,
+                KeySelection::Any(KeyPool::None),
+                shared_rules,
+            ) else {
+                continue;
+            };
+            if spec.kind != OperationKind::Write
+                || spec.pool != NO_POOL
+                || !request.contains("${key")
+                || !spec.request.contains("${key")
+                || delete.uses_key_number()
+                || writer.uses_key_number()
+            {
+                self.add_problem(&path, "is for a write with the pool “none”. Both requests must contain ${key}, and not as a number");
+            }
+            writer.cleanup = CleanupRule::DeleteWith(first_index + compiled.len());
+            compiled.push(delete);
+        }
+        compiled
+    }
+
     fn reject_key_placeholders(&mut self, field_path: &str, request: &RequestTemplate) {
         if [TemplateVariable::Key, TemplateVariable::Value, TemplateVariable::Version]
             .into_iter()

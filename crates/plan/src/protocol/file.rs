@@ -153,6 +153,9 @@ pub struct OperationSpec {
     /// Whether a read returns the newest value at every node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub linearizable: bool,
+    /// Whether a node answers this read from its own copy of the data.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub local: bool,
     /// Where a successful response has the key's version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version_at: Option<String>,
@@ -171,6 +174,9 @@ pub struct OperationSpec {
     /// The operation with which cleanup deletes this one's keys, if they are in no pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_by: Option<String>,
+    /// The request with which cleanup deletes its keys, if no operation does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<RequestSpec>,
     /// Why its weight is 0, unless a plan's mix gives it another one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub off_by_default: Option<String>,
@@ -200,6 +206,8 @@ impl OperationSpec {
             changes_listed_records: false,
             capture: BTreeMap::new(),
             deleted_by: None,
+            cleanup: None,
+            local: false,
             off_by_default: None,
         }
     }

@@ -81,6 +81,7 @@ pub struct Protocol {
     login: Option<Login>,
     setup: Vec<Operation>,
     teardown: Vec<Operation>,
+    cleanup_requests: Vec<Operation>,
     named_pools: Vec<NamedPool>,
     is_dynamic: bool,
     leader_hint: Option<ValueExtractor>,
@@ -197,6 +198,20 @@ impl Protocol {
     /// The requests that are sent once after the load.
     pub fn teardown_requests(&self) -> &[Operation] {
         &self.teardown
+    }
+
+    /// The operation or cleanup request of a [`CleanupRule::DeleteWith`].
+    pub fn delete_operation(&self, index: usize) -> &Operation {
+        self.operations
+            .get(index)
+            .unwrap_or_else(|| &self.cleanup_requests[index - self.operations.len()])
+    }
+
+    /// The read that shows a node's own copy of a key.
+    pub fn local_read_index(&self, pool: KeyPool) -> Option<usize> {
+        self.operations.iter().zip(&self.file.operations).position(|(op, spec)| {
+            spec.local && op.kind == OperationKind::Read && op.key == KeySelection::Known(pool)
+        })
     }
 
     /// All pools in which keys are remembered.

@@ -132,6 +132,9 @@ impl MergedErrorsAndViolations {
             }
         }
         sum.has_value_location |= more.has_value_location;
+        more.replicas
+            .iter()
+            .for_each(|replicas| sum.replicas.get_or_insert_default().merge(replicas));
         for (sum, more) in [
             (sum.values_compared.get_or_insert_default(), more.values_compared.unwrap_or_default()),
             (&mut sum.compared_across_nodes, more.compared_across_nodes),
