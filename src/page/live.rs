@@ -1,5 +1,6 @@
 //! The live view of the current run: its progress and its results so far.
 
+use fwit_analysis::run::view::LiveSnapshot;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::groups::{GroupTable, GroupingChoice};
 use fwit_view_model::document::comparison::group_charts_block;
@@ -150,8 +151,17 @@ fn RunningView(engine: EngineClient) -> impl IntoView {
         .plan
         .with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.total_duration().as_secs()));
     let tab = RwSignal::new(ResultTab::default());
+    let last_two = Memo::new(move |before: Option<&[LiveSnapshot; 2]>| {
+        [before.map(|[_, last]| last.clone()).unwrap_or_default(), engine.live.get()]
+    });
     let document = memo_without_eq(move || {
-        live_document(&engine.live.read(), &engine.history.read(), total_s, tab.get())
+        live_document(
+            &engine.live.read(),
+            &last_two.read()[0],
+            &engine.history.read(),
+            total_s,
+            tab.get(),
+        )
     });
     let actions = expect_context::<PageActions>();
     let can_change = !engine.is_simulated()

@@ -75,7 +75,11 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 write_blocks(sheet, &note.reasons);
                 sheet.add_blank_line();
             }
-            Block::Tiles(_) | Block::Nodes(_) | Block::Facts(_) | Block::Differences(_) => {
+            Block::Tiles(_)
+            | Block::Nodes(_)
+            | Block::Facts(_)
+            | Block::ChartText(_)
+            | Block::Differences(_) => {
                 sheet.add_blank_line();
                 for (name, text) in block.to_label_value_pairs() {
                     sheet.add_list_item(" ", TerminalTone::Plain, &format!("{name}: {text}"));

@@ -154,6 +154,13 @@ pub fn apply_settings(plan: &Plan, settings: &[Setting]) -> Result<Plan, String>
             Vec::from_iter(problems.iter().map(ToString::to_string)).join(" ")
         )
     })?;
+    // Nodes that forward never make a client move, so it must start at the leader.
+    if settings.iter().any(|setting| setting.name == "sticky")
+        && settings.iter().all(|setting| setting.name != "send_to_leader")
+    {
+        changed.send_to_leader = !changed.disable_leader_stickiness
+            && changed.cluster.protocol.supports_leader_discovery();
+    }
     let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name_with_stickiness();
     if changed
         .name

@@ -36,6 +36,7 @@ impl ChartAxis {
     /// The title with the unit: `latency, ms`.
     fn title_with_unit(&self, unit: &str) -> String {
         match (self.title.is_empty(), unit.is_empty()) {
+            (false, true) if self.kind == ScaleKind::Log => format!("{} (log scale)", self.title),
             (_, true) => self.title.clone(),
             (true, false) => unit.to_owned(),
             (false, false) => format!("{}, {unit}", self.title),

@@ -33,6 +33,7 @@ pub mod percentile;
 pub mod spans;
 pub mod strip;
 pub mod swarm;
+pub mod traffic;
 pub mod viewport;
 
 mod bitmap;

@@ -119,6 +119,8 @@ impl DashPattern {
     /// The pattern of the n-th series, from 0. There are four, which repeat.
     pub const fn for_series(n: usize) -> Self {
         match n % 4 {
+            // With two runs, dashes stand for reads.
+            _ if n == 1 => Self::Solid,
             0 => Self::Solid,
             1 => Self::Dashed,
             2 => Self::DashDot,

@@ -236,7 +236,18 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             let nodes = view.file.nodes.iter_mut().enumerate();
             nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));
         }
+        let clients_at = |node| {
+            self.run
+                .clients
+                .iter()
+                .filter(|client| client.sticky_node.get().unwrap_or(client.home) == node)
+                .count() as u32
+        };
         LiveSnapshot {
+            clients_by_node: (0..)
+                .zip(&view.file.nodes)
+                .map(|(index, node)| (node.name.clone(), clients_at(index)))
+                .collect(),
             view,
             phase: self.run.phase.get(),
             elapsed_us: now.since(recorder.window_bounds().start).0,

@@ -104,7 +104,6 @@ pub(super) fn ComparisonBody(
             }
             PageControl::Grouping if runs.len() > 2 => grouping_bar(grouping),
             PageControl::PairOperations => super::operation_pairing::operation_pairing_menus(&runs),
-            PageControl::Repeat => repeat_as_experiment_button(&runs, names).into_any(),
             _ => ().into_any(),
         }
     };
@@ -131,7 +130,9 @@ pub(super) fn ComparisonBody(
     let link =
         RunLink { runs, filters, measure: measure.into(), comparison: Some((styles, grouping)) };
     view! {
-        <ComparisonActions link document csv />
+        <ComparisonActions link document csv>
+            {move || repeat_as_experiment_button(&whole.read_value(), names).filter(|_| grouping.read().is_by_single_run)}
+        </ComparisonActions>
         <div
             class="dashboard"
             class:is-part=is_partial
@@ -149,6 +150,7 @@ fn ComparisonActions(
     link: RunLink,
     document: Memo<Document>,
     csv: Callback<(), Result<String, String>>,
+    children: Children,
 ) -> impl IntoView {
     let notices = expect_context::<NoticeQueue>();
     let save_csv = move |_| {
@@ -169,6 +171,7 @@ fn ComparisonActions(
     };
     view! {
         <div class="row acts">
+            {children()}
             <ShareButton link document name="comparison" files is_primary=true />
             <DropdownMenu label="More">
                 <SaveDocumentItems document name="comparison" files />
@@ -222,8 +225,8 @@ fn repeat_as_experiment_button(
         }
     };
     Some(view! {
-        <button type="button" class="button" title="Alternates between these settings" on:click=open>
-            "Repeat as an experiment"
+        <button type="button" class="button wide-only" title="An experiment that alternates between these settings" on:click=open>
+            "Repeat to confirm"
         </button>
     })
 }

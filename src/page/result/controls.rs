@@ -74,7 +74,6 @@ pub fn render_control(
         }
         PageControl::Contradiction(i) => render_save_contradiction_button(view, i).into_any(),
         PageControl::MorePairs
-        | PageControl::Repeat
         | PageControl::PairOperations
         | PageControl::Grouping
         | PageControl::Load => ().into_any(),

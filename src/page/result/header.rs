@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use fwit_view_model::run::stickiness::opposite_stickiness;
 use leptos::prelude::*;
 
 use super::export::ExportItems;
@@ -242,10 +243,9 @@ pub(super) fn RunActionButtons(
     let filters = expect_context::<ResultFilters>();
     let has_leader =
         |plan: &fwit_plan::plan::Plan| plan.cluster.protocol.supports_leader_discovery();
-    let toggled = plan.clone().filter(|plan| has_leader(plan) && capacity_result.is_none()).map(|plan| {
-        let label = if plan.disable_leader_stickiness { "Run again with stickiness on" } else { "Run again with stickiness off" };
+    let toggled = plan.clone().filter(|plan| has_leader(plan) && capacity_result.is_none()).and_then(|plan| opposite_stickiness(&run.view, plan)).map(|(label, plan)| {
         let baseline = run.clone();
-        let start = move |_| actions.run_and_compare(baseline.clone(), plan.clone().with_stickiness_toggled());
+        let start = move |_| actions.run_and_compare(baseline.clone(), plan.clone());
         view! {
             <button type="button" class="button button-main" disabled=busy title="Then compares both runs" on:click=start>
                 <Icon name="swap" />

@@ -1,6 +1,7 @@
 //! Sums a run's seconds into the time buckets that charts draw. A bucket's percentiles come from
 //! its merged histograms; percentiles are never averaged.
 
+use fwit_stats::sparse::bucket_index;
 use serde::{Deserialize, Serialize};
 
 use super::selection::RunSelection;
@@ -36,6 +37,9 @@ pub struct TimeBucket {
     /// Cluster latencies of reads and of writes at [`PERCENTILES`], µs. Only if operations are not
     /// filtered.
     by_kind_us: [[Option<u32>; 5]; 2],
+    /// The medians below and above [`TimeBuckets::client_gap`], µs.
+    #[serde(default)]
+    pub group_medians_us: [Option<u32>; 2],
     /// Mean cluster latency, µs. Only with [`BucketLatency::Mean`].
     pub mean_us: Option<f64>,
 }
@@ -77,6 +81,9 @@ pub struct TimeBuckets {
     pub ignores_operations: bool,
     /// Whether the file lacks the seconds of the selected nodes. The buckets then cover all nodes.
     pub ignores_nodes: bool,
+    /// A latency of reads or writes, µs, that separates fast from slow clients.
+    #[serde(default)]
+    pub client_gap: Option<(OperationKind, u64)>,
 }
 
 /// The first whole second of the measured window.
@@ -141,6 +148,10 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
     let end = if seconds.is_empty() { 0 } else { end_of_complete_seconds(file).min(MAX_SERIES_S) };
     let (mut from, end) = selection.seconds.map_or((0, end), |(from, to)| (from, to.min(end)));
     let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from) % width_s;
+    let client_gap = SPLIT_KINDS
+        .into_iter()
+        .find_map(|kind| Some((kind, widest_client_gap_us(file, kind)?)))
+        .filter(|_| latency == BucketLatency::Histograms && selection.ops.is_empty());
     let mut list = Vec::new();
     while from < end {
         let to = (from + width_s - (from + width_s - anchor) % width_s).min(end);
@@ -164,11 +175,45 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
                 merged_percentiles_us(&stats.map(|op| &op.cluster).collect::<Vec<_>>())
             });
         }
+        if let Some((kind, cut_us)) = client_gap {
+            let mut sides = <[SparseHistogram; 2]>::default();
+            let names = file
+                .operations
+                .iter()
+                .filter(|op| op.kind == kind && selection.includes_operation(&op.name, kind));
+            for (index, count) in names
+                .flat_map(|op| inside.iter().filter_map(|second| second.ops.get(&op.name)))
+                .flat_map(|op| op.cluster.bucket_counts())
+            {
+                sides[usize::from(*index > bucket_index(cut_us))].add_to_bucket(*index, *count);
+            }
+            bucket.group_medians_us =
+                sides.map(|side| side.value_at_quantile(0.5).and_then(|us| us.try_into().ok()));
+        }
         list.push(TimeBucket { from_s: from, length_s: to - from, ..bucket });
         from = to;
     }
     let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
-    TimeBuckets { width_s, list, latency, ignores_operations, ignores_nodes }
+    TimeBuckets { width_s, list, latency, ignores_operations, ignores_nodes, client_gap }
+}
+
+/// The middle of the widest gap between the clients' means, if that spans a factor of 1.5.
+fn widest_client_gap_us(file: &RunFile, kind: OperationKind) -> Option<u64> {
+    let means = file.clients.iter().map(|client| {
+        let ops = file
+            .operations
+            .iter()
+            .filter(|op| op.kind == kind)
+            .filter_map(|op| client.ops.get(&op.name));
+        let (sum_us, count) = ops.fold((0.0, 0.0), |(sum_us, count), op| {
+            (sum_us + op.mean_us * op.count as f64, count + op.count as f64)
+        });
+        sum_us / count
+    });
+    let mut means = Vec::from_iter(means.filter(|mean| *mean > 0.0));
+    means.sort_unstable_by(f64::total_cmp);
+    let widest = means.windows(2).max_by(|a, b| (a[1] / a[0]).total_cmp(&(b[1] / b[0])))?;
+    (widest[1] >= 1.5 * widest[0]).then(|| (widest[0] * widest[1]).sqrt() as u64)
 }
 
 /// `duration_s` includes the idle seconds, which files may omit.

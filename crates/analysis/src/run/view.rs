@@ -481,6 +481,9 @@ pub struct LiveSnapshot {
     /// Clients that stick to a node, by node name, including those whose own node is the leader.
     #[serde(rename = "latched")]
     pub clients_by_sticky_node: Vec<(String, u32)>,
+    /// All clients, by the node that they contact first.
+    #[serde(default)]
+    pub clients_by_node: Vec<(String, u32)>,
     /// Events received by all subscribers.
     pub events_received: u64,
     /// Actions that the user is asked to perform, each with its index and text. Finished ones are
@@ -509,6 +512,7 @@ impl Default for LiveSnapshot {
             in_flight: 0,
             waiting: 0,
             clients_by_sticky_node: Vec::new(),
+            clients_by_node: Vec::new(),
             events_received: 0,
             pending_user_actions: Vec::new(),
             target_load: 0.0,

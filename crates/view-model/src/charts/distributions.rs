@@ -97,7 +97,14 @@ pub fn comparison_client_chart(
             };
             let means: Vec<f64> = clients.iter().map(mean_us).collect();
             if means.iter().any(|mean| mean.is_finite()) {
-                rows.push(StripRow { label: format!("{kind_name}, {}", style.name), means });
+                rows.push(StripRow {
+                    label: if groups.len() > 1 {
+                        format!("{kind_name}, {}", style.name)
+                    } else {
+                        kind_name.into()
+                    },
+                    means,
+                });
             }
         }
     }

@@ -236,6 +236,9 @@ pub fn comparison_percentile_chart(
     Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles)))
 }
 
+/// Groups of clients leave the first two colours to compared runs.
+pub(crate) const FIRST_GROUP_COLOUR: usize = 2;
+
 #[cfg(test)]
 mod tests {
     use super::*;

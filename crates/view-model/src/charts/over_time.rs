@@ -12,10 +12,12 @@ use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
+use super::time_series::P99_COLOUR;
 use super::time_series::{TimelineMarks, latency_axis, time_series_measure};
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::run::stickiness::{describe_place, dividing_kind, mean_of_kind_us};
 
 /// A chart, and where it deviates from the filter because a file lacks the detail.
 pub type ChartWithNote = (Result<OptionalChart, ChartError>, String);
@@ -101,6 +103,57 @@ fn should_split_by_kind(runs: &[ChartedRun], percentile: Percentile) -> bool {
         && runs.iter().any(differs)
 }
 
+/// The kind of operations whose requests the buckets split between the run's two groups of clients.
+fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
+    let ((kind, cut_us), [fast, slow]) =
+        (run.selected.buckets.client_gap?, &run.whole.latency_groups.groups[..])
+    else {
+        return None;
+    };
+    let is_selected =
+        run.selected.buckets.list.iter().any(|bucket| bucket.group_medians_us != [None; 2]);
+    (is_selected
+        && dividing_kind(run.whole)? == kind
+        && (mean_of_kind_us(fast, kind)?..mean_of_kind_us(slow, kind)?).contains(&(cut_us as f64)))
+    .then_some(kind)
+}
+
+/// Reads are dashed. The median of two groups of clients would jump between them, so each gets a
+/// line.
+fn lines_by_kind(run: &ChartedRun, percentile: Percentile, shows_groups: bool) -> Vec<Line> {
+    let (prefix, colour) = run.style.map_or((String::new(), ColourName::for_series(0)), |style| {
+        (format!("{}: ", style.name), style.colour())
+    });
+    let mut lines = Vec::new();
+    for (kind, name) in OPERATION_KINDS {
+        let mut add =
+            |place: &str, marker_offset: usize, value: &dyn Fn(&TimeBucket) -> Option<u32>| {
+                let line = run.line(&format!("{prefix}{name}{place}"), colour, |bucket| {
+                    value(bucket).map(f64::from)
+                });
+                lines.push(Line {
+                    is_secondary: kind == OperationKind::Read,
+                    line_style: line.line_style + marker_offset,
+                    ..line
+                });
+            };
+        if !shows_groups || group_cut(run) != Some(kind) {
+            add("", 0, &|bucket| bucket.percentile_of_kind_us(kind, percentile));
+            continue;
+        }
+        for (side, group) in run.whole.latency_groups.groups.iter().enumerate() {
+            let place = describe_place(run.whole, group);
+            add(
+                if place.is_empty() { [", fast", ", slow"][side] } else { &place },
+                2 * side,
+                &|bucket| bucket.group_medians_us[side],
+            );
+        }
+    }
+    lines.retain(|line| !line.points.is_empty());
+    lines
+}
+
 /// One line per compared run, or one for its reads and one for its writes. A single run at p50 also
 /// has its p99.
 pub fn latency_over_time(
@@ -112,16 +165,15 @@ pub fn latency_over_time(
     let is_mean = |run: &ChartedRun| run.selected.buckets.latency == BucketLatency::Mean;
     let has_means = runs.iter().any(is_mean);
     let (mut lines, mut notes) = (Vec::new(), ignored_filter_notes(runs));
-    let is_split = measure == Measure::Cluster && should_split_by_kind(runs, percentile);
+    let shows_groups = measure == Measure::Cluster
+        && percentile == Percentile::P50
+        && runs.len() <= 2
+        && runs.iter().any(|run| group_cut(run).is_some());
+    let is_split =
+        shows_groups || measure == Measure::Cluster && should_split_by_kind(runs, percentile);
     for run in runs {
-        if let Some(style) = run.style.filter(|_| is_split) {
-            lines.extend(OPERATION_KINDS.map(|(kind, name)| {
-                let value = |bucket: &TimeBucket| {
-                    bucket.percentile_of_kind_us(kind, percentile).map(f64::from)
-                };
-                let line = run.line(&format!("{}: {name}", style.name), style.colour(), value);
-                Line { is_secondary: kind == OperationKind::Read, ..line }
-            }));
+        if is_split && (run.selected.by_kind.len() > 1 || group_cut(run).is_some()) {
+            lines.extend(lines_by_kind(run, percentile, shows_groups));
             continue;
         }
         let percentiles: &[Percentile] = match (run.style, percentile) {
@@ -139,7 +191,7 @@ pub fn latency_over_time(
             let own_label = if has_means { "mean".into() } else { percentile_label(*p) };
             lines.push(match run.style {
                 Some(style) => run.line(&style.name, style.colour(), value),
-                None => run.line(&own_label, ColourName::for_series(index), value),
+                None => run.line(&own_label, [ColourName::for_series(0), P99_COLOUR][index], value),
             });
         }
         let buckets = &run.selected.buckets;
@@ -164,7 +216,7 @@ pub fn latency_over_time(
     }
     let mut title = match runs {
         _ if has_means => "Mean latency over time".to_string(),
-        [ChartedRun { style: None, .. }] => "Latency over time".into(),
+        [ChartedRun { style: None, .. }] if !is_split => "Latency over time".into(),
         _ => format!("{} latency over time", percentile_label(percentile)),
     };
     if measure == Measure::Response && !has_means {

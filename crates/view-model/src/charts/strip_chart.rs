@@ -53,7 +53,10 @@ pub fn client_strip_chart_with_selection(
         } else {
             group_clients_by_node(run)
         };
-    let group = |(i, label)| StripClientGroup { label, colour: ColourName::for_series(i) };
+    let group = |(i, label)| StripClientGroup {
+        label,
+        colour: ColourName::for_series(i + super::FIRST_GROUP_COLOUR),
+    };
     let groups: Vec<StripClientGroup> = labels.into_iter().enumerate().map(group).collect();
     let client = |(e, group): (&view::VirtualClientView, usize)| {
         let node = e.sticky_node.as_ref().unwrap_or(&e.home);

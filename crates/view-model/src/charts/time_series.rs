@@ -223,6 +223,9 @@ pub(super) fn title_with_measure(title: &str, is_imported: bool, measure: Measur
     }
 }
 
+/// The first colours stand for compared runs.
+pub(super) const P99_COLOUR: ColourName = ColourName::for_series(7);
+
 /// p50 and p99 of a run in progress.
 pub fn live_latency_chart(
     seconds: &[PerSecondView],
@@ -234,7 +237,12 @@ pub fn live_latency_chart(
     let axis = latency_axis(percentile_series(0).chain(percentile_series(1)).flatten());
     let chart = new_live_chart("Latency over time", axis, seconds, marks, total_s)?
         .with_series_from_values("p50", percentile_series(0))?
-        .with_series_from_values("p99", percentile_series(1))?;
+        .with_series(LineSeries {
+            label: "p99".into(),
+            colour: P99_COLOUR,
+            y: percentile_series(1).map(|us| us.unwrap_or(f64::NAN)).collect(),
+            band: None,
+        })?;
     Ok(some_chart(chart))
 }
 

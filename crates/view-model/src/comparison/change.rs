@@ -10,7 +10,7 @@ use crate::tone::ColorTone;
 
 /// Explains the marks of [`Certainty`].
 pub const CERTAINTY_LEGEND: &str = "● larger than the noise within the runs (95 % confidence interval) · \
-    ○ within that noise · ? not known";
+    ○ within that noise · no mark: not known";
 
 /// Without a confidence interval, a smaller relative change is not called better or worse.
 const MIN_UNCERTAIN_CHANGE: f64 = 0.2;
@@ -36,7 +36,7 @@ impl Certainty {
         match self {
             Certainty::BeyondNoise => "●",
             Certainty::WithinNoise => "○",
-            Certainty::Unknown => "?",
+            Certainty::Unknown => "",
         }
     }
 }
@@ -59,7 +59,7 @@ pub fn uncertain_latency_change(ratio: f64) -> (ColorTone, String) {
         change if change >= MIN_UNCERTAIN_CHANGE => (ColorTone::Bad, " worse"),
         _ => (ColorTone::Plain, ""),
     };
-    (tone, format!("{}{direction} {}", format_ratio_short(ratio), Certainty::Unknown.mark()))
+    (tone, format_ratio_short(ratio) + direction)
 }
 
 impl ChangeDescription {
@@ -113,8 +113,8 @@ mod tests {
     fn direction_and_certainty_are_separate_marks() {
         for (factor, interval, text, tone) in [
             (0.22, Some([0.2, 0.25]), "−78 % better ●", ColorTone::Good),
-            (1.34, None, "+34 % worse ?", ColorTone::Bad),
-            (1.13, None, "+13 % ?", ColorTone::Plain),
+            (1.34, None, "+34 % worse", ColorTone::Bad),
+            (1.13, None, "+13 %", ColorTone::Plain),
             (2.5, Some([0.9, 4.0]), "2.5× ○", ColorTone::Plain),
         ] {
             let runs = [&sample_run_view("a", 1.0), &sample_run_view("b", factor)];

@@ -13,6 +13,7 @@ use super::run_names::without_repeat_number;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::percentile_label;
 use crate::run::selection::selection_label;
+use crate::run::stickiness::{describe_cause, describe_client_groups, dividing_kind};
 use fwit_analysis::run::select::RunSelection;
 
 /// `runs` are the parts of `whole_runs` that `selection` names, and `comparison` was computed from
@@ -44,6 +45,32 @@ pub fn comparison_headline(
     scope.extend((percentile != Percentile::P50).then(|| percentile_label(percentile)));
     let scope = if scope.is_empty() { String::new() } else { format!(" ({})", scope.join(" · ")) };
     text + &scope + &describe_worst_problem(&names, whole_runs).unwrap_or_default()
+}
+
+/// The headline of two whole runs if the clients of one fall into latency groups, and the cause if
+/// it is known.
+pub fn latency_groups_headline(
+    comparison: &RunComparison,
+    runs: &[&RunView],
+) -> Option<(String, String)> {
+    let is_like_for_like = runs.len() == 2
+        && comparison.work_differences[1] == Default::default()
+        && !runs.iter().any(|run| has_failed_check(run));
+    let (divided, kind) = runs
+        .iter()
+        .find_map(|run| Some((run, dividing_kind(run)?)))
+        .filter(|_| is_like_for_like)?;
+    let sentences = runs.iter().zip(&comparison.runs).map(|(run, header)| {
+        Some(format!(
+            "{}: {}",
+            describe_subject(&header.label, run, run),
+            describe_client_groups(run, kind)?
+        ))
+    });
+    Some((
+        sentences.collect::<Option<Vec<_>>>()?.join(". ") + " (means).",
+        describe_cause(divided, kind).unwrap_or_default(),
+    ))
 }
 
 fn describe_subject(name: &str, baseline: &RunView, other: &RunView) -> String {

@@ -49,7 +49,8 @@ fn group_means_table(name: &str, view: &LatencyGroupsView) -> Block {
         let mut cells = table_row![op];
         for (colour, mean) in means.iter().enumerate() {
             cells.extend(mean.map_or(table_row!["–", "0"], |mean| {
-                let bar = Some((mean.mean_us / max_mean_us, colour));
+                let bar =
+                    Some((mean.mean_us / max_mean_us, colour + crate::charts::FIRST_GROUP_COLOUR));
                 table_row![
                     TableCell { bar, ..format_ms(mean.mean_us).into() },
                     format_integer(mean.count)

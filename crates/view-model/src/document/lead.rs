@@ -55,6 +55,10 @@ pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
         )),
         _ => blocks.extend(checks_summary_note(&run.file.checks)),
     }
+    blocks.extend(
+        crate::run::stickiness::stickiness_note(run)
+            .map(|line| note_block(ColorTone::Plain, line, Vec::new())),
+    );
     let skipped = run.file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
     let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
     if !skipped.is_empty() {
@@ -119,9 +123,9 @@ fn health_note(run: &RunView, has_headline: bool) -> Block {
         .iter()
         .any(|c| c.is_failed_or_unchecked() && c.kind != CheckKind::Threshold);
     let tone = match health.verdict {
+        HealthVerdict::Doubtful | HealthVerdict::ClientLimited => ColorTone::Warn,
         // A more important warning is above it.
         _ if has_headline || has_problem => ColorTone::Plain,
-        HealthVerdict::Doubtful | HealthVerdict::ClientLimited => ColorTone::Warn,
         HealthVerdict::Healthy if !run.is_simulated() => ColorTone::Good,
         _ => ColorTone::Plain,
     };

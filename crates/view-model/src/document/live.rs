@@ -29,6 +29,7 @@ const USUAL_RATE_SECONDS: usize = 10;
 /// load generator.
 pub fn live_document(
     live: &LiveSnapshot,
+    previous: &LiveSnapshot,
     seconds: &[PerSecondView],
     total_s: f64,
     open_tab: ResultTab,
@@ -51,6 +52,7 @@ pub fn live_document(
         Block::Text(TextStyle::Verdict, search.unwrap_or_default()),
         live_metric_tiles(live, seconds),
         charts_block(MAIN_CHART_HEIGHT, ChartSync::Time, main_charts),
+        super::traffic::live_traffic_block(live, previous),
         Block::Control(PageControl::Load),
     ];
     if matches!(live.phase, LiveRunPhase::Measuring | LiveRunPhase::Draining) {
@@ -66,13 +68,13 @@ pub fn live_document(
             Vec::new(),
         ));
     }
-    blocks.extend(lead::node_status_blocks(
-        &live.view,
-        (live.elapsed_us as f64) < 1e3 * live.view.file.plan.load.timeout_ms,
-    ));
     let table =
         |by, rows| requests::latency_table(&live.view, &[by], rows, Measure::Cluster).into_block();
-    let mut nodes = vec![table("node", &live.view.by_node)];
+    let mut nodes = lead::node_status_blocks(
+        &live.view,
+        (live.elapsed_us as f64) < 1e3 * live.view.file.plan.load.timeout_ms,
+    );
+    nodes.push(table("node", &live.view.by_node));
     let sticky_clients =
         live.clients_by_sticky_node.iter().filter(|(_, n)| *n > 0 && live.view.is_sticky());
     nodes.extend(

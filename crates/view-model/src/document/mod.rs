@@ -16,6 +16,7 @@ pub mod live;
 mod requests;
 pub mod run;
 mod table;
+mod traffic;
 pub mod trend;
 
 pub use fwit_analysis::checks::CheckStatus;
@@ -128,6 +129,8 @@ pub enum Block {
     Tiles(Vec<MetricTile>),
     Nodes(Vec<NodeStatusRow>),
     Table(DocumentTable),
+    /// Stands in for a chart in Markdown and the terminal.
+    ChartText(Vec<(String, String)>),
     /// Label-value pairs.
     Facts(Vec<(String, String)>),
     LatencyBreakdown(Vec<LatencyBreakdownBar>),
@@ -147,7 +150,7 @@ impl Block {
     pub fn to_label_value_pairs(&self) -> Vec<(String, String)> {
         let tile = |tile: &MetricTile| {
             let value = format!("{} {}", tile.value, tile.unit).replace(" /", "/");
-            (tile.name.into(), format!("{} ({})", value.trim_end(), tile.note))
+            (tile.name.into(), format!("{} ({})", value.trim_end(), tile.note).replace(" ()", ""))
         };
         let node = |node: &NodeStatusRow| {
             let parts = [node.role, &node.state, &node.requests]
@@ -158,7 +161,7 @@ impl Block {
         match self {
             Block::Tiles(tiles) => tiles.iter().map(tile).collect(),
             Block::Nodes(nodes) => nodes.iter().map(node).collect(),
-            Block::Facts(facts) => facts.clone(),
+            Block::Facts(facts) | Block::ChartText(facts) => facts.clone(),
             Block::Differences(list) => {
                 list.iter().map(|d| (d.label.clone(), d.text.clone())).collect()
             }
@@ -171,7 +174,7 @@ impl Block {
             Block::Text(_, text) => text.is_empty(),
             Block::Nodes(lines) => lines.is_empty(),
             Block::Table(table) => table.rows.is_empty() && table.total.is_none(),
-            Block::Facts(facts) => facts.is_empty(),
+            Block::Facts(facts) | Block::ChartText(facts) => facts.is_empty(),
             Block::Differences(list) => list.is_empty(),
             Block::LatencyBreakdown(bars) => bars.is_empty(),
             Block::Charts(pictures) => pictures.is_empty(),
@@ -179,7 +182,8 @@ impl Block {
             Block::Alternatives(_, options) => {
                 options.iter().flat_map(|o| &o.1).all(Block::is_empty)
             }
-            Block::Check(..) | Block::Note(_) | Block::Tiles(_) | Block::Control(_) => false,
+            Block::Check(..) | Block::Note(_) | Block::Control(_) => false,
+            Block::Tiles(tiles) => tiles.is_empty(),
         }
     }
 }
@@ -259,8 +263,6 @@ pub enum PageControl {
     Filter,
     /// Describes the slowest request of the second at the cursor.
     SlowestAtCursor,
-    /// Opens an experiment that repeats the compared runs.
-    Repeat,
     Clients,
     TraceViewer,
     /// Saves the contradiction with this index.
@@ -289,9 +291,16 @@ fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> 
 
 /// Combines notes into one line: the most serious one, with the others among its reasons.
 fn fold_notes(mut notes: Vec<StatusNote>) -> Option<Block> {
-    notes.sort_by_key(|note| note.tone != ColorTone::Bad);
+    notes.sort_by_key(|note| (note.tone != ColorTone::Bad, note.health.is_none()));
+    // Inaccurate timing affects every number, so the line always names it.
+    let timing = notes
+        .iter()
+        .skip(1)
+        .find(|note| note.health.is_some())
+        .map(|note| format!(" {}", note.prefix));
     let mut notes = notes.into_iter();
     let mut first = notes.next()?;
+    first.line.extend(timing);
     if notes.len() > 0 {
         first.line += &format!(" ({} more)", notes.len());
         first.is_expanded = false;

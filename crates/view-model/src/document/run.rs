@@ -12,9 +12,11 @@ use super::{
     plan_json_block, requests, text_block, text_column,
 };
 use super::{MAIN_CHART_HEIGHT, annotated_charts_block};
+use crate::charts::distributions::comparison_client_chart;
 use crate::charts::over_time::{ChartedRun, latency_over_time, throughput_over_time};
 use crate::charts::small_multiples;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
+use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
 use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::table_cells::role_and_timing_header_labels;
@@ -88,7 +90,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
             ResultTab::Nodes,
             "nodes-asked",
             "By node",
-            requests::by_node_blocks(run, measure),
+            [lead::node_status_blocks(run, false), requests::by_node_blocks(run, measure)].concat(),
         )
         .ignoring_selection(),
         new_section(
@@ -152,7 +154,17 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     ];
     let mut document = first_screen_document(run, filters);
     let (_, other_notes) = lead::split_warnings(lead::status_notes(run));
-    document.lead.extend(lead::node_status_blocks(run, false));
+    let after_tiles = document
+        .lead
+        .iter()
+        .position(|block| matches!(block, Block::Tiles(_)))
+        .map_or(0, |index| index + 1);
+    document.lead.insert(after_tiles, traffic_and_clients_block(run, filters));
+    document.lead.extend(
+        lead::node_status_blocks(run, false)
+            .iter()
+            .map(|block| Block::ChartText(block.to_label_value_pairs())),
+    );
     document.lead.extend(other_notes);
     document.with_sections(sections)
 }
@@ -366,4 +378,25 @@ fn plan_blocks(run: &RunView) -> Vec<Block> {
     }
     let description = validate_plan(&run.file.plan).map(|plan| messages::describe_plan(&plan));
     vec![text_block(description.unwrap_or_default()), plan_json_block(&run.file.plan)]
+}
+
+fn traffic_and_clients_block(run: &RunView, filters: RunFilters) -> Block {
+    let (part, selection) = filters
+        .selection
+        .map_or((run, Default::default()), |part| (&part.run, part.selection.clone()));
+    let mut block = super::traffic::traffic_block(&[part], &[run], &[], &selection);
+    if let Block::Charts(panels) = &mut block
+        && let Some(first) = panels.first().cloned()
+    {
+        let (chart, rows) = comparison_client_chart(
+            &[run],
+            &[RunStyle { name: "clients".into(), ..RunStyle::default_for_index(0) }],
+            &selection,
+        );
+        panels.extend((rows > 0).then(|| super::ChartPanel {
+            chart: chart.map_err(|error| error.to_string()),
+            ..first
+        }));
+    }
+    block
 }

@@ -17,6 +17,7 @@ pub mod selection;
 pub mod server_metrics;
 pub mod simulated;
 pub mod slowest_requests;
+pub mod stickiness;
 pub mod subscribers;
 pub mod table_cells;
 pub mod verdict;

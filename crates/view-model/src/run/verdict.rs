@@ -7,6 +7,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 
 use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
+use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
 use super::{capacity, rolling};
 use crate::number_format::{format_integer, format_percent};
 use fwit_analysis::run::view::Percentile;
@@ -96,6 +97,18 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict {
             headline: fault,
             cause: Some(headline + &last.unwrap_or_default()),
+            suggests_near_reads: false,
+        };
+    }
+    if let Some(kind) = dividing_kind(run).filter(|_| describe_failing_nodes(run).is_none())
+        && let Some(groups) = describe_client_groups(run, kind)
+    {
+        let cause =
+            Vec::from_iter([headline].into_iter().chain(describe_cause(run, kind).or(cause)))
+                .join(" ");
+        return RunVerdict {
+            headline: format!("{groups} (means)."),
+            cause: Some(cause),
             suggests_near_reads: false,
         };
     }

@@ -52,10 +52,13 @@ fn metric_cell(table: &GroupTable, cells: &[GroupCell], index: usize) -> TableCe
         (true, _) if (change.ratio > 1.0) == metric.is_latency() => (ColorTone::Bad, "worse ●"),
         (true, _) => (ColorTone::Good, "better ●"),
         (_, Some(_)) => (ColorTone::Plain, "○"),
-        _ => (ColorTone::Plain, "?"),
+        _ => (ColorTone::Plain, ""),
     };
     TableCell {
-        change: Some((tone, format!("{} {verdict}", format_ratio_short(change.ratio)))),
+        change: Some((
+            tone,
+            format!("{} {verdict}", format_ratio_short(change.ratio)).trim_end().into(),
+        )),
         interval: change.interval.map(|[low, high]| format_ratio_range(low, high)),
         ..cell
     }

@@ -53,8 +53,8 @@ pub(super) fn groups_document(input: ComparisonInput, grouping: &Grouping) -> Do
     let mut charts = charts.into_iter();
     lead.extend(charts.next());
     let legend = match is_of_capacities {
-true => "Capacities are estimates. ● beyond noise · ○ not proven · ? not known. Changes have their 95 % confidence interval.".into(),
-false => format!("Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. ● beyond the noise between runs, corrected for all rows and metrics · ○ not proven · ? needs {MIN_REPEATS_FOR_INTERVAL} repeats") };
+true => "Capacities are estimates. ● beyond noise · ○ not proven · no mark: not known. Changes have their 95 % confidence interval.".into(),
+false => format!("Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. ● beyond the noise between runs, corrected for all rows and metrics · ○ not proven · no mark: fewer than {MIN_REPEATS_FOR_INTERVAL} repeats") };
     lead.extend([
         main_table(&table),
         hint_block(input.ignored_nodes_note()),

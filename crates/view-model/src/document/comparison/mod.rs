@@ -5,6 +5,7 @@ mod groups;
 mod tables;
 #[cfg(test)]
 mod tests;
+mod tiles;
 
 use fwit_analysis::run::compare::{MetricAcrossRuns, RealOrSimulated, RunComparison};
 use fwit_analysis::run::intervals::{
@@ -28,6 +29,7 @@ use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::list_differences;
 use crate::comparison::groups::Grouping;
 use crate::comparison::headline::comparison_headline;
+use crate::comparison::headline::latency_groups_headline;
 use crate::page::share_link_messages::omitted_data_message;
 use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
@@ -109,11 +111,21 @@ fn comparison_first_screen(input: ComparisonInput) -> Document {
     let ComparisonInput { comparison, runs, whole_runs, styles, percentile, .. } = input;
     let names = input.names();
     let charts = time_charts_block(runs, whole_runs, styles, comparison.measure, percentile);
+    let is_unfiltered = input.selection.is_whole_run()
+        && percentile == Percentile::P50
+        && comparison.measure == Measure::Cluster;
+    let (headline, cause) = latency_groups_headline(comparison, whole_runs)
+        .filter(|_| is_unfiltered)
+        .unwrap_or_else(|| {
+            (
+                comparison_headline(comparison, runs, whole_runs, input.selection, percentile),
+                String::new(),
+            )
+        });
     let lead = vec![
-        Block::Text(
-            TextStyle::Verdict,
-            comparison_headline(comparison, runs, whole_runs, input.selection, percentile),
-        ),
+        Block::Text(TextStyle::Verdict, headline),
+        Block::Text(TextStyle::Lead, cause),
+        tiles::before_and_after_tiles(input),
         Block::Differences(list_differences(whole_runs, &names)),
         caveats_note(input),
         Block::Control(PageControl::Grouping),
@@ -137,7 +149,11 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
     let has_many_runs = input.runs.len() > 2;
     let ops: Vec<_> = input.runs.iter().map(|run| run.op_names()).collect();
     let has_unpaired = !unmatched_operations(&ops).is_empty();
-    document.lead.extend(has_many_runs.then(|| tables::runs_table(input)));
+    document.lead.push(if has_many_runs {
+        tables::runs_table(input)
+    } else {
+        super::traffic::traffic_block(input.runs, input.whole_runs, input.styles, input.selection)
+    });
     document.lead.extend([
         distribution_charts(input, false),
         tables::operations_table(input),
@@ -212,7 +228,6 @@ fn caveats_note(input: ComparisonInput) -> Block {
             omitted_data_message(&run.file.left_out)
         )));
     }
-    reasons.push(Block::Control(PageControl::Repeat));
     note_block(tone, format!("Caveats: {}.", caveats.join("; ")), reasons)
 }
 

@@ -1,0 +1,171 @@
+//! What leader stickiness did in a run: which clients were slow, whether it had any effect, and
+//! what to compare it with.
+
+use fwit_analysis::run::latency_groups::view::LatencyGroup;
+use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_plan::plan::Plan;
+use fwit_quantities::units::Micros;
+
+use crate::number_format::format_count_with_noun;
+
+/// Groups that differ by less are left to the tab Clients.
+const MIN_GROUP_RATIO: f64 = 1.5;
+const MAX_DESCRIBED_GROUPS: usize = 3;
+
+pub fn mean_of_kind_us(group: &LatencyGroup, kind: OperationKind) -> Option<f64> {
+    if kind == OperationKind::Read { group.read_us } else { group.write_us }
+}
+
+/// The means of clients are for the whole run, and leave out failures.
+fn is_steady(run: &RunView) -> bool {
+    run.outages.is_empty()
+        && run.total.error_share() < 0.01
+        && run.file.capacity.is_none()
+        && run.file.leadership.iter().all(|history| history.elections().is_empty())
+}
+
+/// The kind of operations in which groups of clients differ clearly.
+pub fn dividing_kind(run: &RunView) -> Option<OperationKind> {
+    let (kind, _) = crate::page::view_state::OPERATION_KINDS
+        .into_iter()
+        .find(|(_, name)| run.latency_groups.by.as_deref() == Some(name))?;
+    let groups = &run.latency_groups.groups;
+    (is_steady(run)
+        && groups.len() <= MAX_DESCRIBED_GROUPS
+        && mean_of_kind_us(groups.last()?, kind)?
+            >= MIN_GROUP_RATIO * mean_of_kind_us(groups.first()?, kind)?)
+    .then_some(kind)
+}
+
+/// ` on the leader`. Empty if its nodes have clients of other groups too, and so explain nothing.
+pub fn describe_place(run: &RunView, group: &LatencyGroup) -> String {
+    let others = || run.latency_groups.groups.iter().filter(|other| *other != group);
+    let names = Vec::from_iter(
+        group.nodes.iter().map(|(name, _)| name.as_str()).filter(|name| !name.is_empty()),
+    );
+    match group.role.as_deref() {
+        _ if names.is_empty()
+            || others()
+                .flat_map(|other| &other.nodes)
+                .any(|(name, _)| names.contains(&name.as_str())) =>
+        {
+            String::new()
+        }
+        Some("leader") => " on the leader".into(),
+        Some(_) if others().all(|other| other.role != group.role) => " on followers".into(),
+        _ if names.len() <= 2 => format!(" on {}", names.join(" and ")),
+        _ => format!(" on {} nodes", names.len()),
+    }
+}
+
+/// `9 clients on followers read in 66.0 ms, and 6 on the leader in 206 ms`. These are means.
+pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<String> {
+    let verb = if kind == OperationKind::Read { "read" } else { "write" };
+    let describe = |(index, group): (usize, &LatencyGroup)| {
+        let (count, place, time) = (
+            group.clients.len(),
+            describe_place(run, group),
+            Micros(mean_of_kind_us(group, kind)? as u64),
+        );
+        let all = if count == run.clients.len() && count > 1 { "all " } else { "" };
+        Some(if index == 0 {
+            format!(
+                "{all}{}{place} {verb}{} in {time}",
+                format_count_with_noun(count as u64, "client"),
+                if count == 1 { "s" } else { "" }
+            )
+        } else {
+            format!("{count}{place} in {time}")
+        })
+    };
+    let parts =
+        run.latency_groups.groups.iter().enumerate().map(describe).collect::<Option<Vec<_>>>()?;
+    ((1..=MAX_DESCRIBED_GROUPS).contains(&parts.len()) && is_steady(run))
+        .then(|| parts.join(", and "))
+}
+
+/// Why the leader's clients are slower: its distance, or the time that it takes itself.
+pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
+    let (fast, slow) = (
+        run.latency_groups.groups.first()?,
+        run.latency_groups
+            .groups
+            .last()
+            .filter(|slow| describe_place(run, slow) == " on the leader")?,
+    );
+    let rtt_us = |group: &LatencyGroup| {
+        run.file
+            .nodes
+            .iter()
+            .find(|node| group.nodes.first().is_some_and(|(name, _)| *name == node.name))?
+            .rtt_us
+    };
+    let (near, far) = (Micros(rtt_us(fast)?), Micros(rtt_us(slow)?));
+    Some(
+        match 2.0 * far.since(near).0 as f64
+            > mean_of_kind_us(slow, kind)? - mean_of_kind_us(fast, kind)?
+        {
+            true => {
+                format!("The leader is farther away: its round-trip time is {far}, against {near}.")
+            }
+            false => format!(
+                "The leader itself responds more slowly; distance does not explain it. Its round-trip time is {far}, against {near}."
+            ),
+        },
+    )
+}
+
+fn has_known_leader(run: &RunView) -> bool {
+    run.file.nodes.iter().any(|node| node.leads == Some(true))
+}
+
+/// Whether no node made a client move, so that followers kept their clients.
+fn nothing_redirects(run: &RunView) -> bool {
+    let file = &run.file;
+    file.plan.has_leader()
+        && file.source.is_none()
+        && run.total.redirected == 0
+        && !(file.plan.send_to_leader && run.is_sticky())
+        && !run.clients.is_empty()
+        && run.total.errors() == 0
+        && run
+            .clients
+            .iter()
+            .all(|client| client.sticky_node.as_ref().is_none_or(|node| *node == client.home))
+        && run.by_node.iter().filter(|row| row.successes() > 0).count() > 1
+}
+
+pub fn stickiness_note(run: &RunView) -> Option<String> {
+    let remedy = if has_known_leader(run) {
+        "With `send_to_leader`, all clients use the leader."
+    } else {
+        "The leader is unknown: if the nodes share a host, give each its `raft` address."
+    };
+    (run.is_sticky() && nothing_redirects(run))
+        .then(|| format!("Nothing redirected, so stickiness had no effect. {remedy}"))
+}
+
+/// A button's label, and the plan that differs from the run in where the clients go. `None` if
+/// there is no such plan.
+pub fn opposite_stickiness(run: &RunView, plan: Plan) -> Option<(&'static str, Plan)> {
+    let label = if run.is_sticky() {
+        "Run again with stickiness off"
+    } else {
+        "Run again with stickiness on"
+    };
+    match (nothing_redirects(run), run.is_sticky()) {
+        (false, _) => Some((label, plan.with_stickiness_toggled())),
+        _ if !has_known_leader(run) => None,
+        (true, false) => {
+            Some((label, Plan { send_to_leader: true, ..plan.with_stickiness_toggled() }))
+        }
+        (true, true) => Some((
+            "Run again with all clients on the leader",
+            Plan {
+                send_to_leader: true,
+                name: String::from_iter(plan.name.chars().take(80)) + ", all on the leader",
+                ..plan
+            },
+        )),
+    }
+}
