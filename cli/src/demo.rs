@@ -15,6 +15,7 @@ use crate::{page, terminal};
 /// is on the other side of the world, as in `cargo xtask demo`.
 const FAR_NODE_RTT_MS: &str = "400";
 const NEAR_NODE_RTT_MS: &str = "5";
+const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=8", "--write-ms=8"];
 /// The flags that set a cluster's latency.
 const LATENCY_FLAGS: [&str; 5] =
     ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"];
@@ -67,7 +68,7 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
 fn should_add_distant_node(flags: &DemoFlags) -> bool {
     let shapes_network =
         |arg: &String| LATENCY_FLAGS.contains(&arg.split('=').next().unwrap_or_default());
-    !flags.cluster.iter().any(shapes_network)
+    !flags.busy_leader && !flags.cluster.iter().any(shapes_network)
 }
 
 /// The command line of the demo's cluster; the user's own flags come last.
@@ -85,6 +86,7 @@ fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
         let rtts: Vec<&str> = std::iter::once(FAR_NODE_RTT_MS).chain(near).collect();
         args.push(format!("--client-ms={}", rtts.join(",")));
     }
+    args.extend(BUSY_LEADER_FLAGS.iter().filter(|_| flags.busy_leader).map(ToString::to_string));
     args.extend(flags.cluster.iter().cloned());
     args
 }

@@ -88,7 +88,7 @@ pub fn PublishedRunsSection(
     }
     };
     view! {
-        <section class="published" aria-labelledby="published-title">
+        <section class="published" aria-labelledby="published-title" hidden=move || matches!(list.get(), Some(Ok(runs)) if runs.is_empty())>
             <h2 id="published-title">"Published results"</h2>
             {cards}
             {has_drop_zone.then(|| view! { <FileDropHint /> })}

@@ -17,7 +17,7 @@ use crate::test::TestStep;
 pub const USAGE: &str = "\
 Usage: cargo xtask TASK
 
-  demo [--port 8080] [--nodes 3] [--cluster-port 7101] [--no-open] [-- CLUSTER FLAGS]
+  demo [--port 8080] [--nodes 3] [--cluster-port 7101] [--no-open] [--busy-leader] [-- CLUSTER FLAGS]
       Build the page and the local cluster, start both, open the browser; Ctrl-C stops everything.
       Flags after -- go to `fwit-cluster up` as they are.
 
@@ -150,7 +150,7 @@ fn parse_demo_args(mut args: lexopt::Parser) -> Result<Task> {
         if let Some(raw) = args.try_raw_args()
             && raw.peek().is_some_and(|arg| arg == "--")
         {
-            options.cluster_flags = raw.skip(1).collect();
+            options.cluster_flags.extend(raw.skip(1));
             break;
         }
         match args.next()? {
@@ -160,6 +160,9 @@ fn parse_demo_args(mut args: lexopt::Parser) -> Result<Task> {
             Some(Long("nodes")) => options.nodes = args.value()?.parse().context("--nodes")?,
             Some(Long("cluster-port")) => {
                 options.cluster_port = args.value()?.parse().context("--cluster-port")?;
+            }
+            Some(Long("busy-leader")) => {
+                options.cluster_flags.extend(["--read-ms=8", "--write-ms=8"].map(Into::into));
             }
             Some(Long("no-open")) => options.open = false,
             Some(other) => return Err(other.unexpected().into()),

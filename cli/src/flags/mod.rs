@@ -117,6 +117,9 @@ pub struct DemoFlags {
     /// Don't open the browser
     #[arg(long)]
     pub no_open: bool,
+    /// Make the leader slow because it is busy, instead of far away
+    #[arg(long)]
+    pub busy_leader: bool,
     /// More flags for the cluster, as for `fwit-cluster up`: --client-ms 2,40,2
     #[arg(last = true, value_name = "CLUSTER FLAGS")]
     pub cluster: Vec<String>,

@@ -168,7 +168,7 @@ pub fn PlanActionBar(
         <div class="actions">
             {children()}
             <Show when=move || shows_stickiness.get()>
-                <super::load_fields::StickinessSwitch form />
+                <div class="row"><super::load_fields::StickinessSwitch form /></div>
             </Show>
             <p class="actions-sentence">{description}</p>
             <p class="unmeasured-requests" tabindex="0" hidden=move || unmeasured_requests.read().is_empty()>{unmeasured_requests}</p>
@@ -180,7 +180,7 @@ pub fn PlanActionBar(
                     title="Ctrl + Enter"
                 >
                     <Icon name="play" />
-                    "Start"
+                    {move || if is_simulated.get() && crate::page::published::is_hosted_page() { "Start simulation" } else { "Start" }}
                 </button>
                 <button
                     type="button"

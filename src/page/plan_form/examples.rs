@@ -96,7 +96,6 @@ pub fn ExamplesPanel() -> impl IntoView {
             <h2 id="examples-title">"Try a simulated cluster"</h2>
             <p class="hint">"Each example takes seconds and sends nothing."</p>
             {EXAMPLES.map(button)}
-            {(!is_hosted_page()).then(|| view! { <FileDropHint /> })}
         </aside>
     }
 }

@@ -40,6 +40,7 @@ use self::start::RunStarter;
 use self::start_prompt::UnavailableNodesPrompt;
 use self::trial::ProtocolTrialReport;
 use super::actions::PageActions;
+use super::components::FilePicker;
 use super::published::PublishedRunsSection;
 use super::state::{EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
@@ -54,7 +55,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     extra_addresses::auto_find_extra_addresses(form, engine);
     node_status::auto_probe_nodes(form, engine);
-    let starter = RunStarter::new();
+    let (starter, actions) = (RunStarter::new(), expect_context::<PageActions>());
     let choose = Callback::new(move |choice| starter.handle_prompt_choice(choice));
     // This also works if no field has the focus.
     let key_listener = window_event_listener(leptos::ev::keydown, move |event| {
@@ -80,7 +81,13 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             }
         >
             <div class="view-head">
-                <h1>"New run"</h1>
+                <div class="view-head-row">
+                    <h1>"New run"</h1>
+                    <div class="row">
+                        <span class="hint wide-only">"Or drop results of fwit, k6, JMeter and others here."</span>
+                        <FilePicker label="Open files" multiple=true class="button" on_files=move |files| actions.import_and_show(files) />
+                    </div>
+                </div>
                 <p class="lead">
                     "Concurrent clients in this page send requests to a cluster or an API, and \
                      measure latency and throughput."
@@ -95,11 +102,11 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
             />
             <div class="cluster-choice">
                 <ClusterSection form />
-                <examples::ExamplesPanel />
+                <EssentialLoadFields form />
             </div>
             <ConnectionCheckReport />
             <ProtocolTrialReport />
-            <EssentialLoadFields form />
+            <examples::ExamplesPanel />
             <MoreSettings form />
             <PlanActionBar>
                 <UnavailableNodesPrompt prompt=starter.prompt choose />

@@ -36,7 +36,10 @@ pub fn ProtocolPicker(form: PlanFormState) -> impl IntoView {
                     })
                     .collect_view()}
             </select>
-            <p class="hint">{move || describe_protocol(&selected_protocol.get())}</p>
+            <details class="hint">
+                <summary>"Notes on this protocol"</summary>
+                <p>{move || describe_protocol(&selected_protocol.get())}</p>
+            </details>
         </div>
 
     }

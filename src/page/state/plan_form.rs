@@ -69,7 +69,9 @@ impl PlanFormState {
         let last =
             prefs::get_preference("plan").and_then(|json| serialization::parse_plan(&json).ok());
         // Visitors of a hosted page have no cluster yet.
-        let simulates = last.is_none() && !is_loopback_host(&document::page_host_and_port());
+        let simulates = last.is_none()
+            && (!is_loopback_host(&document::page_host_and_port())
+                || document::meta_content("fwit-runs").is_some());
         let plan = last.or_else(|| preset_plan("quick").map(|plan| Plan { cleanup: true, ..plan }));
         let first = before.unwrap_or_else(|| {
             let mut first = plan.as_ref().map(PlanDraft::from_plan).unwrap_or_default();
