@@ -4,7 +4,7 @@
 use fwit_quantities::units::Micros;
 use serde::{Deserialize, Serialize};
 
-use crate::count_format::format_with_commas;
+use crate::count_format::format_integer;
 
 pub const MAX_FINDINGS_PER_KIND: usize = 20;
 
@@ -379,8 +379,7 @@ impl VerificationResult {
 
     /// Explains that only the existence of keys was checked, and why.
     pub fn existence_only_check_message(&self) -> String {
-        let (not_compared, all) =
-            (format_with_commas(self.not_compared), format_with_commas(self.present));
+        let (not_compared, all) = (format_integer(self.not_compared), format_integer(self.present));
         let keys = if self.not_compared == self.present {
             all
         } else {

@@ -19,7 +19,7 @@ use fwit_plan::plan::{LoadModel, NodeConfig, Plan};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::count_format::format_integer;
 use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 use fwit_run_file::health::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
@@ -118,7 +118,7 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         return health;
     }
     for (reason, count) in input.resource_shortages {
-        let count = format_with_commas(*count);
+        let count = format_integer(*count);
         let text = format!(
             "{count} requests count as aborted, and not as the cluster's errors: {reason}."
         );

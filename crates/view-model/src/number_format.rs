@@ -3,7 +3,7 @@
 use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LatencySummary, PercentileVisibility, percentile_visibility};
-use fwit_quantities::units::{format_three_significant_digits, format_with_digit_groups};
+use fwit_quantities::units::format_three_significant_digits;
 
 /// A latency in milliseconds, with three significant digits. The unit is not included, because
 /// headings have it.
@@ -12,11 +12,7 @@ pub fn format_ms(us: f64) -> String {
     if us > 0.0 && ms < 0.005 { "<0.01".into() } else { format_three_significant_digits(ms) }
 }
 
-pub fn format_integer(n: u64) -> String {
-    format_with_digit_groups(i64::try_from(n).unwrap_or(i64::MAX))
-}
-
-pub use fwit_run_file::count_format::format_count_with_noun;
+pub use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 
 /// Formats a fraction (0 to 1) as a percentage.
 pub fn format_percent(share: f64) -> String {

@@ -2,7 +2,7 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
-use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::verification::ReplicaComparison;
 use fwit_run_file::verification::{
@@ -62,9 +62,9 @@ pub(super) fn evaluate_correctness_check(
         CheckKind::ReadsAreFresh => {
             match (sum_read_counts(v, |reads| reads.checked), v.stale_read_count()) {
                 (0, _) => (without_comparison, "no read could be compared with a write".into()),
-                (checked, 0) => (Passed, format!("{} checked", format_with_commas(checked))),
+                (checked, 0) => (Passed, format!("{} checked", format_integer(checked))),
                 (checked, stale) => {
-                    let (checked, stale) = (format_with_commas(checked), format_with_commas(stale));
+                    let (checked, stale) = (format_integer(checked), format_integer(stale));
                     (Passed, format!("{checked} checked; {stale} were stale where that is allowed"))
                 }
             }
@@ -156,7 +156,7 @@ fn describe_violations(kind: CheckKind, v: &VerificationResult) -> Option<String
         _ => &[],
     };
     let found = counts.iter().filter(|(count, ..)| *count > 0).map(|(count, singular, plural)| {
-        format!("{} {}", format_with_commas(*count), if *count == 1 { singular } else { plural })
+        format!("{} {}", format_integer(*count), if *count == 1 { singular } else { plural })
     });
     Some(found.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty())
 }
@@ -200,7 +200,7 @@ fn evaluate_values_match(v: &VerificationResult) -> StatusAndDetail {
             (Inconclusive, v.existence_only_check_message())
         }
         0 => (NotChecked, "no response had a value to compare".into()),
-        values => (Passed, format!("{} checked", format_with_commas(values))),
+        values => (Passed, format!("{} checked", format_integer(values))),
     }
 }
 
@@ -213,7 +213,7 @@ fn evaluate_read_back_coverage(
     unchecked: &[UncheckedCount],
 ) -> StatusAndDetail {
     let reasons =
-        unchecked.iter().map(|u| format!("{}: {}", u.description, format_with_commas(u.count)));
+        unchecked.iter().map(|u| format!("{}: {}", u.description, format_integer(u.count)));
     let reasons = reasons.collect::<Vec<_>>().join("; ");
     let checked = format_count_with_noun(passed, noun);
     match unchecked {

@@ -1,6 +1,6 @@
 //! The check that subscribers received the published events.
 
-use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::subscribers::SubscriberResults;
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
@@ -8,8 +8,7 @@ use super::StatusAndDetail;
 
 pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDetail {
     let (delivered, lost) = (events.total_delivered(), events.total_lost());
-    let counts =
-        format!("{} delivered, {} lost", format_with_commas(delivered), format_with_commas(lost));
+    let counts = format!("{} delivered, {} lost", format_integer(delivered), format_integer(lost));
     let unconnected: Vec<_> = events.list.iter().filter(|s| !s.has_connected()).collect();
     let error = unconnected.iter().find_map(|subscriber| subscriber.last_error.as_ref());
     let error = error.map(|error| format!(" ({error})")).unwrap_or_default();

@@ -4,7 +4,7 @@ use fwit_plan::plan::threshold::{self, ThresholdMetric};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::capacity::{CapacityFinding, CapacityResult};
-use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
@@ -49,7 +49,7 @@ fn describe_failure_count(counts: &OutcomeCounts) -> String {
     let ended = counts.successes().saturating_add(counts.errors());
     format!(
         "{} of {} failed",
-        format_with_commas(counts.errors()),
+        format_integer(counts.errors()),
         format_count_with_noun(ended, "request")
     )
 }
@@ -79,8 +79,7 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
         let error = describe_most_frequent_error(file, has_no_threshold);
         return (Failed, format!("{}{scope}{error}", describe_failure_count(&rest)));
     }
-    let (not_found, conflicts) =
-        (format_with_commas(total.not_found), format_with_commas(total.conflict));
+    let (not_found, conflicts) = (format_integer(total.not_found), format_integer(total.conflict));
     (
         Passed,
         format!("{}; not found {not_found}, conflict {conflicts}", describe_failure_count(&total)),
@@ -158,14 +157,14 @@ pub(super) fn evaluate_reads_return_values(file: &RunFile) -> StatusAndDetail {
     match (reads.ok, reads.issued) {
         (0, 0) => (Inconclusive, "no read was sent".into()),
         (0, _) => {
-            let not_found = format_with_commas(reads.not_found);
+            let not_found = format_integer(reads.not_found);
             let advice = "Do the reads ask for the keys that the writes store?";
             (
                 NotChecked,
                 format!("none of {all} returned a value ({not_found} not found). {advice}"),
             )
         }
-        (found, _) => (Passed, format!("{} of {all}", format_with_commas(found))),
+        (found, _) => (Passed, format!("{} of {all}", format_integer(found))),
     }
 }
 

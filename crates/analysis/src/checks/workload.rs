@@ -1,7 +1,7 @@
 //! The checks of logins and of the cleanup.
 
 use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::workload::{
     CleanupResult, CleanupSkipReason, LoginResult, RemainingData, RemainingReason,
 };
@@ -53,8 +53,7 @@ pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
             .then(|| format!("{} deleted", format_count_with_noun(cleanup.deleted, "key"))),
     );
     parts.extend(
-        (cleanup.not_found > 0)
-            .then(|| format!("{} not found", format_with_commas(cleanup.not_found))),
+        (cleanup.not_found > 0).then(|| format!("{} not found", format_integer(cleanup.not_found))),
     );
     let teardown = format_count_with_noun(cleanup.teardown_requests.into(), "teardown request");
     parts.extend((cleanup.teardown_requests > 0).then(|| format!("{teardown} succeeded")));

@@ -15,7 +15,7 @@ use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, Va
 use crate::run::summary;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::RunFileError;
-use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::OutcomeCounts;
 use fwit_stats::drift::mann_kendall_test;
 use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
@@ -296,8 +296,8 @@ fn failures_and_leader_changes_note(file: &ExperimentFile) -> Option<String> {
                 "{}: {} % of the requests failed (not found {}, conflict {})",
                 variant.name,
                 format_three_significant_digits(share),
-                format_with_commas(counts.not_found),
-                format_with_commas(counts.conflict)
+                format_integer(counts.not_found),
+                format_integer(counts.conflict)
             ));
         }
         if elections > 0 {
@@ -319,7 +319,7 @@ fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
         let (delivered, lost) = counts
             .map(|events| (events.total_delivered(), events.total_lost()))
             .reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))?;
-        let (delivered, lost) = (format_with_commas(delivered), format_with_commas(lost));
+        let (delivered, lost) = (format_integer(delivered), format_integer(lost));
         Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
     };
     let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();

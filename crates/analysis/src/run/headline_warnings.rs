@@ -7,7 +7,7 @@ use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
 use super::view::{ErrorGroup, StatsRow};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::timeline::TimelineEventKind;
 
@@ -121,8 +121,8 @@ fn warmup_failures_warning(file: &RunFile) -> Option<String> {
     };
     Some(format!(
         "Before the measured time, {} of {} requests ended as “{}”.{pause}",
-        format_with_commas(count),
-        format_with_commas(all),
+        format_integer(count),
+        format_integer(all),
         most_frequent.label()
     ))
 }
@@ -170,7 +170,7 @@ fn all_reads_not_found_warning(file: &RunFile) -> Option<String> {
         format!(
             "No read found anything: all {} ended as “not found”. Is the path right, and do the \
              writes store these keys?",
-            format_with_commas(reads.not_found)
+            format_integer(reads.not_found)
         )
     })
 }
@@ -204,13 +204,13 @@ fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<Stri
 }
 
 fn all_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> String {
-    let all = format_with_commas(total.errors());
+    let all = format_integer(total.errors());
     let Some(most_frequent) = errors.iter().max_by_key(|e| e.count) else {
         return format!("Every request failed: all {all}.");
     };
     let times = format!(
         "{} times “{}” at {}",
-        format_with_commas(most_frequent.count),
+        format_integer(most_frequent.count),
         most_frequent.text,
         most_frequent.failing_node()
     );

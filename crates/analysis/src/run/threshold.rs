@@ -8,7 +8,7 @@ use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::count_format::format_integer;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
 
 /// Minimum measured time to evaluate a rate, s.
@@ -68,7 +68,7 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
             Micros(value.round() as u64).to_string()
         }
-        ThresholdMetric::LostEvents => format_with_commas(value as u64),
+        ThresholdMetric::LostEvents => format_integer(value as u64),
         ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
             format!("{}%", format_three_significant_digits(100.0 * value))
         }

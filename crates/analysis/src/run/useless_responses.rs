@@ -3,7 +3,7 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, VALUES_POOL};
-use fwit_run_file::count_format::format_with_commas;
+use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::RunFile;
 
 const MAX_USELESS_SHARE: f64 = 0.95;
@@ -37,8 +37,8 @@ pub(crate) fn describe_useless_operation(file: &RunFile) -> Option<String> {
         (all >= MIN_RESPONSES && count as f64 > MAX_USELESS_SHARE * all as f64).then(|| {
             format!(
                 "{} of {} responses to “{}” were {meaning}",
-                format_with_commas(count),
-                format_with_commas(all),
+                format_integer(count),
+                format_integer(all),
                 spec.name
             )
         })

@@ -2,7 +2,7 @@
 //! an experiment on one cluster.
 
 use fwit_plan::plan::KeyValueConfig;
-use fwit_run_file::count_format::{format_count_with_noun, format_with_commas};
+use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_stats::random::RandomStream;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
@@ -89,7 +89,7 @@ impl WorkloadSession {
         let (task, done, total) = self.progress.get()?;
         Some(format!(
             "{task}: {} of {}",
-            format_with_commas(done),
+            format_integer(done),
             format_count_with_noun(total, "key")
         ))
     }
