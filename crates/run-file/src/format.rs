@@ -228,6 +228,7 @@ impl RunFile {
             source: self.source.clone(),
             browsers: self.browsers.clone(),
             left_out: self.left_out.clone(),
+            opened_from: self.opened_from.clone(),
             series: TimeSeriesRecord {
                 coarse: self.series.coarse,
                 ..TimeSeriesRecord::new(Vec::new())
