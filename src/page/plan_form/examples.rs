@@ -5,8 +5,6 @@ use fwit_analysis::sweep::{Setting, plan_sweep};
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
-use crate::page::import::FileDropHint;
-use crate::page::published::is_hosted_page;
 use crate::page::state::{NoticeQueue, RunStartOptions};
 use fwit_analysis::experiment::{Experiment, stickiness_experiment};
 use fwit_engine::load::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
