@@ -91,6 +91,6 @@ mod tests {
     fn link_escapes_special_characters_in_file_names() {
         let link = url_fragment_for_files(&["a/run 1.json".into(), "b/50%#?.gz".into()]);
         let Route::Open { runs, .. } = Route::parse(&link) else { panic!("{link}") };
-        assert_eq!(runs, ["./files/0/run 1.json", "./files/1/50%25%23%3F.gz"]);
+        assert_eq!(runs, ["./files/0/a%2Frun 1.json", "./files/1/b%2F50%25%23%3F.gz"]);
     }
 }

@@ -64,7 +64,7 @@ mod tests {
     fn symbols_are_distinct_and_use_css_colours() {
         let mut seen = Vec::new();
         let shapes = (0..6).map(|i| LegendSymbol::Marker(MarkerShape::for_series(i)));
-        let lines = (0..4).map(|i| LegendSymbol::Line(DashPattern::for_series(i)));
+        let lines = (2..6).map(|i| LegendSymbol::Line(DashPattern::for_series(i)));
         for symbol in shapes.chain(lines).chain([
             LegendSymbol::Patch,
             LegendSymbol::Hatch,

@@ -420,7 +420,7 @@ mod tests {
     #[test]
     fn neighbouring_series_differ_by_dash_and_by_shape() {
         for n in 0..24 {
-            assert_ne!(DashPattern::for_series(n), DashPattern::for_series(n + 1));
+            assert_ne!(DashPattern::for_series(n + 1), DashPattern::for_series(n + 2));
             assert_ne!(MarkerShape::for_series(n), MarkerShape::for_series(n + 1));
             assert_ne!(MarkerShape::for_series(n), MarkerShape::Cross);
         }

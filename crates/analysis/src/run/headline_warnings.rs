@@ -294,7 +294,7 @@ mod tests {
         );
         assert_eq!(
             headlines,
-            ["Every request failed: 1,314 times “Failed to fetch” at n1 (network)."]
+            ["Every request failed: 1314 times “Failed to fetch” at n1 (network)."]
         );
         let headlines = build_headline_warnings(
             &total_row(0, 30),

@@ -55,8 +55,8 @@ fn lost_writes_are_counted_exactly() {
     );
     assert_eq!((found.missing, found.outdated), store.count_missing_and_outdated());
     assert!(found.missing > 0 && found.outdated > 0, "{found:?}");
-    // The read-back reads each incorrect key three times.
-    let under_load = store.incorrect_reads - 3 * (found.missing + found.outdated);
+    // The read-back reads each incorrect key three times, and then once at each of three nodes.
+    let under_load = store.incorrect_reads - 6 * (found.missing + found.outdated);
     assert_eq!(
         (found.stale_read_count(), found.counters.lost),
         (under_load, store.lost_increments)

@@ -52,6 +52,15 @@ fn headline(document: &Document) -> &str {
     text
 }
 
+fn differences(document: &Document) -> Vec<(String, String)> {
+    document
+        .lead
+        .iter()
+        .find(|block| matches!(block, Block::Differences(_)))
+        .unwrap()
+        .to_label_value_pairs()
+}
+
 fn chart_texts(document: &Document) -> Vec<String> {
     let panels = document
         .lead
@@ -71,7 +80,7 @@ fn headline_covers_latency_and_throughput_and_follows_the_filter() {
         headline(&all),
         "Not sticky: read latency −78 %, write latency +63 %, throughput −20 %"
     );
-    assert_eq!(all.lead[1].to_label_value_pairs()[0], ("Leader-sticky".into(), "yes → no".into()));
+    assert_eq!(differences(&all)[0], ("Leader-sticky".into(), "yes → no".into()));
 
     assert!(
         chart_texts(&all)[0].contains("not sticky: reads: typically 22"),
@@ -116,7 +125,7 @@ fn fault_outage_and_new_leader_are_in_the_text_and_in_both_charts() {
         "{}",
         headline(&document)
     );
-    let differences = format!("{:?}", document.lead[1].to_label_value_pairs());
+    let differences = format!("{:?}", differences(&document));
     for expected in ["n1, then n2", "pause n1", "5.60 s at 0:07"] {
         assert!(differences.contains(expected), "{differences}");
     }
@@ -133,7 +142,9 @@ fn charts_say_where_they_can_not_follow_the_filter() {
         RunSelection { nodes: vec!["n1".into()], seconds: Some((3, 9)), ..RunSelection::default() };
     let texts = chart_texts(&compare(&files, &node));
     assert!(
-        texts[0].contains("only the mean") && texts[2].contains("All nodes are included"),
+        texts[0].contains("only the mean")
+            && texts[2].contains("The whole run is shown")
+            && texts[4].contains("All nodes are included"),
         "{texts:?}"
     );
     let missing = RunSelection { ops: vec!["delete".into()], ..RunSelection::default() };
