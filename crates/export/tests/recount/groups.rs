@@ -26,7 +26,10 @@ pub fn check(
             )),
             ..convert(log)
         };
-        file.plan.cluster.nodes.clear();
+        if file.source.is_some() {
+            // A peak that varies, as at a fixed arrival rate.
+            file.concurrency.clients = 91 + run as u32;
+        }
         saved(&file)
     }));
     let options = LinkOptions {

@@ -169,10 +169,39 @@ pub(super) fn joint_levels<'a>(
 }
 
 pub(super) fn find_dimensions(runs: &[&RunView], paths: &[String]) -> Vec<Dimension> {
+    if runs.iter().all(|run| run.file.source.is_some()) {
+        let others = find_dimensions_except(runs, paths, "clients");
+        if are_clients_measured(runs, &joint_levels(&others, runs.len())) {
+            return others;
+        }
+    }
+    find_dimensions_except(runs, paths, "")
+}
+
+/// At a fixed arrival rate, a file has the peak number of users, which is a result and no setting.
+/// It then varies slightly between runs of the same level.
+fn are_clients_measured(runs: &[&RunView], levels: &[usize]) -> bool {
+    const MAX_RATIO: f64 = 1.2;
+    let mut counts =
+        Vec::from_iter(levels.iter().zip(runs.iter().map(|run| run.file.concurrency.clients)));
+    counts.sort_unstable();
+    counts.dedup();
+    counts.array_windows().any(|[(a, fewer), (b, more)]| {
+        a == b
+            && f64::from(*more) < MAX_RATIO * f64::from(*fewer)
+            && (fewer % 5, more % 5) != (0, 0)
+    })
+}
+
+fn find_dimensions_except(
+    runs: &[&RunView],
+    paths: &[String],
+    ignored_load: &str,
+) -> Vec<Dimension> {
     let mut found = Vec::new();
     for dimension in [
         tag_dimensions(runs),
-        load_dimensions(runs),
+        load_dimensions(runs).into_iter().filter(|load| load.name != ignored_load).collect(),
         plan_dimensions(runs),
         import_dimensions(runs),
     ]
