@@ -88,11 +88,13 @@ impl Setting {
     fn parse_value(&self) -> Result<Value, String> {
         let text = self.value.as_str();
         match find_plan_field(path_of(&self.name)).filter(|_| !text.starts_with('[')) {
-            Some(field) if field.kind == PlanFieldKind::Switch => match text {
-                "true" | "yes" | "on" => Ok((self.name != "sticky").into()),
-                "false" | "no" | "off" => Ok((self.name == "sticky").into()),
-                _ => Err("write true or false".into()),
-            },
+            Some(field) if field.kind == PlanFieldKind::Switch || self.name == "sticky" => {
+                match text {
+                    "true" | "yes" | "on" => Ok((self.name != "sticky").into()),
+                    "false" | "no" | "off" => Ok((self.name == "sticky").into()),
+                    _ => Err("write true or false".into()),
+                }
+            }
             Some(field) if field.unit == "ms" && text.ends_with(char::is_alphabetic) => {
                 fwit_plan::plan::duration::parse_duration_to_seconds(text)
                     .map(|s| (1e3 * s).into())
@@ -257,4 +259,24 @@ pub fn plan_sweep(
 /// Without preloading, verification and cleanup.
 pub fn total_duration(runs: &[SweepRun]) -> Micros {
     Micros(runs.iter().map(|run| run.plan.load.total_duration().0).sum())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sticky_means_sticky() {
+        for (value, is_sticky) in [("true", true), ("off", false)] {
+            let plan = apply_settings(
+                &fwit_plan::plan::preset_plan("quick").unwrap(),
+                &[Setting::new("sticky", value)],
+            )
+            .unwrap();
+            assert_eq!(
+                (!plan.disable_leader_stickiness, plan.send_to_leader),
+                (is_sticky, is_sticky)
+            );
+        }
+    }
 }

@@ -220,7 +220,8 @@ fn find_dimensions_except(
     };
     let own_name = |run: &&RunView| match &run.file.source {
         Some(source) => run.file.name.trim_start_matches(&format!("{}: ", source.tool)).to_string(),
-        None => run.file.name.clone(),
+        // A generated name only repeats the setting.
+        None => run.file.name.replace(", not sticky", "").replace(", sticky", ""),
     };
     let names = [
         ("name", runs.iter().map(own_name).collect()),
