@@ -113,8 +113,9 @@ impl CreatedKeys {
     pub fn record_deleted(&mut self, operations: &[Operation], op: usize, key: &str) {
         let selection = operations[op].key;
         if matches!(selection, KeySelection::Forget(KeyPool::Blobs)) {
-            let same_pool =
-                self.keys.iter_mut().filter(|(delete, _)| operations[**delete].key == selection);
+            let same_pool = self.keys.iter_mut().filter(|(delete, _)| {
+                operations.get(**delete).is_some_and(|delete| delete.key == selection)
+            });
             same_pool.for_each(|(_, keys)| drop(keys.remove(key)));
         }
     }
