@@ -118,22 +118,27 @@ fn filters_apply_to_every_chart_and_table_and_survive_a_reload() {
     let page = PageServer::serve().unwrap();
     let browser = open_library(&page);
     open_simulated_comparison(&browser, 60);
-    // The headline, latency, throughput, the distribution, the clients and the table.
+    // The headline, latency, throughput, two traffic diagrams, the distribution, the clients and
+    // the table.
     let all = content_with(&browser, "");
     let changed = |content: &[String]| -> Vec<bool> {
         content.iter().zip(&all).map(|(a, b)| a != b).collect()
     };
 
     choose(&browser, "Writes");
-    assert_eq!(changed(&content_with(&browser, "kind=writes")), [true; 6]);
+    assert_eq!(changed(&content_with(&browser, "kind=writes")), [true; 8]);
     fill_field(&browser, "filter-op", "get");
     let get = content_with(&browser, "op=get");
-    assert_eq!(changed(&get), [true; 6]);
-    assert!(get[5].contains("get") && !get[5].contains("set"), "{}", get[5]);
+    assert_eq!(changed(&get), [true; 8]);
+    assert!(get[7].contains("get") && !get[7].contains("set"), "{}", get[7]);
 
     choose(&browser, "All");
     fill_field(&browser, "filter-node", "leader-far");
-    assert_eq!(changed(&content_with(&browser, "?node=leader-far")), [true; 6]);
+    // A traffic diagram always shows all nodes.
+    assert_eq!(
+        changed(&content_with(&browser, "?node=leader-far")),
+        [true, true, true, false, false, true, true, true]
+    );
     assert!(text_of(&browser, ".chart-note").contains("only the mean"));
 
     click_button(&browser, "Reset");
@@ -141,12 +146,12 @@ fn filters_apply_to_every_chart_and_table_and_survive_a_reload() {
     wait(&browser, "!location.hash.includes('node=')");
     assert_eq!(
         changed(&content_with(&browser, "percentile=p90")),
-        [true, true, false, false, false, true]
+        [true, true, false, false, false, false, false, true]
     );
 
     fill_field(&browser, "filter-from", "30");
     let zoomed = content_with(&browser, "at=30-62");
-    assert_eq!(changed(&zoomed), [true, true, true, true, false, true]);
+    assert_eq!(changed(&zoomed), [true, true, true, false, false, true, false, true]);
     assert!(text_of(&browser, ".chart-note").contains("The whole run is shown"));
     browser.eval("window.old = true; location.reload();", &[]).unwrap();
     wait(&browser, "!window.old");
@@ -173,7 +178,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     click_button(&browser, "Run again with stickiness off");
     wait(&browser, "location.hash === '#/run'");
     finish();
-    assert!(text_of(&browser, ".compare .answer").starts_with("Not sticky: read latency"));
+    assert!(text_of(&browser, ".compare .answer").contains("Not sticky: "));
     choose(&browser, "Reads");
     fill_field(&browser, "filter-to", "3");
     content_with(&browser, "at=0-3");

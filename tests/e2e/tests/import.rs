@@ -98,7 +98,9 @@ fn dropped_files_and_folders_import_with_correct_totals() {
         for figure in ["requests", "errors", "timed"] {
             if let Some(expected) = expected_totals.get(figure).filter(|v| !v.is_null()) {
                 // Logs of single requests leave out the latencies of failures.
-                let untimed = if figure == "timed" && path == "k6/points.json" {
+                let untimed = if figure == "timed"
+                    && (path == "k6/points.json" || path.starts_with("jmeter/"))
+                {
                     seen["errors"].as_u64().unwrap()
                 } else {
                     0

@@ -104,6 +104,6 @@ fn demo_measures_no_less_than_the_servers_delay_and_can_be_shared() {
     click_button(&browser, "Run again with stickiness off");
     let comparison =
         "location.hash.startsWith('#/compare/') && document.querySelector('.chart-plot')
-        && /Not sticky: .*latency/.test(document.querySelector('main').innerText)";
+        && /Not sticky: .*read/.test(document.querySelector('main').innerText)";
     browser.wait_for(comparison, RUN_TIMEOUT).unwrap();
 }
