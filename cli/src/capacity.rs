@@ -1,6 +1,6 @@
 //! `fwit capacity`: finds the highest request rate that stays within a limit.
 
-use anyhow::{Result, anyhow};
+use anyhow::{Result, anyhow, ensure};
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_plan::json;
 use fwit_quantities::units::Micros;
@@ -14,6 +14,7 @@ use crate::flags::CapacityFlags;
 use crate::interrupt::InterruptFlag;
 use crate::native::{self, NativeClientConfig};
 use crate::progress::ProgressReporter;
+use crate::targets::Target;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{gate, run, show, simulate};
 
@@ -21,11 +22,14 @@ use crate::{gate, run, show, simulate};
 ///
 /// # Errors
 /// When the limit can't be parsed, no node responds, or the run can't be saved.
-pub fn run_capacity_search(flags: CapacityFlags) -> Result<ExitOutcome> {
-    let mut plan = run::load_plan_or_preset(&flags.plan)?;
-    if let Some(name) = &flags.sim_and_save.sim {
-        plan = simulate::ensure_simulated_cluster(plan, name)?;
-    }
+pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
+    ensure!(
+        flags.target.duration.is_none() && flags.target.requests.is_none(),
+        "a capacity search ends when it has found the rate: limit its length with --time"
+    );
+    let Target { plan, inputs } =
+        Target::from_flags(&flags.plan, &flags.target, flags.sim_and_save.sim.as_deref())?;
+    flags.sent.data.from_target = inputs;
     let length = Micros::from_secs(f64::from(flags.time));
     let request = CapacityOptions { limit: flags.limit, at_most: flags.at_most, length };
     let (plan, search) =

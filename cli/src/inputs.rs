@@ -14,27 +14,39 @@ use crate::progress::ProgressReporter;
 
 /// The files of `--data`, and the origins of `--trust`.
 pub fn read_supplied_inputs(flags: &BrowserFlags) -> Result<SuppliedInputs> {
-    let mut files: Vec<SuppliedFile> = Vec::new();
+    let mut inputs =
+        SuppliedInputs { confirmed_origins: flags.trust.clone(), ..flags.data.from_target.clone() };
     for flag in &flags.data.data {
-        let (name, path) = flag
-            .split_once('=')
-            .with_context(|| format!("--data {flag}: write NAME=FILE, such as users=users.csv"))?;
-        ensure!(files.iter().all(|file| file.name != name), "--data: “{name}” is given twice");
-        let size = std::fs::metadata(path).map_or(0, |metadata| metadata.len());
+        const HINT: &str = "For the body of a request, write --body";
+        let (name, path) = flag.split_once('=').with_context(|| {
+            format!("--data {flag}: write NAME=FILE, such as users=users.csv. {HINT}")
+        })?;
         ensure!(
-            size <= MAX_DATA_FILE_BYTES,
-            "--data: {path} is larger than 512 MiB: use a part of it"
+            inputs.files.iter().all(|file| file.name != name),
+            "--data: “{name}” is given twice"
         );
-        let mut bytes = Vec::with_capacity(size as usize);
-        // One more byte than the limit shows that a pipe has too much.
-        File::open(path)
-            .and_then(|file| file.take(MAX_DATA_FILE_BYTES + 1).read_to_end(&mut bytes))
-            .with_context(|| format!("--data: {path} can't be read"))?;
-        let file_name =
-            Path::new(path).file_name().unwrap_or_default().to_string_lossy().into_owned();
-        files.push(SuppliedFile { name: name.into(), file_name, bytes });
+        inputs.files.push(
+            read_data_file(name, path).map_err(|error| anyhow!("--data: {error:#}. {HINT}"))?,
+        );
     }
-    Ok(SuppliedInputs { files, confirmed_origins: flags.trust.clone() })
+    Ok(inputs)
+}
+
+/// `-` is standard input.
+pub fn read_data_file(name: &str, path: &str) -> Result<SuppliedFile> {
+    let size = std::fs::metadata(path).map_or(0, |metadata| metadata.len());
+    ensure!(size <= MAX_DATA_FILE_BYTES, "{path} is larger than 512 MiB: use a part of it");
+    let mut bytes = Vec::with_capacity(size as usize);
+    let reader: std::io::Result<Box<dyn Read>> = match path {
+        "-" => Ok(Box::new(std::io::stdin())),
+        _ => File::open(path).map(|file| Box::new(file) as _),
+    };
+    // One more byte than the limit shows that a pipe has too much.
+    reader
+        .and_then(|file| file.take(MAX_DATA_FILE_BYTES + 1).read_to_end(&mut bytes))
+        .with_context(|| format!("{path} can't be read"))?;
+    let file_name = Path::new(path).file_name().unwrap_or_default().to_string_lossy().into_owned();
+    Ok(SuppliedFile { name: name.into(), file_name, bytes })
 }
 
 /// Checks the files against the plan, and records their names, sizes and hashes in it.

@@ -20,6 +20,7 @@ mod convert;
 #[cfg(feature = "cluster")]
 mod demo;
 mod exit;
+mod experiment;
 mod experiment_summary;
 mod export;
 mod faults;
@@ -47,22 +48,24 @@ mod simulate;
 mod start_error;
 mod status_line;
 mod sweep;
+mod targets;
 mod terminal;
+mod trial;
 mod unavailable;
 
 use std::process::ExitCode;
 
 use anyhow::Result;
-use clap::{CommandFactory as _, Parser as _};
 
 use exit::ExitOutcome;
-use flags::{Cli, CliCommand};
+use flags::CliCommand;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    match run_subcommand(Cli::parse().task) {
+    let cli = flags::parse_command_line(std::env::args_os()).unwrap_or_else(|error| error.exit());
+    match run_subcommand(cli.task) {
         Ok(exit) => exit.into(),
         Err(error) => {
             let stopped = browsers::is_stopped_before_start(&error);
@@ -79,9 +82,9 @@ fn main() -> ExitCode {
 
 fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
     match task {
-        CliCommand::Run(flags) => return run::run_plan(&flags),
+        CliCommand::Run(flags) => return run::run_plan(flags),
         CliCommand::Capacity(flags) => return capacity::run_capacity_search(flags),
-        CliCommand::Experiment(flags) => return run::run_experiment(&flags),
+        CliCommand::Experiment(flags) => return experiment::run_experiment(flags),
         #[cfg(unix)]
         CliCommand::Ab(flags) => return ab::run_ab(&flags),
         #[cfg(unix)]
@@ -102,7 +105,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         }
         CliCommand::Gateway(flags) => serve::run_gateway(*flags),
         CliCommand::Open(flags) => open::run_open(&flags),
-        CliCommand::Plan(flags) => run::print_preset_plan(&flags),
+        CliCommand::Plan(flags) => run::print_plan(&flags),
         CliCommand::Protocol(flags) => protocol::run_protocol_import(&flags),
         CliCommand::Show(flags) => show::run_show(&flags),
         CliCommand::Compare(flags) => compare::run_compare(&flags),
@@ -110,7 +113,12 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         CliCommand::Report(flags) => convert::run_report(&flags),
         CliCommand::Export(task) => export::export_plan_as_script(&task),
         CliCommand::Completions { shell } => {
-            clap_complete::generate(shell, &mut Cli::command(), "fwit", &mut std::io::stdout());
+            clap_complete::generate(
+                shell,
+                &mut flags::command_definition(),
+                "fwit",
+                &mut std::io::stdout(),
+            );
             Ok(())
         }
         #[cfg(unix)]

@@ -87,7 +87,7 @@ impl NativeClientConfig {
         browser_flags: &BrowserFlags,
     ) -> Result<NativeClientConfig> {
         let threads = flags.threads.map_or_else(default_extra_thread_count, |threads| threads - 1);
-        let client_certificate = flags.certificate.load()?;
+        let client_certificate = flags.tls.certificate.load()?;
         let network = NativeTransportConfig {
             clock: NativeClock::start(),
             tls: None,
@@ -95,11 +95,12 @@ impl NativeClientConfig {
             max_connections_per_address: flags.connections,
             max_total_connections: raise_and_get_connection_limit(threads),
             threads,
+            secret_headers: browser_flags.data.from_target.secret_headers.clone(),
             fault_injector: None,
         };
         Ok(NativeClientConfig {
             network,
-            certificates: (flags.ca.clone(), flags.insecure),
+            certificates: (flags.tls.ca.clone(), flags.tls.insecure),
             client_certificate,
             tls: OnceLock::new(),
             checkpoint: CheckpointFile::default(),
@@ -120,6 +121,22 @@ impl NativeClientConfig {
     ) -> NativeClientConfig {
         self.network.fault_injector = Some(Arc::new(faults));
         self
+    }
+
+    /// Adds the trusted origins and data files to the plan, and announces it.
+    pub fn prepare(
+        &self,
+        plan: &mut Plan,
+        id: &str,
+        progress: &ProgressReporter,
+    ) -> Result<(Rc<WorkloadSession>, NativeTransport)> {
+        add_trusted_origins(&mut plan.cluster, &self.trusted_origins)?;
+        let inputs = inputs::load_plan_inputs(plan, self.inputs.clone())?;
+        inputs::announce_plans(&[plan], progress);
+        Ok((
+            WorkloadSession::new(id, self.api_key.clone(), inputs.into()),
+            self.transport_for(&plan.cluster)?,
+        ))
     }
 
     /// # Errors
@@ -198,16 +215,12 @@ pub fn run_plan_natively(
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
 ) -> Result<RunFile> {
-    add_trusted_origins(&mut plan.cluster, &client_config.trusted_origins)?;
-    let inputs = inputs::load_plan_inputs(&mut plan, client_config.inputs.clone())?;
-    inputs::announce_plans(&[&plan], progress);
     let (started_at, id, stop) =
         (run_metadata::now_rfc3339(), run_metadata::new_run_id()?, StopHandle::default());
-    let transport = client_config.transport_for(&plan.cluster)?;
+    let (session, transport) = client_config.prepare(&mut plan, &id, progress)?;
     block_on_local(async {
         let clock = client_config.network.clock;
         let (cluster, network) = (plan.cluster.clone(), transport.clone());
-        let session = WorkloadSession::new(&id, client_config.api_key.clone(), inputs.into());
         let run = LiveRun::in_session(session, plan, transport, clock, id, stop.clone());
         run.capacity.replace(search.map(Rc::new));
         let (interim_analyses, cpu_monitor) =
@@ -231,7 +244,9 @@ pub fn run_plan_natively(
             }
             last_update.set(clock.now());
             let report = RunReporter::new(run);
-            let snapshot = report.live_snapshot(usize::MAX);
+            // The last finished second has the current rate.
+            let last_second = clock.now().since(run.shared.windows.get().start).as_secs() as usize;
+            let snapshot = report.live_snapshot(last_second.saturating_sub(2));
             report.enforce_abort_thresholds(&snapshot, &mut interim_analyses.borrow_mut());
             progress.metrics.publish_run(|| {
                 Some(report.to_recovery_file(
@@ -268,10 +283,15 @@ async fn probe_first_node_error_text(
     clock: NativeClock,
 ) -> String {
     let Some(node) = cluster.nodes.first() else { return String::new() };
-    match fetch_node_status(transport, cluster, node, clock).await {
-        Some(Err(error)) => format!(" {}: {}", node.name, error.0),
-        _ => String::new(),
-    }
+    let error = match cluster.protocol.sends_status_requests() {
+        true => fetch_node_status(transport, cluster, node, clock).await.and_then(Result::err),
+        false => {
+            with_timeout(&clock, STATUS_TIMEOUT, transport.check_connection(&node.url.to_string()))
+                .await
+                .and_then(Result::err)
+        }
+    };
+    error.map(|error| format!(" {}: {}", node.name, error.0)).unwrap_or_default()
 }
 
 /// A node's response to the status request, or `None` on timeout.

@@ -1,6 +1,7 @@
-//! Shows a run's progress as a bar. Without a terminal, prints a line for every 10 %.
+//! Shows a run's progress as a bar. Without a terminal, prints at most one line for every 10 %.
 
 use std::cell::Cell;
+use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
@@ -12,12 +13,14 @@ use crate::terminal;
 const BAR_STEPS: u64 = 1_000;
 /// Steps between two lines without a terminal.
 const STEPS_PER_LOG_LINE: u64 = 100;
+const MIN_LOG_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The progress line, and the optional Prometheus endpoint.
 #[derive(Debug)]
 pub struct ProgressReporter {
     bar: ProgressBar,
     last_logged_step: Cell<u64>,
+    last_logged_at: Cell<Option<Instant>>,
     pub metrics: MetricsServer,
 }
 
@@ -28,7 +31,12 @@ impl ProgressReporter {
         if let Ok(style) = ProgressStyle::with_template("{bar:16.green/dim} {wide_msg}") {
             bar.set_style(style.progress_chars("━╸─"));
         }
-        ProgressReporter { bar, last_logged_step: Cell::new(0), metrics: MetricsServer::default() }
+        ProgressReporter {
+            bar,
+            last_logged_step: Cell::new(0),
+            last_logged_at: Cell::default(),
+            metrics: MetricsServer::default(),
+        }
     }
 
     /// Like [`ProgressReporter::new`], and also serves metrics if `--metrics` is set.
@@ -44,7 +52,10 @@ impl ProgressReporter {
         if !self.bar.is_hidden() {
             self.bar.set_position(step);
             self.bar.set_message(terminal::replace_control_chars_with_spaces(text));
-        } else if step >= self.last_logged_step.get() + STEPS_PER_LOG_LINE {
+        } else if step >= self.last_logged_step.get() + STEPS_PER_LOG_LINE
+            && self.last_logged_at.get().is_none_or(|at| at.elapsed() >= MIN_LOG_INTERVAL)
+        {
+            self.last_logged_at.set(Some(Instant::now()));
             self.last_logged_step.set(step - step % STEPS_PER_LOG_LINE);
             terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(text));
         }

@@ -18,7 +18,7 @@ pub struct StatusLine {
     pub elapsed: Micros,
     /// Length of the warm-up and the measured time.
     pub total: Micros,
-    /// Successful requests per second.
+    /// Successful requests in the last second.
     pub rate_per_s: f64,
     /// Median and 99th percentile of the latency, ms; dashes if they are not known.
     pub p50_p99_ms: [String; 2],
@@ -69,7 +69,11 @@ impl From<&LiveSnapshot> for StatusLine {
             progress: live.progress.clone(),
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
-            rate_per_s: live.view.total.rate_per_s,
+            rate_per_s: live
+                .view
+                .seconds
+                .last()
+                .map_or(live.view.total.rate_per_s, |second| second.successes.into()),
             p50_p99_ms: [percentile(Percentile::P50), percentile(Percentile::P99)],
             errors: live.view.total.errors(),
             search: live

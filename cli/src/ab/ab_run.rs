@@ -21,11 +21,11 @@ use super::output::BenchmarkOutputParser;
 use super::process_faults::{self, SignalFaultInjector};
 use super::readiness;
 use super::variant_build::{PORTS_PER_BUILD, VariantBuild};
+use crate::files;
 use crate::flags::BenchmarkFlags;
 use crate::interrupt::InterruptFlag;
 use crate::native::{self, NativeClientConfig};
 use crate::progress::ProgressReporter;
-use crate::{files, run};
 use std::fmt;
 
 /// The fraction at the start of a period that is not measured.
@@ -68,7 +68,7 @@ pub fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option
     // Wrong flags are reported before anything is built.
     BenchmarkOutputParser::new(&load.number, &load.better)?;
     let Some(path) = path else { return Ok(None) };
-    let plan = run::load_plan_or_preset(path)?;
+    let plan = crate::targets::load_plan_or_preset(path)?;
     ensure!(plan.cluster.sim.is_none(), "a simulated cluster has no builds to compare");
     ensure!(
         plan.cluster.nodes.len() <= usize::from(PORTS_PER_BUILD),

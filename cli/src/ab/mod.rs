@@ -46,7 +46,7 @@ use crate::browsers::BrowserStopHandle;
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::experiment_summary;
-use crate::flags::{AbFlags, ComparedBuildsFlags, NativeLoadFlags};
+use crate::flags::{AbFlags, ComparedBuildsFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
@@ -135,6 +135,9 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         !(in_browsers && plan.as_ref().is_some_and(ab_run::has_process_faults)),
         "a page can't pause or kill a build: leave --browsers out"
     );
+    if let (Some(flag), true) = (flags.tls.first_set_flag(), in_browsers || plan.is_none()) {
+        bail!("{flag} applies only to a load that fwit sends itself, not to --load or --browsers");
+    }
     let needs_key = plan
         .as_ref()
         .and_then(|plan| plan.cluster.protocol.login_for_key(None))
@@ -147,7 +150,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let checkpoint = sweep
         .as_ref()
         .map_or_else(|| CheckpointFile::new(&flags.save), |sweep| sweep.folder.checkpoint());
-    let client_config = NativeClientConfig::new(&NativeLoadFlags::default(), &flags.browsers)?
+    let client_config = NativeClientConfig::new(&flags.tls.to_native_flags(), &flags.browsers)?
         .with_checkpoint(&checkpoint)
         .with_faults(SignalFaultInjector);
     run::check_stdout_conflict(flags.json, &flags.save)?;

@@ -52,6 +52,7 @@ pub fn run_plan_in_browsers(
 ) -> Result<(RunFile, BrowserOutcomes)> {
     serve::block_on_multi_thread(async {
         let (mut plan, supplied) = (plan.clone(), inputs::read_supplied_inputs(flags)?);
+        check_browsers_can_send(&[&plan], &supplied)?;
         inputs::load_plan_inputs(&mut plan, supplied.clone())?;
         inputs::announce_plans(&[&plan], progress);
         let (settings, watch) =
@@ -60,7 +61,7 @@ pub fn run_plan_in_browsers(
             |status: &RemoteProgressSnapshot| show_progress(status, progress, &watch);
         let outcome =
             fwit_webdriver::run_plan_in_browsers(&plan, &settings, stop, &mut on_progress).await;
-        let outcome = outcome.map_err(|error| with_page_url_hint(error, flags))?;
+        let outcome = outcome.map_err(|error| with_flag_hint(error, flags))?;
         Ok((outcome.file, BrowserOutcomes(outcome.browsers)))
     })
 }
@@ -74,6 +75,7 @@ pub fn run_experiment_in_browsers(
     serve::block_on_multi_thread(async {
         let supplied = inputs::read_supplied_inputs(flags)?;
         if let Ok(experiment) = fwit_analysis::experiment::Experiment::from_file(file) {
+            check_browsers_can_send(&experiment.plans(), &supplied)?;
             inputs::announce_plans(&experiment.plans(), progress);
         }
         let (settings, watch) =
@@ -83,13 +85,14 @@ pub fn run_experiment_in_browsers(
         let outcome =
             fwit_webdriver::run_experiment_in_browsers(file, &settings, stop, &mut on_progress)
                 .await;
-        let outcome = outcome.map_err(|error| with_page_url_hint(error, flags))?;
+        let outcome = outcome.map_err(|error| with_flag_hint(error, flags))?;
         Ok((outcome.file, BrowserOutcomes(outcome.browsers)))
     })
 }
 
-/// Suggests `--page-url` when browsers on another machine can't reach the page.
-fn with_page_url_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::Error {
+/// Suggests `--page-url` when browsers on another machine can't reach the page, and `--native` when
+/// they can't reach the nodes.
+fn with_flag_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::Error {
     let own_page = flags.webdriver.is_some() && flags.page_url.is_none();
     match error {
         BrowserRunError::PageLoad { .. } if own_page => anyhow!(
@@ -97,8 +100,22 @@ fn with_page_url_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::E
              need a --page-url that they can reach: a hosted page, or `fwit serve --address \
              0.0.0.0` here"
         ),
+        BrowserRunError::Stopped => error.into(),
+        error if error.to_string().contains("CORS") => anyhow!(
+            "{error}\nWith --native, fwit sends the load itself, and the nodes need no CORS."
+        ),
         error => error.into(),
     }
+}
+
+/// Refuses what only a native run can send.
+fn check_browsers_can_send(plans: &[&Plan], supplied: &SuppliedInputs) -> Result<()> {
+    if let Some((name, _)) = supplied.secret_headers.0.first() {
+        anyhow::bail!("the credentials in {name} need --native. For a browser, use --key-env");
+    }
+    let problems = Vec::from_iter(plans.iter().flat_map(|plan| plan.browser_problems()));
+    anyhow::ensure!(problems.is_empty(), crate::files::validation_error("the plan", &problems));
+    Ok(())
 }
 
 /// Serves the page, where the run can be watched too, and returns the browsers' settings.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use fwit_analysis::sweep::Setting;
 
-use super::{BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags};
+use super::{BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags, TlsFlags};
 
 #[derive(Debug, Args)]
 pub struct AbFlags {
@@ -38,6 +38,8 @@ pub struct AbFlags {
     pub one_at_a_time: bool,
     #[command(flatten)]
     pub save: SaveFlags,
+    #[command(flatten)]
+    pub tls: TlsFlags,
     #[command(flatten)]
     pub builds: ComparedBuildsFlags,
     #[command(flatten)]
@@ -113,6 +115,8 @@ pub struct BisectFlags {
     /// Exit with code 4 if the commit is not confirmed
     #[arg(long)]
     pub strict: bool,
+    #[command(flatten)]
+    pub tls: TlsFlags,
     #[command(flatten)]
     pub load: BenchmarkFlags,
 }

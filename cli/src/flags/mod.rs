@@ -1,11 +1,18 @@
 //! Definitions of the subcommands and their flags.
 
 mod ab;
+mod examples;
+mod parse;
+mod target;
 
 pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 
+pub use parse::{command_definition, parse_command_line};
+pub use target::TargetFlags;
+
 use fwit_analysis::sweep::Setting;
 use fwit_gateway::client_certificate::ClientCertificateFlags;
+use fwit_plan::data::SuppliedInputs;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -32,6 +39,7 @@ pub struct Cli {
 }
 
 #[derive(Debug, Subcommand)]
+#[allow(clippy::large_enum_variant, reason = "a process has only one")]
 pub enum CliCommand {
     /// Serve the page on this machine
     Serve(ServeCommandFlags),
@@ -41,11 +49,11 @@ pub enum CliCommand {
     Open(OpenFlags),
     /// Serve the page, with a gateway to a cluster that a page can't reach by itself
     Gateway(Box<fwit_gateway::flags::GatewayFlags>),
-    /// Print a plan to start from
+    /// Print a plan to start from, or the plan that `run` makes of its arguments
     Plan(PlanFlags),
     /// Create a protocol from curl commands, a HAR file or an OpenAPI document
     Protocol(ProtocolImportFlags),
-    /// Run a plan, and save the result
+    /// Load URLs or run a plan, and save the result
     Run(RunFlags),
     /// Find the highest rate at which a limit is met, and the bottleneck above it
     Capacity(CapacityFlags),
@@ -143,16 +151,12 @@ pub struct OpenFlags {
 
 #[derive(Debug, Args)]
 pub struct PlanFlags {
-    /// quick, fwit-t, ycsb-a, ycsb-b, ycsb-c, or a simulated cluster: three regions, busy leader,
-    /// drifting, no difference, loses values
-    #[arg(default_value = "quick")]
-    pub name: String,
-    /// Write the plan for this built-in protocol, such as etcd [default: insi]
-    #[arg(long, value_name = "NAME")]
-    pub protocol: Option<String>,
-    /// The nodes' addresses, separated by commas [default: the local cluster]
-    #[arg(long, value_name = "URLS")]
-    pub nodes: Option<String>,
+    /// URLs, a plan file, or a preset: quick, fwit-t, ycsb-a, ycsb-b, ycsb-c, or a simulated
+    /// cluster: three regions, busy leader, drifting, no difference, loses values
+    #[arg(default_value = "quick", value_name = "URL|PLAN")]
+    pub name: Vec<String>,
+    #[command(flatten)]
+    pub target: TargetFlags,
 }
 
 #[derive(Debug, Args)]
@@ -246,6 +250,9 @@ pub struct BrowserFlags {
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct DataFlags {
+    /// What `--body` and `--header` supply.
+    #[arg(skip)]
+    pub from_target: SuppliedInputs,
     /// Supply a data file that the protocol uses: users=users.csv for ${users.email}. May be
     /// repeated
     #[arg(long, value_name = "NAME=FILE", help_heading = None)]
@@ -254,29 +261,22 @@ pub struct DataFlags {
 
 /// Load that this program sends itself.
 #[derive(Clone, Debug, Default, Args)]
-#[command(next_help_heading = "Without a browser", mut_arg("client_cert", |arg| arg.requires("native")))]
+#[command(next_help_heading = "Without a browser")]
 pub struct NativeLoadFlags {
-    /// Send the load from the CLI instead of a browser: many more requests per second
+    /// Send the load from the CLI, not a browser: many more requests per second. Default for URLs
     #[arg(long, conflicts_with_all = ["browsers", "webdriver", "driver", "browser", "firefox", "page", "page_url", "sim"])]
     pub native: bool,
-    /// At most this many connections to each address [default: one for each client]
-    #[arg(long, value_name = "N", requires = "native", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    /// At most this many connections to each address [default: one for each request in flight]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub connections: Option<u32>,
     /// Number of threads that send the load [default: one for each core; one on a machine with two]
-    #[arg(long, value_name = "N", requires = "native", value_parser = thread_count_parser())]
+    #[arg(long, value_name = "N", value_parser = thread_count_parser())]
     pub threads: Option<usize>,
-    /// A PEM file with a certificate to trust besides those of the system: an authority's, or a
-    /// node's own. May be repeated
-    #[arg(long, value_name = "FILE", requires = "native")]
-    pub ca: Vec<PathBuf>,
-    /// Accept any certificate. Anybody between this machine and the nodes can then read the key
-    #[arg(long, requires = "native", conflicts_with = "ca")]
-    pub insecure: bool,
     #[command(flatten)]
-    pub certificate: ClientCertificateFlags,
+    pub tls: TlsFlags,
     /// Inject a fault from the plan's `chaos` with a command for `sh -c`: 'kill=docker kill
     /// ${node}', in single quotes. May be repeated
-    #[arg(long, value_name = "NAME=COMMAND", requires = "native")]
+    #[arg(long, value_name = "NAME=COMMAND")]
     pub fault: Vec<String>,
     /// Undo this fault with a command: 'kill=docker start ${node}'. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", requires = "fault")]
@@ -325,10 +325,6 @@ pub struct RunGateFlags {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Sweeps")]
 pub struct SweepFlags {
-    /// Change a field of the plan: a path such as keys.space, or clients, rate, duration, warmup,
-    /// think, timeout, sticky, value_bytes or nodes. May be repeated
-    #[arg(long, value_name = "PATH=VALUE")]
-    pub set: Vec<Setting>,
     /// Run once for each value, save the runs in the folder of --output, and compare them:
     /// clients=2,8,32. May be repeated, for all combinations
     #[arg(long, value_name = "PATH=VALUES", conflicts_with = "baseline")]
@@ -344,12 +340,21 @@ pub struct SweepFlags {
 
 #[derive(Debug, Args)]
 pub struct RunFlags {
-    /// A plan file, or the name of a plan that `fwit plan` prints
-    pub plan: PathBuf,
+    /// URLs to load, a plan file, or the name of a plan that `fwit plan` prints
+    #[arg(required = true, value_name = "URL|PLAN")]
+    pub plan: Vec<String>,
+    /// Send only one request of each operation, natively, and show it with its response
+    #[arg(long, conflicts_with_all = ["sim", "vary", "repeat", "json", "junit", "markdown", "output", "baseline", "fault", "browsers", "webdriver", "firefox"])]
+    pub trial: bool,
+    /// Print the whole result instead of a summary, as `fwit show` does
+    #[arg(long)]
+    pub details: bool,
     #[command(flatten)]
     pub metrics: MetricsEndpointFlags,
     #[command(flatten)]
     pub sim_and_save: SimAndSaveFlags,
+    #[command(flatten)]
+    pub target: TargetFlags,
     #[command(flatten)]
     pub sweep: SweepFlags,
     #[command(flatten)]
@@ -362,8 +367,9 @@ pub struct RunFlags {
 
 #[derive(Debug, Args)]
 pub struct CapacityFlags {
-    /// A plan file, or the name of a plan that `fwit plan` prints
-    pub plan: PathBuf,
+    /// URLs to load, a plan file, or the name of a plan that `fwit plan` prints
+    #[arg(required = true, value_name = "URL|PLAN")]
+    pub plan: Vec<String>,
     /// The limit, in threshold syntax: a latency percentile or the error rate
     #[arg(long, value_name = "THRESHOLD", default_value = fwit_engine::load::capacity::DEFAULT_CAPACITY_LIMIT)]
     pub limit: String,
@@ -384,6 +390,8 @@ pub struct CapacityFlags {
     pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
     pub sent: ApiKeyAndTlsFlags,
+    #[command(flatten)]
+    pub target: TargetFlags,
 }
 
 /// How this program sends its load, and with which key.
@@ -399,7 +407,15 @@ pub struct ApiKeyAndTlsFlags {
     pub trust: Vec<String>,
     #[command(flatten)]
     pub data: DataFlags,
-    /// A PEM file with a certificate to trust besides those of the system
+    #[command(flatten)]
+    pub tls: TlsFlags,
+}
+
+/// The certificates of a load that this program sends.
+#[derive(Clone, Debug, Default, Args)]
+pub struct TlsFlags {
+    /// A PEM file with a certificate to trust besides those of the system: an authority's, or a
+    /// node's own. May be repeated
     #[arg(long, value_name = "FILE")]
     pub ca: Vec<PathBuf>,
     /// Accept any certificate. Anybody between this machine and the nodes can then read the key
@@ -409,26 +425,41 @@ pub struct ApiKeyAndTlsFlags {
     pub certificate: ClientCertificateFlags,
 }
 
+impl TlsFlags {
+    pub fn first_set_flag(&self) -> Option<&'static str> {
+        let flags = [
+            ("--ca", !self.ca.is_empty()),
+            ("--insecure", self.insecure),
+            ("--client-cert", self.certificate.client_cert.is_some()),
+        ];
+        flags.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name)
+    }
+
+    pub fn to_native_flags(&self) -> NativeLoadFlags {
+        NativeLoadFlags { native: true, tls: self.clone(), ..NativeLoadFlags::default() }
+    }
+}
+
 impl ApiKeyAndTlsFlags {
     /// The same settings as flags of `run --native`.
     pub fn into_native_flags(self) -> (NativeLoadFlags, BrowserFlags) {
-        let ApiKeyAndTlsFlags { key_env, trust, data, ca, insecure, certificate } = self;
-        let native = NativeLoadFlags {
-            native: true,
-            ca,
-            insecure,
-            certificate,
-            ..NativeLoadFlags::default()
-        };
-        (native, BrowserFlags { key_env, trust, data, ..BrowserFlags::default() })
+        let ApiKeyAndTlsFlags { key_env, trust, data, tls } = self;
+        (tls.to_native_flags(), BrowserFlags { key_env, trust, data, ..BrowserFlags::default() })
     }
 }
 
 #[derive(Debug, Args)]
 pub struct ExperimentFlags {
-    /// An experiment file. Given a plan file, compare clients that stick to the leader with clients
-    /// that don't
-    pub file: PathBuf,
+    /// An experiment file, or URLs to compare with each other. Given a plan file, or URLs with
+    /// --protocol, compare clients that stick to the leader with clients that don't
+    #[arg(required = true, value_name = "URL|FILE")]
+    pub file: Vec<String>,
+    /// Number of pairs. A pair is one period of load for each variant
+    #[arg(long, value_name = "N")]
+    pub pairs: Option<u32>,
+    /// Length of a period; its first quarter is not measured
+    #[arg(long, value_name = "SECONDS")]
+    pub period: Option<u32>,
     /// Print the checks as JSON, and everything else on standard error
     #[arg(long)]
     pub json: bool,
@@ -436,6 +467,8 @@ pub struct ExperimentFlags {
     pub metrics: MetricsEndpointFlags,
     #[command(flatten)]
     pub sim_and_save: SimAndSaveFlags,
+    #[command(flatten)]
+    pub target: TargetFlags,
     #[command(flatten)]
     pub browsers: BrowserFlags,
     #[command(flatten)]
@@ -625,7 +658,7 @@ mod tests {
         let all = documented_commands();
         assert!(all.len() > 25, "{}", all.len());
         for (line, args) in all {
-            if let Err(error) = Cli::try_parse_from(args) {
+            if let Err(error) = parse_command_line(args) {
                 panic!("{line}\n{error}");
             }
         }

@@ -7,7 +7,7 @@ use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
 };
 
-const MAX_BARS: usize = 10;
+const MAX_BARS: usize = 8;
 /// Latencies below this share one bar, because clocks can't distinguish them.
 const MIN_RESOLVED_LATENCY_US: f64 = 10.0;
 /// Length of the longest bar, in columns.

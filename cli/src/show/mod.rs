@@ -6,6 +6,7 @@ mod histogram;
 use anyhow::Result;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::view::RunView;
+use fwit_view_model::document::summary::{RunSummary, run_summary};
 use fwit_view_model::document::{experiment, run};
 use fwit_view_model::run::messages;
 
@@ -62,6 +63,18 @@ pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView) {
             TerminalTone::Warn,
             &format!("Use --read-as to interpret the file differently: {readings}."),
         );
+    }
+}
+
+/// Everything before the verdict.
+pub fn write_run_summary(sheet: &mut TerminalTextBuilder, view: &RunView) {
+    let RunSummary { head, figures, warnings, notes } = run_summary(view);
+    document::write_document(sheet, &head, |sheet| histogram::write_latency_histogram(sheet, view));
+    document::write_blocks(sheet, &figures);
+    for (mark, tone, texts) in
+        [("!", TerminalTone::Warn, warnings), ("-", TerminalTone::Faint, notes)]
+    {
+        texts.iter().for_each(|text| sheet.add_list_item(mark, tone, text));
     }
 }
 

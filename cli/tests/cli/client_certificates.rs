@@ -153,3 +153,23 @@ fn the_gateway_presents_the_certificate_or_names_the_flags() {
         assert!(response.contains(expected), "{response}");
     }
 }
+
+#[test]
+fn a_url_and_ab_take_the_certificate_flags() {
+    let (url, folder) = start_server();
+    let ab =
+        ["ab", "plan.json", "--a-nodes", &url, "--b-nodes", &url, "--pairs", "2", "--period", "2"];
+    for args in [&["run", &url, "-n", "5"][..], &ab] {
+        let mut command = fwit_command(&folder, args);
+        let output = command
+            .args(["--no-save", "--ca", "ca.pem", "--client-cert", "both.pem"])
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+    let output = fwit_command(&folder, &["run", &url, "--no-save"]).output().unwrap();
+    assert!(
+        !output.status.success() && String::from_utf8_lossy(&output.stderr).contains("certificate"),
+        "{output:?}"
+    );
+}

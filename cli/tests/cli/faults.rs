@@ -103,7 +103,8 @@ fn injected_fault_causes_recorded_outage_and_is_undone() {
     let undo_broken = "broken=echo mended ${node} >> log";
     let extra_args =
         ["--fault", HALT_FAULT, "--undo", HALT_UNDO, "--fault", broken, "--undo", undo_broken];
-    let output = node.native_run_command(&extra_args).stdout(Stdio::piped()).output().unwrap();
+    let mut command = node.native_run_command(&extra_args);
+    let output = command.arg("--details").stdout(Stdio::piped()).output().unwrap();
     assert_eq!(output.status.code(), Some(4), "{output:?}");
     let printed = String::from_utf8_lossy(&output.stdout);
     let position = |text| printed.find(text).unwrap_or_else(|| panic!("{printed}"));

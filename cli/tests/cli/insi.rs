@@ -57,7 +57,7 @@ fn both_versions_pass_the_stickiness_experiment_and_a_killed_leader() {
             &folder,
             "run",
             &plan,
-            &["--fault", "kill=touch ${node}", "--undo", "kill=rm ${node}"],
+            &["--fault", "kill=touch ${node}", "--undo", "kill=rm ${node}", "--details"],
         );
         assert!(code == Some(0) && text.contains("✓ nodes have the same values"), "{text}");
         assert_eq!(
@@ -81,10 +81,11 @@ fn a_diverged_follower_fails_only_the_comparison_of_nodes() {
         let cluster = InsiCluster::start(forwards, folder.path());
         cluster.lock().unwrap().has_diverged = true;
         let plan = cluster.lock().unwrap().plan();
-        let (code, file, text) = run(&folder, "run", &plan, &[]);
+        let (code, file, text) = run(&folder, "run", &plan, &["--details"]);
+        let failed = file["checks"].as_array().unwrap().iter().filter(|c| c["status"] == "failed");
         assert!(
             code == Some(99)
-                && text.matches('✗').count() == 1
+                && failed.count() == 1
                 && text.contains("✓ counters add up")
                 && text.contains("✓ acknowledged writes are kept"),
             "{text}"

@@ -23,6 +23,7 @@ mod own_api;
 mod shell;
 #[cfg(unix)]
 mod sweeps;
+mod urls;
 
 use std::path::Path;
 use std::process::{Command, Stdio};

@@ -24,8 +24,8 @@ const LOCAL_CLUSTER_PORT: u16 = 7101;
 const FWIT_FUNCTION: &str = r#"
 fwit() {
   for file in plan.json clients.json; do
-    [ ! -s $file ] || sed -i.bak -E 's/"duration_s": [0-9.]+/"duration_s": 6/; s/"warmup_s": [0-9.]+/"warmup_s": 0/
-      s/"entities": [0-9]+/"entities": 5/; s/"pairs": 10, "period_s": 8, "settle_s": 2/"pairs": 2, "period_s": 2, "settle_s": 0.5/' $file
+    [ ! -s $file ] || sed -i.bak -E 's/"duration(_s)?": [^,} ]+/"duration": 6/; s/"warmup(_s)?": [^,} ]+/"warmup": 0/
+      s/"(entities|clients)": [0-9]+/"clients": 5/; s/"pairs": 10, "period": "8s", "settle": "2s"/"pairs": 2, "period": 2, "settle": 0.5/' $file
   done
   case "$1 $3" in
     "ab "*) set -- "$@" --pairs 2 --period 2 ;;
@@ -159,6 +159,7 @@ fn examples_without_a_cluster_work() {
         "scale",
         "simulation",
         "tutorial",
+        "urls",
         "your-api",
     ];
     let pages = guides.map(|guide| format!("docs/{guide}.md"));

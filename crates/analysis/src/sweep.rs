@@ -2,7 +2,9 @@
 //! rounds.
 
 use fwit_plan::json;
+use fwit_plan::plan::field_range;
 use fwit_plan::plan::serialization::{parse_plan, to_plan_file};
+use fwit_plan::plan::spellings::saved_path;
 use fwit_plan::plan::{OPEN_MODEL, Plan, PlanFieldKind, find_plan_field, name::GeneratedNameParts};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
@@ -13,24 +15,21 @@ use crate::experiment::apply_changes::set_value_at_path;
 pub const MAX_SWEEP_RUNS: usize = 2_000;
 
 /// `sticky` is the opposite of its field.
-const SHORT_NAMES: [(&str, &str); 9] = [
-    ("clients", "load.entities"),
-    ("rate", "load.rate_per_s"),
-    ("duration", "load.duration_s"),
-    ("warmup", "load.warmup_s"),
-    ("think", "load.think_ms"),
-    ("timeout", "load.timeout_ms"),
-    ("sticky", "disable_leader_stickiness"),
-    ("value_bytes", "keys.value_bytes"),
-    ("nodes", "cluster.nodes"),
+const SHORT_NAMES: [&str; 10] = [
+    "clients",
+    "rate",
+    "duration",
+    "requests",
+    "warmup",
+    "think",
+    "timeout",
+    "sticky",
+    "value_bytes",
+    "nodes",
 ];
 
 pub fn short_name_of_path(path: &str) -> &str {
-    SHORT_NAMES.iter().find(|(_, known)| *known == path).map_or(path, |(name, _)| name)
-}
-
-fn path_of(name: &str) -> &str {
-    SHORT_NAMES.iter().find(|(known, _)| *known == name).map_or(name, |(_, path)| path)
+    SHORT_NAMES.into_iter().find(|name| saved_path(name) == path).unwrap_or(path)
 }
 
 /// A field's path or short name, and its value as typed.
@@ -87,7 +86,7 @@ impl Setting {
 
     fn parse_value(&self) -> Result<Value, String> {
         let text = self.value.as_str();
-        match find_plan_field(path_of(&self.name)).filter(|_| !text.starts_with('[')) {
+        match find_plan_field(&saved_path(&self.name)).filter(|_| !text.starts_with('[')) {
             Some(field) if field.kind == PlanFieldKind::Switch || self.name == "sticky" => {
                 match text {
                     "true" | "yes" | "on" => Ok((self.name != "sticky").into()),
@@ -100,17 +99,19 @@ impl Setting {
                     .map(|s| (1e3 * s).into())
                     .ok_or("write a time such as 500ms".into())
             }
-            Some(field) => field.parse_value(text),
+            Some(field) => field.parse_value(
+                text.strip_suffix("/s").filter(|_| field.unit == "/s").unwrap_or(text),
+            ),
             None => Ok(json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.into())),
         }
     }
 
     fn apply_to(&self, plan: &mut Value) -> Result<(), String> {
-        let (path, value) = (path_of(&self.name), self.parse_value()?);
+        let (path, value) = (&*saved_path(&self.name), self.parse_value()?);
         if !path.contains('.') && plan.get(path).is_none() && find_plan_field(path).is_none() {
             return Err(format!(
                 "a plan has no such field. Use a path such as keys.space, or one of: {}",
-                SHORT_NAMES.map(|(name, _)| name).join(", ")
+                SHORT_NAMES.join(", ")
             ));
         }
         if ["clients", "rate", "duration"].contains(&short_name_of_path(path))
@@ -122,6 +123,10 @@ impl Setting {
             if path == "load.rate_per_s" {
                 load.insert("model".into(), OPEN_MODEL.into());
                 load.retain(|field, _| !field.starts_with("think"));
+            }
+            if path == "load.requests" && value != 0 {
+                load.insert("warmup_s".into(), 0.into());
+                load.insert("duration_s".into(), field_range("load.duration_s")[1].into());
             }
             if path.starts_with("load.think")
                 && load.get("model").is_some_and(|model| model == OPEN_MODEL)
@@ -140,22 +145,24 @@ pub fn describe_settings(settings: &[Setting]) -> String {
     Vec::from_iter(settings.iter().map(Setting::to_string)).join(", ")
 }
 
-/// A generated name follows the new settings.
+/// Like [`change_plan`], with the settings in the error.
 pub fn apply_settings(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
+    change_plan(plan, settings)
+        .map_err(|problem| format!("{}: {problem}", describe_settings(settings)))
+}
+
+/// A generated name follows the new settings.
+pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     if settings.is_empty() {
         return Ok(plan.clone());
     }
     let mut file = serde_json::to_value(to_plan_file(plan)).map_err(|error| error.to_string())?;
-    for setting in settings {
-        setting.apply_to(&mut file).map_err(|problem| format!("{setting}: {problem}"))?;
-    }
-    let mut changed = parse_plan(&json::to_compact_string(&file)).map_err(|problems| {
-        format!(
-            "{}: {}",
-            describe_settings(settings),
-            Vec::from_iter(problems.iter().map(ToString::to_string)).join(" ")
-        )
-    })?;
+    // A number of requests resets the duration, which another setting may give.
+    let (first, others): (Vec<_>, Vec<_>) =
+        settings.iter().partition(|setting| saved_path(&setting.name) == "load.requests");
+    first.into_iter().chain(others).try_for_each(|setting| setting.apply_to(&mut file))?;
+    let mut changed = parse_plan(&json::to_compact_string(&file))
+        .map_err(|problems| Vec::from_iter(problems.iter().map(ToString::to_string)).join(" "))?;
     // Nodes that forward never make a client move, so it must start at the leader.
     if settings.iter().any(|setting| setting.name == "sticky")
         && settings.iter().all(|setting| setting.name != "send_to_leader")
@@ -182,7 +189,7 @@ pub fn combinations(varied: &[Setting]) -> Result<Vec<Vec<Setting>>, String> {
         if all.len() * values.len() > MAX_SWEEP_RUNS {
             return Err(too_many_runs());
         }
-        if varied[..index].iter().any(|other| path_of(&other.name) == path_of(&list.name)) {
+        if varied[..index].iter().any(|other| saved_path(&other.name) == saved_path(&list.name)) {
             return Err(format!("{} is varied twice: put its values in one list", list.name));
         }
         if values

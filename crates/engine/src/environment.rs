@@ -199,6 +199,14 @@ pub trait Transport {
         call: &TransportRequest,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>>;
 
+    /// Connects to a node without sending a request. A browser can't do that, and assumes success.
+    fn check_connection(
+        &self,
+        _base: &str,
+    ) -> Pin<Box<dyn Future<Output = Result<(), TransportError>> + '_>> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// Whether a request failed because this machine lacks open files, ports or memory. That says
     /// nothing about the node.
     fn is_local_resource_error(&self, _error: &TransportError) -> bool {

@@ -25,6 +25,7 @@ pub mod recorder;
 pub mod request;
 pub mod run_state;
 pub mod run_windows;
+mod signal;
 pub mod sim;
 mod start_error;
 pub mod workload;

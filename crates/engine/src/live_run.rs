@@ -4,11 +4,10 @@ use crate::environment::RedirectMode;
 use crate::workload::session::WorkloadSession;
 use fwit_run_file::workload::CleanupResult;
 use std::cell::{Cell, RefCell};
-use std::future::{Future, poll_fn};
+use std::future::Future;
 use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::task::{Poll, Waker};
 
 use futures_channel::mpsc::Receiver;
 use futures_util::StreamExt;
@@ -28,6 +27,7 @@ use crate::load::client::VirtualClient;
 use crate::load::controls::RunControl;
 use crate::monitoring::disturbance_monitor::HEARTBEAT_INTERVAL;
 use crate::run_windows::RunWindows;
+use crate::signal::Signal;
 pub use crate::start_error::RunStartError;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
@@ -60,21 +60,19 @@ pub struct StopHandle {
 
 #[derive(Debug, Default)]
 struct StopState {
-    is_requested: Cell<bool>,
+    request: Signal,
     is_finished: Cell<bool>,
-    wakers: RefCell<Vec<Waker>>,
 }
 
 impl StopHandle {
     /// Ends the run as soon as possible. The results until then are kept.
     pub fn request_stop(&self) {
-        self.inner.is_requested.set(true);
-        self.inner.wakers.take().into_iter().for_each(Waker::wake);
+        self.inner.request.raise();
     }
 
     /// Whether [`StopHandle::request_stop`] was called.
     pub fn is_stop_requested(&self) -> bool {
-        self.inner.is_requested.get()
+        self.inner.request.is_raised()
     }
 
     pub fn mark_run_finished(&self) {
@@ -86,18 +84,7 @@ impl StopHandle {
     }
 
     async fn wait_for_stop_request(&self) {
-        poll_fn(|cx| {
-            if self.is_stop_requested() {
-                return Poll::Ready(());
-            }
-            // This is polled at every step of the run, so keep only one waker per task.
-            let mut wakers = self.inner.wakers.borrow_mut();
-            if !wakers.iter().any(|w| w.will_wake(cx.waker())) {
-                wakers.push(cx.waker().clone());
-            }
-            Poll::Pending
-        })
-        .await;
+        self.inner.request.wait().await;
     }
 }
 
@@ -327,6 +314,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             return Err(RunStartError::NoNodeResponds);
         }
         let has_key = shared.session.api_key.is_some()
+            && shared.protocol.sends_status_requests()
             && shared.plan.cluster.sim.is_none()
             && shared.auth().login().is_none();
         if has_key
@@ -349,7 +337,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let measuring = async {
             shared.clock.sleep_until(measured_from).await;
             self.phase.set(LiveRunPhase::Measuring);
-            shared.clock.sleep_until(measured_to).await;
+            select(
+                pin!(shared.clock.sleep_until(measured_to)),
+                pin!(shared.request_limit.reached.wait()),
+            )
+            .await;
         };
         // In its own list, so that steps of the load don't poll it.
         let end = async {
@@ -498,7 +490,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                     }
                 }
             };
-            let Some(client) = clients.next().filter(|_| due < measured_to) else { break };
+            let Some(client) =
+                clients.next().filter(|_| due < measured_to && shared.request_limit.allows_more())
+            else {
+                break;
+            };
             next = schedule.next();
             let measured = u64::from(due >= measured_from);
             self.due.set(self.due.get() + 1);
@@ -509,6 +505,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 self.dropped_measured.set(self.dropped_measured.get() + measured);
                 continue;
             }
+            shared.request_limit.record_begin();
             in_flight.push(Box::pin(client.execute_request(due)));
         }
         while in_flight.next().await.is_some() {}
@@ -550,6 +547,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut probes: FuturesUnordered<_> = bases
             .iter()
             .map(|(address, base)| async {
+                if !self.protocol.sends_status_requests() {
+                    return self.transport.check_connection(base).await.is_ok();
+                }
                 let call = super::environment::TransportRequest {
                     address: *address,
                     base,

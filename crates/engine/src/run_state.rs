@@ -24,6 +24,7 @@ use crate::consistency::history::OperationHistory;
 use crate::events::ledger::EventDeliveryLedger;
 use crate::load::parking::ClientParking;
 use crate::load::permits::PermitPool;
+use crate::load::request_limit::RequestLimit;
 use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
 use crate::monitoring::server_metrics::ServerMetricsLog;
 use crate::monitoring::timeline::RunTimeline;
@@ -86,6 +87,7 @@ pub struct SharedRunState<T, C> {
     pub disturbances: RefCell<DisturbanceMonitor>,
     /// Pauses the clients that the load does not need at the moment.
     pub parking: ClientParking,
+    pub request_limit: RequestLimit,
     /// Faults, notes and changes of the load.
     pub timeline: RefCell<RunTimeline>,
     pub faults: FaultState,
@@ -161,6 +163,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             leader_claims: RefCell::new(vec![None; nodes]),
             disturbances: RefCell::default(),
             parking: ClientParking::default(),
+            request_limit: RequestLimit::new(plan.load.requests),
             timeline: RefCell::default(),
             faults: FaultState::new(&plan),
             write_outages: RefCell::default(),

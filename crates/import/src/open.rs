@@ -5,6 +5,7 @@ use std::io::{Cursor, Read, Seek, SeekFrom};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use fwit_plan::plan::source::{self, WrittenKind};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::{RunFileError, gzip};
 
@@ -142,6 +143,14 @@ fn parse_file_content(
     let mut input = ImportInput::new(name, text)?.with_overrides(overrides);
     if input.head().is_empty() {
         return Err(ImportError::UnknownFormat("it is empty".into()));
+    }
+    if let Some(kind) = FwitFileKind::from_written_keys(input.head()) {
+        let json = source::to_plain_json(&input.read_remaining_bytes()?).map_err(|error| {
+            let (place, reason) = error.split_once(": ").unwrap_or(("its start", &error));
+            ImportError::malformed("YAML", place, reason)
+        })?;
+        let kind = FwitFileKind::from_whole_file(&json).unwrap_or(kind);
+        return Ok(ParsedFileContent::Items(vec![kind.parse_item(json)]));
     }
     if let Some(log) = LogDecoration::detect(input.head()) {
         input =
@@ -372,6 +381,14 @@ impl FwitFileKind {
         ("fwit-plan", FwitFileKind::Plan),
     ];
 
+    /// A plan or an experiment, which people write.
+    fn from_written_keys(head: &[u8]) -> Option<FwitFileKind> {
+        source::detect_written_kind(head).map(|kind| match kind {
+            WrittenKind::Plan => FwitFileKind::Plan,
+            WrittenKind::Experiment => FwitFileKind::Experiment,
+        })
+    }
+
     /// The format in the first field, where fwit writes it.
     fn from_first_field(head: &[u8]) -> Option<FwitFileKind> {
         let after = |text: &[u8], word: &[u8]| {
@@ -397,9 +414,7 @@ impl FwitFileKind {
             let quoted = format!("\"{reason}\"");
             start.windows(quoted.len()).any(|w| w == quoted.as_bytes())
         };
-        let named =
-            FwitFileKind::FORMATS.into_iter().find(|(name, _)| names(name)).map(|(_, kind)| kind);
-        named.or_else(|| is_plan_without_format(head).then_some(FwitFileKind::Plan))
+        FwitFileKind::FORMATS.into_iter().find(|(name, _)| names(name)).map(|(_, kind)| kind)
     }
 
     /// Parses the whole file to find its format.
@@ -439,17 +454,6 @@ fn read_format_field(file: &[u8]) -> Option<String> {
 
 fn starts_with_json_object(head: &[u8]) -> bool {
     head.trim_ascii_start().first() == Some(&b'{')
-}
-
-/// Whether a short file is a plan without the optional `format`.
-fn is_plan_without_format(head: &[u8]) -> bool {
-    #[derive(serde::Deserialize)]
-    struct PlanProbe {
-        format: Option<serde_json::Value>,
-        cluster: Option<serde_json::Value>,
-    }
-    let read = fwit_plan::json::parse_json::<PlanProbe>(head);
-    read.is_ok_and(|plan| plan.format.is_none() && plan.cluster.is_some_and(|c| c.is_object()))
 }
 
 /// A reader that reports its progress.
@@ -533,13 +537,10 @@ mod tests {
     #[test]
     fn a_json_syntax_error_names_its_line() {
         for (text, line) in [
-            ("{\n\"cluster\": {},\n}", "line 3"),
-            ("{\n// nightly\n\"cluster\": {}\n}", "line 2"),
-            ("// nightly\n{\n\"cluster\": {}\n}", "line 1"),
-            ("{\"cluster\": {\"custom\": {\"format\": \"fwit-dialect\"}},\n}", "line 2"),
+            ("{\n\"metrics\": {},\n}", "line 3"),
+            ("// nightly\n{\n\"a\": {}\n}", "line 1"),
             ("{\n'cluster': {}\n}", "line 2"),
-            ("{\"cluster\": {}\n\"load\": {}}", "line 2"),
-            ("{\"cluster\": {\n", "line 2"),
+            ("cluster:\n  nodes: [a\nload: {", "line 3"),
         ] {
             let mut errors = Vec::new();
             import_file("x", Cursor::new(text), &mut |_| true, &mut |f| {

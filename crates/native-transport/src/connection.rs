@@ -189,10 +189,13 @@ impl HttpConnection {
     ) -> Result<(), TransportError> {
         let uri = match self {
             HttpConnection::Http1(_) => Uri::try_from(path),
-            HttpConnection::Http2(_) => {
-                request.headers_mut().remove(HOST);
-                Uri::try_from(format!("{}{path}", origin.root))
-            }
+            // The plan may name another host than the URL does.
+            HttpConnection::Http2(_) => match request.headers_mut().remove(HOST) {
+                Some(host) if host != origin.authority => {
+                    Uri::try_from([b"https://", host.as_bytes(), path.as_bytes()].concat())
+                }
+                _ => Uri::try_from(format!("{}{path}", origin.root)),
+            },
         };
         *request.uri_mut() = uri.map_err(|error| TransportError(format!("{path}: {error}")))?;
         Ok(())

@@ -22,7 +22,7 @@ pub(crate) fn build_request_headers(
     header_set: &RequestHeaders,
     base: &BaseUrl,
     host: &HeaderValue,
-    auth: Option<&(String, String)>,
+    credentials: &[(String, String)],
 ) -> Result<HeaderMap, TransportError> {
     let mut headers = HeaderMap::new();
     headers.insert(header::HOST, host.clone());
@@ -30,8 +30,7 @@ pub(crate) fn build_request_headers(
     headers.insert(header::ACCEPT, HeaderValue::from_static("*/*"));
     let encodings = ACCEPT_ENCODINGS[usize::from(base.is_secure() || base.is_loopback())];
     headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings));
-    let auth = auth.map(|(name, value)| (name, value));
-    for (name, value) in header_set.list.iter().map(|(name, value)| (name, value)).chain(auth) {
+    for (name, value) in header_set.list.iter().chain(credentials) {
         // The value may be the API key, so it is not shown.
         let invalid_header =
             || TransportError(format!("the header {name} contains an invalid character"));

@@ -49,8 +49,8 @@ pub(crate) struct HttpClientSettings {
     pub(crate) certificate_advice: Option<Arc<dyn CertificateAdvice>>,
     /// Counts the response bytes that all threads buffer.
     pub(crate) memory: BodyMemoryBudget,
-    /// Name and value of the header that carries the API key.
-    pub(crate) auth: Option<(String, String)>,
+    /// Names and values of the headers that carry the API key and other credentials.
+    pub(crate) credentials: Vec<(String, String)>,
     /// Name of the header in which nodes name the leader.
     pub(crate) leader_hint_header: Option<String>,
     /// Name of the header in which nodes return the request's id.
@@ -156,8 +156,9 @@ impl ThreadHttpClient {
         if let Some(known) = cache_key.and_then(|key| origin.headers.borrow().get(&key).cloned()) {
             return Ok(known);
         }
-        let auth = self.settings.auth.as_ref().filter(|_| with_key);
-        let new = headers::build_request_headers(set, &origin.base, &origin.authority, auth)?;
+        let credentials = if with_key { &self.settings.credentials[..] } else { &[] };
+        let new =
+            headers::build_request_headers(set, &origin.base, &origin.authority, credentials)?;
         origin.headers.borrow_mut().extend(cache_key.map(|key| (key, new.clone())));
         Ok(new)
     }
@@ -229,6 +230,14 @@ impl ThreadHttpClient {
             }
             opened => opened,
         }
+    }
+
+    pub(crate) async fn check_connection(&self, base: &str) -> Result<(), TransportError> {
+        let origin = self.get_allowed_origin(base)?;
+        self.open_connection(&origin)
+            .await
+            .map(drop)
+            .map_err(|error| self.add_certificate_advice(&origin, error))
     }
 
     fn add_certificate_advice(

@@ -1,5 +1,6 @@
 //! The engine's `Transport` without a browser: passes requests to the sender threads' HTTP clients.
 
+use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -7,6 +8,7 @@ use fwit_engine::environment::{
     ConcurrencyLimits, FaultInjector, Transport, TransportError, TransportRequest,
     TransportResponse,
 };
+use fwit_plan::data::SecretHeaders;
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::NetworkTiming;
@@ -50,6 +52,7 @@ pub struct NativeTransportConfig {
     pub max_total_connections: Option<u32>,
     /// Number of threads that send requests; 0 to use the caller's thread.
     pub threads: usize,
+    pub secret_headers: SecretHeaders,
     /// Injects faults that the protocol does not define.
     pub fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
 }
@@ -73,7 +76,13 @@ impl NativeTransport {
             certificate_advice: config.certificate_advice.clone(),
             websocket_tls,
             memory: BodyMemoryBudget::default(),
-            auth: auth.map(|(name, value)| (name.to_owned(), value)),
+            credentials: config
+                .secret_headers
+                .0
+                .iter()
+                .cloned()
+                .chain(auth.map(|(name, value)| (name.to_owned(), value)))
+                .collect(),
             leader_hint_header: protocol.leader_hint_header().map(ToOwned::to_owned),
             request_id_header: protocol.request_id_header().to_owned(),
             traceparent: cluster.traceparent,
@@ -112,6 +121,14 @@ impl Transport for NativeTransport {
             return Err(ExhaustedResource::Memory.to_transport_error());
         }
         Ok(completed.reply)
+    }
+
+    fn check_connection(
+        &self,
+        base: &str,
+    ) -> Pin<Box<dyn Future<Output = Result<(), TransportError>> + '_>> {
+        let base = base.to_owned();
+        Box::pin(async move { self.inner.check_connection(&base).await })
     }
 
     fn is_local_resource_error(&self, error: &TransportError) -> bool {

@@ -64,6 +64,19 @@ pub fn apply_import_to_draft(draft: &mut PlanDraft, imported: &ImportedProtocol)
     std::iter::once(message).chain(imported.notes.iter().cloned()).collect()
 }
 
+/// Like [`apply_import_to_draft`], and also returns the pasted credentials. They are dropped if the
+/// form has other nodes, which would get them too.
+pub fn apply_import_with_credentials(
+    draft: &mut PlanDraft,
+    mut imported: ImportedProtocol,
+) -> (Vec<String>, Option<String>) {
+    let mut nodes = draft.nodes.clone();
+    add_missing_nodes(&mut nodes, &imported.nodes);
+    let credentials =
+        (nodes.len() == imported.nodes.len()).then(|| imported.take_credentials()).flatten();
+    (apply_import_to_draft(draft, &imported), credentials)
+}
+
 /// Adds the addresses that are not in the list yet, and returns them. The default addresses are
 /// replaced.
 fn add_missing_nodes(nodes: &mut Vec<NodeDraft>, found: &[String]) -> Vec<String> {

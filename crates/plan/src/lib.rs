@@ -16,3 +16,4 @@ pub mod plan;
 pub mod protocol;
 pub mod secret;
 pub mod text_encoding;
+pub mod yaml;

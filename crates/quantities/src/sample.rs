@@ -181,7 +181,6 @@ impl HttpVersion {
 /// Size of bodies in bytes, without headers: as handed to the browser, and after it decompressed
 /// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Bytes")]
 pub struct BodyByteCounts {
     /// Request bodies, counted once per hop.
     pub sent: u64,
@@ -359,7 +358,6 @@ impl Measure {
 
 /// How many service times come from each clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct TimeSources")]
 pub struct TimeSourceCounts {
     /// Responses timed by the browser's network stack.
     pub wire: u64,

@@ -14,7 +14,6 @@ use fwit_quantities::sample::TimeSourceCounts;
 
 /// One browser of a merged run. Its counts are in the run's totals.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct BrowserFile")]
 pub struct BrowserResult {
     /// `browser 3`, with its host if there are several.
     pub name: String,

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 /// What a search has found so far.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Capacity")]
 pub struct CapacityResult {
     /// The limit, as a threshold.
     pub limit: String,

@@ -68,6 +68,9 @@ pub struct RunFile {
     pub warmup_totals: BTreeMap<String, OutcomeCounts>,
     /// The measured window's counts by operation and node of the first hop.
     pub counts: Vec<NodeCountsRecord>,
+    /// The last responses of the measured window's requests, by HTTP status. Absent in older files.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub statuses: BTreeMap<u16, u64>,
     pub latency: Vec<LatencyRecord>,
     /// Latencies of another tool that reports no distribution.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -166,6 +169,7 @@ impl RunFile {
             totals: BTreeMap::new(),
             warmup_totals: BTreeMap::new(),
             counts: Vec::new(),
+            statuses: BTreeMap::new(),
             latency: Vec::new(),
             reported: Vec::new(),
             censored: Vec::new(),
@@ -209,6 +213,7 @@ impl RunFile {
             environment: self.environment.clone(),
             time_sources: self.time_sources,
             nodes: self.nodes.clone(),
+            statuses: self.statuses.clone(),
             subscribers: self.subscribers.clone(),
             errors: self.errors.clone(),
             slowest: self.slowest.clone(),
@@ -239,21 +244,18 @@ impl RunFile {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct WindowFile")]
 pub struct WindowDurations {
     pub warmup_s: f64,
     pub measured_s: f64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct OperationFile")]
 pub struct OperationRecord {
     pub name: String,
     pub kind: OperationKind,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct NodeFile")]
 pub struct NodeRecord {
     pub name: String,
     pub url: String,
@@ -284,7 +286,6 @@ pub struct NodeRecord {
 
 /// `issued` is the sum of the rest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct CountsFile")]
 pub struct OutcomeCounts {
     pub issued: u64,
     pub ok: u64,
@@ -370,7 +371,6 @@ impl OutcomeCounts {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct NodeCountsFile")]
 pub struct NodeCountsRecord {
     pub op: String,
     pub node: String,
@@ -394,7 +394,6 @@ pub struct NodeCountsRecord {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct LatencyFile")]
 pub struct LatencyRecord {
     pub op: String,
     /// The node of the first hop.
@@ -428,7 +427,6 @@ impl NodeCountsRecord {
 /// Censored latencies: timeouts, requests aborted by Stop, and requests that never got a
 /// connection.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct CensoredFile")]
 pub struct CensoredLatencyRecord {
     pub op: String,
     /// The node of the first hop.
@@ -442,7 +440,6 @@ pub struct CensoredLatencyRecord {
 
 /// Sums over successful requests, in microseconds. The five parts add up to the response times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct PartsFile")]
 pub struct LatencyBreakdownRecord {
     pub op: String,
     /// The node of the first hop.
@@ -453,7 +450,6 @@ pub struct LatencyBreakdownRecord {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct SeriesFile")]
 pub struct TimeSeriesRecord {
     /// Always 1.
     pub interval_s: u32,
@@ -487,7 +483,6 @@ impl SeriesResolution {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct SecondFile")]
 pub struct PerSecondRecord {
     /// Since the start, warm-up included.
     pub t_s: u32,
@@ -561,7 +556,6 @@ impl NodeSecondStats {
 
 /// One second of an operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct SecondOp")]
 pub struct OperationSecondStats {
     #[serde(rename = "answers")]
     pub successes: u32,
@@ -665,7 +659,6 @@ fn is_zero(n: &u32) -> bool {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct ClientFile")]
 pub struct ClientRecord {
     pub name: String,
     pub home: String,
@@ -678,7 +671,6 @@ pub struct ClientRecord {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct ClientOpFile")]
 pub struct ClientOperationStats {
     pub count: u64,
     /// Latency at the cluster: redirects and service.
@@ -687,7 +679,6 @@ pub struct ClientOperationStats {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct ConcurrencyFile")]
 pub struct ConcurrencyStats {
     #[serde(rename = "entities")]
     pub clients: u32,

@@ -36,7 +36,6 @@ pub enum DisturbanceKind {
 
 /// The speed of the browser, measured with its own origin as a server that does no work.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Calibration")]
 pub struct BrowserCalibration {
     /// Highest rate, requests per second.
     pub requests_per_s: f64,
@@ -91,7 +90,6 @@ impl HealthVerdict {
 
 /// The load generator's report on itself.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct HealthFile")]
 pub struct GeneratorHealth {
     #[serde(default)]
     pub verdict: HealthVerdict,
@@ -159,7 +157,6 @@ impl GeneratorHealth {
 
 /// A time span in which something disturbed the load generator.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Annotation")]
 pub struct DisturbanceSpan {
     /// Since the start of the run, s.
     pub at_s: f64,

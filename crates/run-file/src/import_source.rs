@@ -9,7 +9,6 @@ pub const IMPORTED_PROTOCOL: &str = "imported";
 
 /// Another tool's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Source")]
 pub struct ImportSource {
     /// `k6`, `Locust` …
     pub tool: String,
@@ -64,7 +63,6 @@ pub enum OmissionCorrection {
 
 /// Latencies for which a file has summary statistics, but no distribution.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct GivenFile")]
 pub struct ReportedSummary {
     /// The operation, null for all.
     pub op: Option<String>,

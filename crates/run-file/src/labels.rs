@@ -13,7 +13,6 @@ pub const MAX_NOTE_CHARS: usize = 2_000;
 /// file omits empty labels as a whole.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct Labels")]
 pub struct UserLabels {
     /// Tags, each once, in the user's order.
     #[serde(default)]

@@ -8,7 +8,6 @@ use fwit_quantities::units::Micros;
 
 /// Exact sums over successful requests. The five parts add up to the response times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct PartSums")]
 pub struct LatencyBreakdownSums {
     /// Number of successful requests.
     #[serde(rename = "answers")]

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 /// Which node led when, and how that affected writes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Leadership")]
 pub struct LeadershipHistory {
     /// How often all nodes were asked for their role; 0 if the protocol has no leader.
     pub polls: u64,
@@ -36,7 +35,6 @@ pub struct LeaderSpan {
 
 /// A time without an acknowledged write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Gap")]
 pub struct WriteGap {
     /// Since the start, s.
     pub from_s: f64,

@@ -50,7 +50,6 @@ impl<T> IndexMut<Percentile> for [T; 5] {
 
 /// Count, mean and percentiles of one latency.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Summary")]
 pub struct LatencySummary {
     /// Number of samples.
     pub count: u64,
@@ -76,7 +75,6 @@ pub struct LatencySummary {
 
 /// Which statistics of a latency are known. The others are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Given")]
 pub struct AvailableStatistics {
     pub mean: bool,
     /// The largest.
@@ -87,7 +85,6 @@ pub struct AvailableStatistics {
 
 /// Requests whose latency has only a lower bound: timeouts and aborted requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Censored")]
 pub struct CensoredLatencies {
     /// Number of these requests.
     pub count: u64,

@@ -150,7 +150,6 @@ fn check_format_and_version(bytes: &[u8]) -> Result<(), RunFileError> {
 
 /// Fields that all of fwit's files have.
 #[derive(Deserialize)]
-#[serde(expecting = "struct Head")]
 struct FormatHeader {
     format: Option<Value>,
     version: Option<Value>,

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 /// The metrics of all nodes that reported any.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Vitals")]
 pub struct ServerMetrics {
     /// When they were read, s since the start, ascending.
     pub t_s: Vec<f64>,
@@ -13,7 +12,6 @@ pub struct ServerMetrics {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct NodeVitals")]
 pub struct NodeMetricSeries {
     pub node: String,
     /// CPU cores in use, on average since the previous reading.

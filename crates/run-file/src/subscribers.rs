@@ -6,7 +6,6 @@ use crate::percentiles::LatencySummary;
 
 /// What subscribers received.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct SubscribersFile")]
 pub struct SubscriberResults {
     /// One for each subscriber.
     pub list: Vec<SubscriberStats>,
@@ -56,7 +55,6 @@ impl SubscriberStats {
 
 /// What one subscriber received.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct SubscriberFile")]
 pub struct SubscriberStats {
     /// The node that it listens to.
     pub node: String,

@@ -89,7 +89,6 @@ impl UncheckedReason {
 
 /// Keys or counters that could not be checked, and why.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Unchecked")]
 pub struct UncheckedCount {
     /// Absent in older files.
     #[serde(default)]
@@ -117,7 +116,6 @@ impl UncheckedCount {
 
 /// What the checks of a run found.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Verification")]
 pub struct VerificationResult {
     /// Keys with the state that the acknowledged writes left.
     pub present: u64,
@@ -202,7 +200,6 @@ impl ReplicaComparison {
 
 /// The counters that a run incremented, read before and after.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Counters")]
 pub struct CounterVerification {
     /// Counters that rose by the acknowledged increments, or by more, up to the increments that
     /// were sent without a response.
@@ -221,7 +218,6 @@ pub struct CounterVerification {
 
 /// Whether, for each key, some order of its operations explains all values that were read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Linearizable")]
 pub struct LinearizabilityResult {
     /// Number of checked keys.
     pub keys: u64,
@@ -239,7 +235,6 @@ pub struct LinearizabilityResult {
 
 /// Operations on a key that no order explains.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Contradiction")]
 pub struct NonLinearizableHistory {
     pub key: String,
     /// In the order in which they began.
@@ -248,7 +243,6 @@ pub struct NonLinearizableHistory {
 
 /// A write, or a read that found a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct OperationFile")]
 pub struct HistoryOperation {
     /// Its name.
     pub op: String,
@@ -268,7 +262,6 @@ pub struct HistoryOperation {
 
 /// Reads under load, for one operation and responding node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct ReadsFile")]
 pub struct ReadVerification {
     pub op: String,
     /// The node that responded.
@@ -301,7 +294,6 @@ pub struct ReadVerification {
 
 /// One violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct FindingFile")]
 pub struct VerificationFinding {
     #[serde(rename = "what")]
     pub kind: ViolationKind,

@@ -74,7 +74,6 @@ impl WarningKind {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Warning")]
 pub struct RunWarning {
     pub kind: WarningKind,
     pub level: WarningLevel,

@@ -116,6 +116,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             finished_at: metadata.finished_at.clone(),
             ended,
             environment: BTreeMap::from_iter(metadata.environment.iter().cloned()),
+            statuses: recorder.statuses.iter().copied().collect(),
             clients: self.client_records(&recorder),
             deliveries: (!delivery.is_empty()).then(|| EncodedHistogram::from_histogram(delivery)),
             slowest: recorder
@@ -243,6 +244,10 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .filter(|client| client.sticky_node.get().unwrap_or(client.home) == node)
                 .count() as u32
         };
+        let elapsed_us = now.since(recorder.window_bounds().start).0;
+        let planned_us = shared.plan.load.total_duration().0;
+        let estimated_us =
+            shared.request_limit.progress().map(|share| elapsed_us as f64 / share.max(1e-3));
         LiveSnapshot {
             clients_by_node: (0..)
                 .zip(&view.file.nodes)
@@ -250,8 +255,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .collect(),
             view,
             phase: self.run.phase.get(),
-            elapsed_us: now.since(recorder.window_bounds().start).0,
-            total_us: shared.plan.load.total_duration().0,
+            elapsed_us,
+            total_us: estimated_us.map_or(planned_us, |us| planned_us.min(us as u64)),
             in_flight: recorder.in_flight_and_waiting_gauges().0.value(),
             waiting: recorder.in_flight_and_waiting_gauges().1.value(),
             clients_by_sticky_node: self.sticky_client_counts_by_node(),

@@ -60,7 +60,7 @@ fn reserialize_example(example_type: &str, body: &str) -> Value {
     let failed =
         |error: &dyn std::fmt::Debug| -> ! { panic!("the example `{example_type}`: {error:?}") };
     match example_type {
-        "json plan" => {
+        "json plan" | "yaml" => {
             let read = plan::parse_plan(body).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(plan::to_plan_file(&read)).unwrap()
         }

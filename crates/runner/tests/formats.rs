@@ -149,6 +149,7 @@ fn a_file_has_the_newest_version_only_if_it_needs_it() {
     let version = |plan: &fwit_plan::plan::Plan| serialization::to_plan_file(plan).version;
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
+    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-4.json"))).unwrap()), 4);
     let (file, view) =
         experiment::read_and_analyze_experiment(fixture!("experiment-4.json")).unwrap();
     assert!(

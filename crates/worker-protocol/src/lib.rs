@@ -188,13 +188,13 @@ define_queries! {
         text: String,
     } -> Option<Vec<OperationChoice>>;
     /// Create a protocol from curl commands, a HAR file or an OpenAPI document. The reply has the
-    /// new form, and sentences that describe it.
+    /// new form, sentences that describe it, and the credentials in the text.
     ImportProtocol {
         draft_json: String,
         text: String,
         /// The chosen operations of an OpenAPI document.
         only: Vec<String>,
-    } -> (String, Vec<String>);
+    } -> (String, Vec<String>, Option<String>);
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
     ExportK6Script {
         plan_json: String,

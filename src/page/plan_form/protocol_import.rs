@@ -48,10 +48,11 @@ impl ProtocolImporter {
     fn import(self, text: String, only: Vec<String>) {
         let draft_json = self.form.draft.with_untracked(json::to_compact_string);
         self.engine.send_request(ImportProtocol { draft_json, text, only }, move |reply| {
-            self.result.try_set(reply.and_then(|(draft, notes)| {
+            self.result.try_set(reply.and_then(|(draft, notes, credentials)| {
                 self.form.apply_edited_draft(
                     json::parse_json(draft.as_bytes()).map_err(|error| error.to_string())?,
                 );
+                credentials.into_iter().for_each(|key| self.form.api_key.set(key));
                 self.choices.try_set(Vec::new());
                 Ok(notes)
             }));
@@ -85,7 +86,7 @@ pub fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
     view! {
         <div class="protocol-import">
             <div class="field field-wide">
-                <label for="f-custom-import">"Paste curl commands, a HAR file or an OpenAPI document"</label>
+                <label for="f-custom-import">"Paste a URL, curl commands, a HAR file or an OpenAPI document"</label>
                 <textarea
                     id="f-custom-import"
                     rows="4"
@@ -109,7 +110,7 @@ pub fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
                     accept=".har,.json,.yaml,.yml,.sh,.ps1,.bat,.md,.txt,application/json"
                     on_files=on_picked
                 />
-                <span class="hint">"Nothing is run, and secrets are removed."</span>
+                <span class="hint">"Nothing is run, and no secret enters the plan."</span>
             </div>
             <Show when=move || has_choices.get()>
                 <OperationChooser importer />

@@ -4,7 +4,8 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 
-const NO_NODE_MESSAGE: &str = "No node responds as this protocol expects. If you have no cluster \
+const NO_NODE_MESSAGE: &str = "No node responds as this protocol expects. Starting anyway sends its reads, writes and deletes. \
+    To load a plain URL, choose “My HTTP API” and paste it there. If you have no cluster \
     yet, start fwit's local one: run “cargo run -p fwit-cluster -- up” in fwit's repository.";
 
 /// The nodes that cannot be used.

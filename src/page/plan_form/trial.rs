@@ -6,7 +6,7 @@ use fwit_engine::diagnostics::response_fields::ResponseField;
 use fwit_engine::diagnostics::trial::TrialRole;
 use fwit_page_forms::request_rows::{is_picked_as_token, pick_response_field};
 use fwit_quantities::units::capitalize;
-use fwit_view_model::run::messages::existing_records_warning;
+use fwit_view_model::run::messages::{describe_trial, existing_records_warning};
 use leptos::prelude::*;
 
 use crate::page::components::{Badge, BadgeTone};
@@ -78,14 +78,14 @@ fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
     let count = steps.len();
     // After a 404, the user probably has to pick the ID in another response.
     let needs_id = not_found > 0;
-    let summary = match failed {
-        0 if not_found > 0 => format!(
-            "All {count} operations received a response, {not_found} of them with “not found”. If \
-             the server chooses the IDs, click the ID in the response that creates an item."
-        ),
-        0 => format!("All {count} operations received the response that the protocol expects."),
-        _ => format!("{failed} of {count} operations failed: open them to see why."),
+    let advice = match failed {
+        0 if needs_id => {
+            " If the server chooses the IDs, click the ID in the response that creates an item."
+        }
+        0 => "",
+        _ => " Open them to see why.",
     };
+    let summary = describe_trial(count, failed, not_found) + advice;
     view! {
         <h2>"One request of each operation"</h2>
         <p>{summary}</p>

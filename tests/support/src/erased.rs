@@ -92,6 +92,7 @@ trait DynTransport {
     fn concurrency_limits(&self) -> ConcurrencyLimits;
     fn allows_only_plan_origins(&self) -> bool;
     fn may_resend_writes(&self) -> bool;
+    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>>;
     fn sends_websocket_headers(&self) -> bool;
     fn fault_injector(&self) -> Option<&dyn FaultInjector>;
 }
@@ -126,6 +127,10 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
 
     fn may_resend_writes(&self) -> bool {
         self.0.may_resend_writes()
+    }
+
+    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>> {
+        self.0.check_connection(base)
     }
 
     fn sends_websocket_headers(&self) -> bool {
@@ -175,6 +180,10 @@ impl Transport for AnyTransport {
 
     fn may_resend_writes(&self) -> bool {
         self.0.may_resend_writes()
+    }
+
+    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>> {
+        self.0.check_connection(base)
     }
 
     fn sends_websocket_headers(&self) -> bool {

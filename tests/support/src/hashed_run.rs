@@ -9,7 +9,7 @@ use fwit_runner::report::RunMetadata;
 use crate::simulated::simulate_plan;
 
 /// The expected hash of the run's file.
-pub const EXPECTED_RUN_HASH: u64 = 17_209_459_865_655_179_469;
+pub const EXPECTED_RUN_HASH: u64 = 5_667_835_117_661_334_320;
 
 /// A plan that uses all features of the simulation: drift, jitter, a crash, a rate limit, lost
 /// events, and all distributions of service times.

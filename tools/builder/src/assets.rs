@@ -110,7 +110,14 @@ mod tests {
     fn collects_assets_and_removes_trunk_lines() {
         let assets = repository_assets();
         let copied: Vec<&str> = assets.copied.keys().map(String::as_str).collect();
-        let names = ["docs/statistics.md", "first.js", "icon.svg", "start.js", "worker_loader.js"];
+        let names = [
+            "docs/plan.schema.json",
+            "docs/statistics.md",
+            "first.js",
+            "icon.svg",
+            "start.js",
+            "worker_loader.js",
+        ];
         assert_eq!(copied, names);
         assert!(assets.styles.contains("@media print") && !assets.styles.contains("url("));
         let html =

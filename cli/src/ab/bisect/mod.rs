@@ -30,7 +30,7 @@ use super::variant_build::VariantBuild;
 use super::worktree;
 use crate::exit::ExitOutcome;
 use crate::files;
-use crate::flags::{BisectFlags, BrowserFlags, NativeLoadFlags};
+use crate::flags::{BisectFlags, BrowserFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
@@ -93,7 +93,7 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
     let folder = create_cache_folder(plan.as_ref(), flags, &good)?;
     let skipped_checks = plan.as_mut().map(remove_verify_and_thresholds).unwrap_or_default();
     let client_config = NativeClientConfig::new(
-        &NativeLoadFlags::default(),
+        &flags.tls.to_native_flags(),
         &BrowserFlags {
             data: flags.data.clone(),
             key_env: flags.key_env.clone(),

@@ -119,7 +119,6 @@ impl ExperimentFile {
 /// One of `arms`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct VariantFile")]
 pub struct VariantSpec {
     pub name: String,
     /// Path in the plan file, to this variant's value.
@@ -130,7 +129,6 @@ pub struct VariantSpec {
 /// `design`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct DesignFile")]
 pub struct ExperimentDesign {
     pub pairs: u32,
     pub period_s: f64,
@@ -164,7 +162,6 @@ impl Default for ExperimentDesign {
 /// `margins`: for each metric, the smallest ratio that matters, minus 1.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct MarginsFile")]
 pub struct MetricMargins {
     pub throughput: f64,
     pub p50: f64,
@@ -181,7 +178,6 @@ impl Default for MetricMargins {
 /// One of `periods`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct PeriodFile")]
 pub struct PeriodRecord {
     /// Index of the pair, from 0.
     pub pair: u32,
@@ -270,7 +266,6 @@ impl ReportedVerdict {
 
 /// The comparison of one metric between two variants.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct MetricFile")]
 pub struct MetricComparison {
     /// Stable identifier for scripts: `throughput`, `read.p50`, `op.get.p99`. For a benchmark
     /// metric, it is the name. Absent in older files.
@@ -344,7 +339,6 @@ pub struct MetricComparison {
 
 /// B minus A, in the metric's unit.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Difference")]
 pub struct AbsoluteDifference {
     pub mean: f64,
     /// Its 95 % confidence interval; null below 6 pairs.
@@ -377,7 +371,6 @@ fn default_true() -> bool {
 
 /// B against A at one percentile.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct ShiftFile")]
 pub struct VariantPercentileRatio {
     /// The percentile as a share.
     pub p: f64,
@@ -396,7 +389,6 @@ pub struct VariantPercentileRatio {
 
 /// One variant compared with the first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct ComparisonFile")]
 pub struct VariantComparison {
     /// The first variant's name.
     pub a: String,
@@ -444,7 +436,6 @@ fn default_seed() -> u64 {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Benchmark")]
 pub struct BenchmarkResults {
     #[serde(rename = "numbers")]
     pub metrics: Vec<BenchmarkMetric>,
@@ -454,7 +445,6 @@ pub struct BenchmarkResults {
 
 /// A metric that the command reports.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Number")]
 pub struct BenchmarkMetric {
     pub name: String,
     pub unit: MetricUnit,
@@ -480,7 +470,6 @@ pub enum BenchmarkMetricKind {
 
 /// One call of the command.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(expecting = "struct Measurement")]
 pub struct BenchmarkPeriod {
     pub pair: u32,
     #[serde(rename = "arm")]

@@ -2,12 +2,14 @@
 //! wrong.
 
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::format::{EXPERIMENT_FORMAT_VERSION, ExperimentFile};
 use super::model::{Experiment, MAX_PAIRS, MAX_VARIANTS};
 use super::view::ExperimentView;
 use fwit_plan::plan::ValidationProblem;
+use fwit_plan::plan::spellings::WrittenFile;
 use fwit_run_file::upgrade_run;
 use fwit_run_file::validation;
 use fwit_run_file::{MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode};
@@ -71,6 +73,8 @@ fn format_problems(problems: &[ValidationProblem]) -> String {
 struct FileHeader {
     format: Option<Value>,
     version: Option<Value>,
+    base: Option<IgnoredAny>,
+    periods: Option<Vec<IgnoredAny>>,
 }
 
 /// Reads an experiment file, with or without results; gzip is unpacked.
@@ -107,13 +111,16 @@ fn parse_and_validate(
     bytes: &[u8],
     build_experiment: impl Fn(&ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>>,
 ) -> Result<(ExperimentFile, Experiment), ExperimentReadError> {
-    let mut file = parse_experiment_json(&decompress_and_decode(bytes)?)?;
+    let bytes = decompress_and_decode(bytes)?;
+    let mut written = WrittenFile::new(&bytes);
+    let mut file = parse_experiment_json(&bytes, &mut written)?;
     // Version 3 adds fields. Their defaults are right for older files: orders are balanced, and no
     // pairs were added.
     file.set_required_version();
     fwit_run_file::timestamp::convert_to_utc(&mut file.started_at);
     fwit_run_file::timestamp::convert_to_utc(&mut file.finished_at);
-    let experiment = build_experiment(&file).map_err(ExperimentReadError::Invalid)?;
+    let experiment = build_experiment(&file)
+        .map_err(|problems| ExperimentReadError::Invalid(written.locate(problems)))?;
     let broken = |location: String, reason: &str| ExperimentReadError::Broken {
         location,
         reason: reason.into(),
@@ -149,7 +156,10 @@ fn parse_and_validate(
     Ok((file, experiment))
 }
 
-fn parse_experiment_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentReadError> {
+fn parse_experiment_json(
+    bytes: &[u8],
+    written: &mut WrittenFile,
+) -> Result<ExperimentFile, ExperimentReadError> {
     let clip = |text: String| text.chars().take(200).collect::<String>();
     let head: FileHeader = fwit_plan::json::parse_object(bytes)
         .map_err(|e| ExperimentReadError::NotAnExperiment(format!("it is not valid JSON: {e}")))?;
@@ -161,6 +171,7 @@ fn parse_experiment_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentReadE
                 clip(other.into())
             )));
         }
+        None if head.base.is_some() => {}
         None => return Err(ExperimentReadError::NotAnExperiment("it has no “format”".into())),
     }
     match head.version.as_ref().map(Value::as_u64) {
@@ -174,6 +185,10 @@ fn parse_experiment_json(bytes: &[u8]) -> Result<ExperimentFile, ExperimentReadE
                 reason: "it is not a version".into(),
             });
         }
+    }
+    // Only fwit writes results, and they may be large.
+    if head.periods.is_none_or(|periods| periods.is_empty()) {
+        return written.read_experiment().map_err(ExperimentReadError::Invalid);
     }
     fwit_plan::json::parse_json(bytes)
         .map_err(|e| ExperimentReadError::Broken { location: e.location, reason: clip(e.message) })

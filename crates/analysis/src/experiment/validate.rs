@@ -164,6 +164,10 @@ fn build_variants(
                     "the load must be constant within a period: remove the stages from the plan";
                 errors.push(ValidationProblem::new(variant_path("load.stages"), message));
             }
+            Ok(plan) if plan.load.requests.is_some() => {
+                let message = "a period lasts for a fixed time: remove the number of requests";
+                errors.push(ValidationProblem::new(variant_path("load.requests"), message));
+            }
             Ok(plan) => {
                 list.push(ExperimentVariant {
                     name: variant.name.trim().to_string(),

@@ -218,6 +218,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// wait for the other nodes. Waits at most for the plan's timeout, and less once some nodes
     /// have responded.
     pub async fn find_leader_from_statuses(&self, stop_at_leader: bool) -> Option<u16> {
+        if !self.protocol.sends_status_requests() {
+            return None;
+        }
         let nodes = self.topology.borrow().nodes.len() as u16;
         let mut requests: FuturesUnordered<_> = (0..nodes)
             .map(|node| async move { (node, self.fetch_node_status(node).await) })

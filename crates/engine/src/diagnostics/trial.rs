@@ -24,6 +24,7 @@ use crate::environment::{Clock, Transport, with_timeout};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::secret::is_secret_name;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
@@ -39,6 +40,9 @@ pub struct TrialRequestResult {
     pub op: String,
     /// Method and address.
     pub request: String,
+    /// The protocol's headers, and the names of those with credentials.
+    #[serde(default)]
+    pub headers: Vec<(String, String)>,
     /// The beginning of its body.
     pub body: String,
     /// HTTP status, or 0 without a response.
@@ -319,6 +323,20 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         text_excerpt(text, &|text| self.shared.session.mask(text))
     }
 
+    fn describe_headers(&self, sent: &OperationRequest<'_>) -> Vec<(String, String)> {
+        let (shared, hidden) = (self.shared, || "…".to_string());
+        let listed = sent.http.headers.list.iter().map(|(name, value)| {
+            (
+                name.clone(),
+                if is_secret_name(name) { hidden() } else { shared.mask_for_request(sent, value) },
+            )
+        });
+        let has_key = shared.session.api_key.is_some() || shared.auth().login().is_some();
+        let key = shared.protocol.token_header("").filter(|_| has_key).map(|(name, _)| name);
+        let secret = shared.session.inputs.secret_headers.0.iter().map(|(name, _)| name.as_str());
+        listed.chain(secret.chain(key).map(|name| (name.into(), hidden()))).collect()
+    }
+
     fn describe_exchange(
         &self,
         sent: &OperationRequest<'_>,
@@ -344,6 +362,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         };
         TrialRequestResult {
             request: format!("{} {base}{}", request.method.name(), mask(&request.path)),
+            headers: self.describe_headers(sent),
             body: match &request.binary_body {
                 Some(bytes) => format!("{} bytes", bytes.len()),
                 None => self.excerpt(&request.body),

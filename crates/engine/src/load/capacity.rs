@@ -95,6 +95,7 @@ impl CapacityOptions {
         plan.load.model = LoadModel::Open { rate_per_s: initial_rate, arrivals };
         plan.load.duration = self.length;
         plan.load.stages.clear();
+        plan.load.requests = None;
         let faults = plan.chaos.drain(..).filter(|c| matches!(c.action, ChaosAction::Fault { .. }));
         let thresholds = plan.thresholds.drain(..).filter(|t| t.text != limit.text);
         let skipped_checks = thresholds.map(|t| t.text).chain(faults.map(|c| c.text)).collect();

@@ -106,6 +106,10 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             if shared.auth().login().is_some() {
                 Box::pin(shared.auth().wait_for_token()).await;
             }
+            if !shared.request_limit.allows_more() {
+                return;
+            }
+            shared.request_limit.record_begin();
             self.execute_request(shared.clock.now()).await;
             if shared.permits.is_closed_to_new_requests() {
                 return;
@@ -170,7 +174,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             );
             self.not_before.set((now + pause, ClientPauseReason::Failure));
         }
-        if !is_local_failure && !shared.protocol.supports_leader_discovery() {
+        // Only a status request can show that an abandoned node is back.
+        if !is_local_failure
+            && !shared.protocol.supports_leader_discovery()
+            && shared.protocol.sends_status_requests()
+        {
             self.abandoned_nodes.borrow_mut().insert(node, now);
             shared.unreachable_nodes.mark_unreachable(node);
         }
@@ -294,7 +302,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let is_write = shared.protocol.operations()[chosen.op].kind != OperationKind::Read;
         shared.observe_request_end(is_write, &pending.sample);
         if pending.sample.issued >= shared.windows.get().measured_from {
-            let slowest = &mut shared.recorder.borrow_mut().slowest;
+            let mut recorder = shared.recorder.borrow_mut();
+            recorder.record_status(exchange.status());
+            let slowest = &mut recorder.slowest;
             if slowest.should_retain(&pending.sample) {
                 let id = response.and_then(|reply| reply.id.as_deref());
                 let id = id.map(|id| shared.mask_for_request(request, id));

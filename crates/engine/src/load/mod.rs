@@ -9,3 +9,4 @@ pub mod parking;
 mod pending_request;
 pub mod permits;
 pub mod request_generator;
+pub mod request_limit;

@@ -141,6 +141,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
 
 impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
     fn drop(&mut self) {
+        self.shared.request_limit.record_end();
         match (self.is_pending, self.issued) {
             (false, _) => {}
             (true, true) => {

@@ -67,6 +67,8 @@ pub struct Recorder {
     redirect: Histogram<u64>,
     /// Failed requests by class, operation, node and text.
     pub errors: ErrorAggregator,
+    /// The measured window's responses by HTTP status. There are only a few different ones.
+    pub statuses: Vec<(u16, u64)>,
     /// The slowest requests of the measured window.
     pub slowest: SlowestPerOperationTracker,
 }
@@ -111,6 +113,7 @@ impl Recorder {
             server: new_latency_histogram(),
             redirect: new_latency_histogram(),
             errors: ErrorAggregator::default(),
+            statuses: Vec::new(),
             slowest: SlowestPerOperationTracker::default(),
         };
         nodes.into_iter().for_each(|name| recorder.add_node(name));
@@ -202,6 +205,14 @@ impl Recorder {
     pub fn record_preflight(&mut self, op: u8, node: u16, issued: Micros) {
         let window = self.phase_at(issued);
         self.counts_mut(window, node, op).preflights += 1;
+    }
+
+    /// Counts the status of a measured request's last response; 0 stands for none.
+    pub fn record_status(&mut self, status: u16) {
+        match self.statuses.iter_mut().find(|(known, _)| *known == status) {
+            Some((_, count)) => *count += 1,
+            None => self.statuses.extend((status > 0).then_some((status, 1))),
+        }
     }
 
     /// A status request, which asks for the leader, was sent to a node.

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use fwit_plan::data::SecretHeaders;
 use fwit_plan::secret::{LiteralSecret, SecretMask};
 
 /// A response quotes the token of its request, which may have been renewed since. There is at most
@@ -16,8 +17,9 @@ pub(crate) struct SessionSecrets {
 }
 
 impl SessionSecrets {
-    pub fn new(api_key: Option<&str>) -> SessionSecrets {
-        let credentials = SecretMask::for_api_key(api_key);
+    pub fn new(api_key: Option<&str>, headers: &SecretHeaders) -> SessionSecrets {
+        let credentials = SecretMask::for_api_key(api_key)
+            .with_secrets(headers.secrets().iter().map(String::as_str));
         SessionSecrets { mask: credentials.clone(), credentials, tokens: VecDeque::new() }
     }
 

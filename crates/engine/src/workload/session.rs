@@ -63,8 +63,8 @@ impl WorkloadSession {
     pub fn new(id: &str, api_key: Option<String>, inputs: Arc<RunInputs>) -> Rc<WorkloadSession> {
         Rc::new(WorkloadSession {
             id: id.into(),
+            secrets: RefCell::new(SessionSecrets::new(api_key.as_deref(), &inputs.secret_headers)),
             inputs,
-            secrets: RefCell::new(SessionSecrets::new(api_key.as_deref())),
             api_key,
             token: TokenState::default(),
             rate_limit: RateLimitBackoff::new(),

@@ -63,8 +63,10 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
         return Err(K6ExportError::Simulated);
     }
     let features = plan.cluster.protocol.features().into_iter().map(ProtocolFeature::label);
-    let unsupported: Vec<&str> =
-        features.chain(plan.keys.preload.then_some("preloaded keys")).collect();
+    let unsupported: Vec<&str> = features
+        .chain(plan.keys.preload.then_some("preloaded keys"))
+        .chain(plan.load.requests.map(|_| "a number of requests"))
+        .collect();
     if !unsupported.is_empty() {
         return Err(K6ExportError::Unsupported(unsupported.join(", ")));
     }

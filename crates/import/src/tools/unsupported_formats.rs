@@ -7,6 +7,8 @@ use crate::error::{ImportError, truncate_to_line};
 const FWIT_EXPORT_ADVICE: &str =
     "This is a table that fwit exported. Open the run's own file, which “Save JSON” writes.";
 
+const K6_SCRIPT_ADVICE: &str = "This is a k6 script, and fwit runs no scripts. To load one URL: `fwit run URL`. To see k6's results: `k6 run --out json=k6.json SCRIPT`, then `fwit show k6.json`. To compare two builds with the script: `fwit ab --load 'k6 run SCRIPT'`.";
+
 const SIEGE_ADVICE: &str = "This is a result of siege, which fwit does not read. Files of oha and hey are \
                         read.";
 const H2LOAD_ADVICE: &str = "This is what h2load prints, which fwit does not read. Files of oha are read; it \
@@ -14,6 +16,7 @@ const H2LOAD_ADVICE: &str = "This is what h2load prints, which fwit does not rea
 
 /// Strings that must all occur at the start of a file, and the advice to show for such a file.
 const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
+    (&["k6/http", "export default"], K6_SCRIPT_ADVICE),
     (
         &["Requests      [total"],
         "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",

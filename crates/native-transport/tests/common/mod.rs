@@ -27,6 +27,7 @@ pub fn single_node_transport_with_tls(
     cluster.nodes[0].url = BaseUrl::parse(node).unwrap();
     let clock = NativeClock::start();
     let network = NativeTransportConfig {
+        secret_headers: Default::default(),
         certificate_advice: None,
         clock,
         tls,

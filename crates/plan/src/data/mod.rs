@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -39,6 +41,40 @@ pub struct SuppliedInputs {
     pub files: Vec<SuppliedFile>,
     /// The origins that the user has trusted in person. A plan's own list does not count.
     pub confirmed_origins: Vec<String>,
+    pub secret_headers: SecretHeaders,
+}
+
+/// Names and values of headers with credentials. A native run sends them wherever it sends the API
+/// key.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SecretHeaders(pub Vec<(String, String)>);
+
+impl fmt::Debug for SecretHeaders {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.0.iter().map(|(name, _)| name)).finish()
+    }
+}
+
+impl SecretHeaders {
+    /// What a server may quote of them: a whole value, a token without its scheme, a cookie's
+    /// value, or the password of HTTP Basic.
+    pub fn secrets(&self) -> Vec<String> {
+        let mut secrets = Vec::new();
+        for (_, value) in &self.0 {
+            let (scheme, token) = value.split_once(' ').unwrap_or_default();
+            let cookies = value.split(';').filter_map(|pair| Some(pair.split_once('=')?.1));
+            secrets.extend(
+                [value, token]
+                    .into_iter()
+                    .chain(cookies.filter(|text| text.len() > 3))
+                    .map(String::from),
+            );
+            let basic = BASE64.decode(token).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"));
+            let basic = basic.and_then(|bytes| String::from_utf8(bytes).ok());
+            secrets.extend(basic.and_then(|pair| Some(pair.split_once(':')?.1.to_string())));
+        }
+        secrets
+    }
 }
 
 /// A data file, ready for use.
@@ -56,6 +92,7 @@ pub struct DataFile {
 pub struct RunInputs {
     files: BTreeMap<String, DataFile>,
     confirmed_origins: Vec<BaseUrl>,
+    pub secret_headers: SecretHeaders,
 }
 
 impl fmt::Debug for SuppliedFile {
@@ -108,7 +145,11 @@ impl RunInputs {
         }
         let origins =
             supplied.confirmed_origins.iter().filter_map(|origin| BaseUrl::parse(origin).ok());
-        Ok(RunInputs { files, confirmed_origins: origins.map(|url| url.without_path()).collect() })
+        Ok(RunInputs {
+            secret_headers: supplied.secret_headers,
+            files,
+            confirmed_origins: origins.map(|url| url.without_path()).collect(),
+        })
     }
 
     pub fn file(&self, name: &str) -> Option<&DataFile> {

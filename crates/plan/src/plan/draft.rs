@@ -108,6 +108,7 @@ impl PlanDraft {
             Ok(plan) => {
                 // The page can't run shell commands.
                 problems.extend(plan.unsupported_fault_problems(|_| None));
+                problems.extend(plan.browser_problems());
                 if problems.is_empty() { Ok(plan) } else { Err(problems) }
             }
             Err(more) => {

@@ -73,7 +73,7 @@ const fn define_field(
 }
 
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
-static FIELDS: [PlanField; 26] = [
+static FIELDS: [PlanField; 27] = [
     define_field(
         ("load.entities", SECTION_LOAD, ""),
         ("Clients", "", "Concurrent clients. Each picks a node at random."),
@@ -163,6 +163,17 @@ static FIELDS: [PlanField; 26] = [
         Seconds,
         "10",
         [0.0, 86_400.0],
+    ),
+    define_field(
+        ("load.requests", SECTION_LOAD_MODEL, ""),
+        (
+            "Requests",
+            "",
+            "The load ends after exactly this many requests, unless the duration ends first. 0 is no limit.",
+        ),
+        Integer,
+        "0",
+        [0.0, 1e9],
     ),
     define_field(
         ("load.timeout_ms", SECTION_LOAD_MODEL, ""),
@@ -317,7 +328,7 @@ pub fn fields_in_section(
 }
 
 /// The minimum and maximum of a numeric field.
-pub(super) fn field_range(path: &str) -> [f64; 2] {
+pub fn field_range(path: &str) -> [f64; 2] {
     find_plan_field(path).map_or(NO_RANGE, |field| field.range)
 }
 
@@ -352,7 +363,9 @@ fn mix_weight_field(operation: &str) -> PlanField {
 
 /// The fields of a plan with these operations whose values can be compared, in the form's order.
 pub fn comparable_plan_fields<'a>(operations: impl IntoIterator<Item = &'a str>) -> Vec<PlanField> {
-    let in_form = |field: &&PlanField| !field.group.is_empty() && field.kind != Switch;
+    let in_form = |field: &&PlanField| {
+        !field.group.is_empty() && field.kind != Switch && field.path != "load.requests"
+    };
     let (after, before): (Vec<PlanField>, Vec<PlanField>) =
         FIELDS.iter().filter(in_form).cloned().partition(|field| field.group == SECTION_KEYS);
     before.into_iter().chain(operations.into_iter().map(mix_weight_field)).chain(after).collect()
@@ -485,8 +498,9 @@ mod tests {
     /// Compares the table in the manual. `UPDATE_GOLDEN=1` rewrites it.
     #[test]
     fn the_manual_has_the_table_of_fields() {
-        let mut table =
-            String::from("| field | type | meaning | default |\n| --- | --- | --- | --- |\n");
+        let mut table = String::from(
+            "| field | type | meaning | default | saved as |\n| --- | --- | --- | --- | --- |\n",
+        );
         for field in &FIELDS {
             let [min, max] = field.range;
             let numbers = || match (format_with_commas(min), format_with_commas(max)) {
@@ -503,10 +517,33 @@ mod tests {
                 "" => String::new(),
                 model => format!("{} model. ", fwit_quantities::units::capitalize(model)),
             };
-            let default =
-                if field.default.is_empty() { "" } else { &format!("`{}`", field.default) };
-            let (path, description) = (&field.path, field.description);
-            table += &format!("| `{path}` | {kind} | {model}{description} | {default} |\n");
+            let spellings = super::super::spellings::PLAN_SPELLINGS.iter();
+            let mut spellings = spellings.filter(|(object, ..)| *object == "load");
+            let spelling = spellings.find(|(_, _, saved, _)| field.path == format!("load.{saved}"));
+            let unit =
+                if field.unit.ends_with('s') && field.unit.len() < 3 { field.unit } else { "" };
+            let (path, saved, default, description) = match spelling {
+                Some((_, written, saved, _)) => (
+                    format!("load.{written}"),
+                    *saved,
+                    format!("{}{unit}", field.default),
+                    field.description,
+                ),
+                None if field.path == "disable_leader_stickiness" => (
+                    "sticky".into(),
+                    "disable_leader_stickiness",
+                    "true".into(),
+                    "When false, clients keep sending to their own node, and are redirected each time. It is saved as its opposite.",
+                ),
+                None => (field.path.to_string(), "", field.default.into(), field.description),
+            };
+            let [default, saved] = [&default, saved]
+                .map(|text| if text.is_empty() { String::new() } else { format!("`{text}`") });
+            let kind = format!("{kind} {unit}");
+            table += &format!(
+                "| `{path}` | {} | {model}{description} | {default} | {saved} |\n",
+                kind.trim_end()
+            );
         }
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/plan.md");
         let text = std::fs::read_to_string(page).unwrap();

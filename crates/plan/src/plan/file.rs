@@ -11,10 +11,11 @@ use super::threshold;
 use crate::protocol::file::ProtocolFile;
 
 /// The newest version of the plan file format.
-pub const PLAN_FORMAT_VERSION: u32 = 3;
+pub const PLAN_FORMAT_VERSION: u32 = 4;
 
 /// A plan as stored in a file, not yet validated. See docs/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct PlanFile {
     /// Always `fwit-plan`.
@@ -58,8 +59,11 @@ pub struct PlanFile {
 impl PlanFile {
     /// The lowest version of the format that has everything in this plan. Version 2 adds the
     /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
-    /// faults, the threshold `outage`, and protocols of version 2.
+    /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests.
     pub fn min_format_version(&self) -> u32 {
+        if self.load.requests > 0 {
+            return 4;
+        }
         let has_new_keys = self.keys.preload || self.keys.distribution != KeyDistribution::Uniform;
         let parse = |text: &String| Some(threshold::parse_threshold(text, &[]).ok()?.metric);
         let metrics: Vec<_> = self.thresholds.iter().filter_map(parse).collect();
@@ -112,8 +116,8 @@ impl Default for PlanFile {
 
 /// `cluster` of a plan file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct ClusterFile")]
 pub struct ClusterSection {
     #[serde(rename = "dialect")]
     pub protocol: String,
@@ -136,8 +140,8 @@ pub struct ClusterSection {
 
 /// An entry of `cluster.nodes`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct NodeFile")]
 pub struct NodeEntry {
     #[serde(default)]
     pub name: String,
@@ -152,8 +156,8 @@ pub struct NodeEntry {
 
 /// `load` of a plan file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct LoadFile")]
 pub struct LoadSection {
     /// `closed` or `open`.
     pub model: String,
@@ -176,6 +180,9 @@ pub struct LoadSection {
     pub failover: Option<bool>,
     pub warmup_s: f64,
     pub duration_s: f64,
+    /// 0 for no limit.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub requests: u32,
     pub timeout_ms: f64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<StageEntry>,
@@ -183,8 +190,8 @@ pub struct LoadSection {
 
 /// An entry of `load.stages`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct StageFile")]
 pub struct StageEntry {
     pub duration_s: f64,
     /// Closed model: number of clients at the end of the stage.
@@ -212,6 +219,7 @@ impl Default for LoadSection {
             failover: None,
             warmup_s: numeric_field_default("load.warmup_s"),
             duration_s: numeric_field_default("load.duration_s"),
+            requests: 0,
             timeout_ms: numeric_field_default("load.timeout_ms"),
             stages: Vec::new(),
         }
@@ -220,8 +228,8 @@ impl Default for LoadSection {
 
 /// Keys and values.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct Keys")]
 pub struct KeyValueConfig {
     /// Number of distinct keys: `stress-key-0` and up.
     pub space: u32,
@@ -245,6 +253,7 @@ pub struct KeyValueConfig {
 
 /// How often each key of the key space is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum KeyDistribution {
     Uniform,
@@ -270,6 +279,7 @@ fn is_default_exponent(exponent: &f64) -> bool {
 /// An entry of `data`. All fields but `order` describe the file that a run used. They are never
 /// used to find a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct DataFileEntry {
     pub order: RowOrder,
@@ -285,6 +295,7 @@ pub struct DataFileEntry {
 
 /// Which row of a data file the next request gets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum RowOrder {
     /// All clients share one position, which returns to the first row after the last.

@@ -17,8 +17,14 @@ pub mod name;
 mod nodes;
 mod presets;
 mod problem;
+#[cfg(test)]
+mod schema_tests;
 pub mod serialization;
 mod sim;
+pub mod source;
+pub mod spellings;
+#[cfg(test)]
+mod spellings_tests;
 pub mod split;
 pub mod stages;
 pub mod threshold;
@@ -31,7 +37,7 @@ pub use chaos::ChaosRule;
 pub use draft::{NodeDraft, PlanDraft, sim_cluster_to_json};
 pub use fields::{
     CLOSED_MODEL, NODES_FIELD, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
-    SECTION_LOAD_MODEL, comparable_plan_fields, fields_in_section, find_plan_field,
+    SECTION_LOAD_MODEL, comparable_plan_fields, field_range, fields_in_section, find_plan_field,
 };
 pub use file::{DataFileEntry, KeyDistribution, KeyValueConfig, RowOrder};
 pub use link::{decode_plan_link, encode_plan_link};
@@ -171,6 +177,16 @@ impl Plan {
         self.cleanup || !self.cluster.protocol.teardown_requests().is_empty()
     }
 
+    /// What only a native run can send.
+    pub fn browser_problems(&self) -> Vec<ValidationProblem> {
+        let problems = self.cluster.protocol.browser_problems().iter();
+        problems
+            .map(|(field, message)| {
+                ValidationProblem::new(format!("cluster.custom.{field}"), message)
+            })
+            .collect()
+    }
+
     pub fn row_order(&self, data_file: &str) -> RowOrder {
         self.data.get(data_file).map(|entry| entry.order).unwrap_or_default()
     }
@@ -231,6 +247,9 @@ pub struct LoadConfig {
     pub warmup: Micros,
     /// The measured window.
     pub duration: Micros,
+    /// The load ends after exactly this many requests, if that is before the end of `duration`.
+    /// There is no warm-up then.
+    pub requests: Option<u32>,
     /// Longest time that a request may take. After it, the request is cancelled.
     pub timeout: Micros,
     /// Open model: the maximum number of due requests that may wait for a connection. Further ones

@@ -144,6 +144,7 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
             clients: 50,
             warmup: Micros::from_secs(preset.warmup_s),
             duration: Micros::from_secs(preset.duration_s),
+            requests: None,
             timeout: Micros(10_000_000),
             queue_max: super::DEFAULT_QUEUE_CAPACITY,
             failover: true,

@@ -10,20 +10,23 @@ pub struct ValidationProblem {
     pub field: String,
     /// What is wrong and what to write instead.
     pub message: String,
+    /// The field's line, if the plan was read from a text with several.
+    pub line: Option<usize>,
 }
 
 impl ValidationProblem {
     pub fn new(field: impl Into<String>, message: impl Into<String>) -> ValidationProblem {
-        ValidationProblem { field: field.into(), message: message.into() }
+        ValidationProblem { field: field.into(), message: message.into(), line: None }
     }
 }
 
 impl fmt::Display for ValidationProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.field.is_empty() {
-            write!(f, "{}", self.message)
-        } else {
-            write!(f, "{}: {}", self.field, self.message)
+        let ValidationProblem { field, message, line } = self;
+        match line {
+            _ if field.is_empty() => write!(f, "{message}"),
+            Some(line) => write!(f, "{field} (line {line}): {message}"),
+            None => write!(f, "{field}: {message}"),
         }
     }
 }

@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::file::plan_format_name;
 pub use super::file::*;
+use super::spellings::WrittenFile;
 use super::{
     ArrivalDistribution, BaseUrl, DEFAULT_QUEUE_CAPACITY, LoadModel, LoadStage, Plan, StageRamp,
     ValidationProblem, validate_plan,
@@ -42,14 +43,13 @@ pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
         }
         _ => {}
     }
-    let file: PlanFile = crate::json::parse_json(json.as_bytes())
-        .map_err(|e| problem("", format!("The plan is invalid: {e}.")))?;
-    validate_plan(&file)
+    let mut written = WrittenFile::new(json.as_bytes());
+    let file: PlanFile = written.read_plan()?;
+    validate_plan(&file).map_err(|problems| written.locate(problems))
 }
 
 /// The fields that every file of fwit has.
 #[derive(Deserialize)]
-#[serde(expecting = "struct Head")]
 struct FormatHeader {
     format: Option<serde_json::Value>,
     version: Option<serde_json::Value>,
@@ -101,6 +101,7 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
             arrivals,
             warmup_s: plan.load.warmup.as_secs(),
             duration_s: plan.load.duration.as_secs(),
+            requests: plan.load.requests.unwrap_or(0),
             timeout_ms: plan.load.timeout.as_millis(),
             queue_max: Some(plan.load.queue_max)
                 .filter(|queue| model == "open" && *queue != DEFAULT_QUEUE_CAPACITY),

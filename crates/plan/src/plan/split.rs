@@ -91,6 +91,8 @@ fn feature_needing_coordination(plan: &Plan) -> Option<&'static str> {
     };
     if protocol.features().contains(&ProtocolFeature::SetupOrTeardown) {
         Some("setup or teardown requests, which must be sent only once. Send them yourself")
+    } else if plan.load.requests.is_some() {
+        Some("a number of requests. Give it a duration instead")
     } else if plan.keys.preload {
         Some("preloaded keys, which must be written before any browser starts. Turn preloading off")
     } else if protocol.data_file_uses().iter().any(is_read_in_order) {

@@ -2,7 +2,8 @@
 //! `outage < 2s`, `health = healthy`.
 //!
 //! The form is `[abort:] [OPERATION.]MEASURE.STATISTIC SIGN VALUE`. The operation may be `all`, or
-//! be left out. With `abort:`, the run ends when the threshold is not met.
+//! be left out, and so may the measure `cluster`. With `abort:`, the run ends when the threshold is
+//! not met.
 
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::parse_decimal;
@@ -145,7 +146,32 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
         metric => metric,
     };
     let limit = parse_limit(metric, value).map_err(|reason| error_at(value, reason))?;
-    Ok(Threshold { text: text.to_string(), abort, op, metric, operator: sign, limit })
+    // Files and reports have the full name of the metric.
+    let text = match expand_latency_shorthand(left, ops) {
+        Some(full) => text.replacen(left, &full, 1),
+        _ => text.to_string(),
+    };
+    Ok(Threshold { text, abort, op, metric, operator: sign, limit })
+}
+
+/// `get.cluster.p95` for `get.p95`. k6's `p(95)`, `avg` and `med` are accepted too.
+fn expand_latency_shorthand(text: &str, ops: &[&str]) -> Option<String> {
+    let is_operation = |name: &str| {
+        name == "all" || ops.contains(&name) && Measure::ALL.iter().all(|m| m.name() != name)
+    };
+    let (op, statistic) = match text.split_once('.') {
+        Some((op, rest)) if is_operation(op) => (format!("{op}."), rest),
+        _ => (String::new(), text),
+    };
+    let statistic = match statistic {
+        "avg" => "mean".into(),
+        "med" | "median" => "p50".into(),
+        other => other.replace(['(', ')'], ""),
+    };
+    let is_percentile =
+        statistic.strip_prefix('p').is_some_and(|rest| parse_decimal(rest).is_some());
+    (is_percentile || statistic == "mean" || statistic == "max")
+        .then(|| format!("{op}cluster.{statistic}"))
 }
 
 /// Parses the metric: `get.service.p95`, `errors`. Returns the operation, `None` for all, and the
@@ -156,6 +182,9 @@ pub fn parse_operation_and_metric<'t>(
 ) -> Result<(Option<String>, ThresholdMetric), (&'t str, String)> {
     if text == LOST_EVENTS {
         return Ok((None, ThresholdMetric::LostEvents));
+    }
+    if let Some(full) = expand_latency_shorthand(text, ops) {
+        return parse_operation_and_metric(&full, ops).map_err(|(_, reason)| (text, reason));
     }
     let (op, metric_text) = match text.split_once('.') {
         Some((first, rest)) if ops.contains(&first) => (Some(first.to_string()), rest),
@@ -191,7 +220,7 @@ fn parse_metric(text: &str) -> Result<ThresholdMetric, String> {
     let (measure, stat) = text.split_once('.').unwrap_or((text, ""));
     let Some(measure) = Measure::ALL.into_iter().find(|m| m.name() == measure) else {
         return Err(format!(
-            "“{text}” is not known: write cluster.p95 (or service, wait, response, first_byte), errors, rate, outage, events.lost or health"
+            "“{text}” is not known: write p95 (or service.p95, wait.p95, response.p95, first_byte.p95), errors, rate, outage, events.lost or health"
         ));
     };
     let stat = match stat {

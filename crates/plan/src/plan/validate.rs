@@ -35,7 +35,7 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     if !is_simulated && file.cluster.sim.is_some() {
         problems.add(
             "cluster.sim",
-            "belongs to a simulated cluster: set \"dialect\": \"sim\", or leave it out",
+            "belongs to a simulated cluster: set \"protocol\": \"sim\", or leave it out",
         );
     }
     let trusted_origins = validate_trusted_origins(&file.cluster, is_simulated, &mut problems);
@@ -171,7 +171,7 @@ fn resolve_protocol(
     collector: &mut ProblemCollector,
 ) -> Option<Arc<Protocol>> {
     if file.custom.is_some() && file.protocol != CUSTOM_PROTOCOL {
-        let text = "belongs to a plan with \"dialect\": \"custom\": set that, or leave it out";
+        let text = "belongs to a plan with \"protocol\": \"custom\": set that, or leave it out";
         collector.add("cluster.custom", text);
     }
     if file.protocol == CUSTOM_PROTOCOL {
@@ -199,7 +199,11 @@ fn resolve_protocol(
             .collect::<Vec<_>>();
         collector.add(
             "cluster.dialect",
-            format!("“{}” is not known; choose one of: {}", file.protocol, known.join(", ")),
+            format!(
+                "“{}” is not known; {}",
+                file.protocol,
+                crate::json::suggest_name(&file.protocol, &known)
+            ),
         );
     }
     protocol
@@ -242,6 +246,13 @@ fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadCon
     problems.check_field_range("load.duration_s", file.duration_s);
     problems.check_field_range("load.timeout_ms", file.timeout_ms);
     problems.check_field_range("load.queue_max", f64::from(file.queue_max.unwrap_or(1)));
+    problems.check_field_range("load.requests", f64::from(file.requests));
+    if file.requests > 0 && file.warmup_s > 0.0 {
+        problems.add(
+            "load.warmup_s",
+            "must be 0 with a number of requests, because all of them are measured",
+        );
+    }
     let model = match file.model.as_str() {
         "open" => {
             for (field, value) in
@@ -304,6 +315,7 @@ fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadCon
         clients: file.clients,
         warmup: Micros::from_secs(file.warmup_s),
         duration: Micros::from_secs(file.duration_s),
+        requests: Some(file.requests).filter(|count| *count > 0),
         timeout: Micros::from_millis(file.timeout_ms),
         queue_max: file.queue_max.unwrap_or(DEFAULT_QUEUE_CAPACITY),
         failover: file.failover.unwrap_or(true),
@@ -411,14 +423,14 @@ mod tests {
     #[test]
     fn distinguishes_newer_versions_from_other_formats() {
         let field = |json: &str| serialization::parse_plan(json).unwrap_err()[0].field.clone();
-        assert_eq!(field(r#"{"format":"fwit-plan","version":4}"#), "version");
+        assert_eq!(field(r#"{"format":"fwit-plan","version":5}"#), "version");
         assert_eq!(field(r#"{"format":"fwit-run","version":1}"#), "format");
         assert!(serialization::parse_plan("{").unwrap_err()[0].message.contains("not JSON"));
         assert!(
             serialization::parse_plan(r#"{"cluster":{"dialect":"insi","nodes":[]},"lod":{}}"#)
                 .unwrap_err()[0]
                 .message
-                .contains("lod")
+                .contains("load")
         );
     }
 
@@ -545,6 +557,7 @@ mod tests {
                 clients,
                 warmup: Micros(warmup * 1_000),
                 duration: Micros(duration * 1_000),
+                requests: None,
                 timeout: Micros(timeout * 1_000),
                 queue_max: if think.is_none() { 1 + rate / 10 } else { DEFAULT_QUEUE_CAPACITY },
                 failover: rate % 2 == 0,

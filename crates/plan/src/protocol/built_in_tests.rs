@@ -251,7 +251,8 @@ fn parses_leader_status_of_other_systems() {
                 && !protocol_named(name).supports_event_subscriptions(),
             "{name}"
         );
-        assert!(protocol_named(name).parse_node_status("anything").is_some());
+        let own = r#"{"couchdb":"Welcome","cluster_name":"a"}"#;
+        assert!(protocol_named(name).parse_node_status(own).is_some());
     }
 }
 

@@ -53,6 +53,7 @@ pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<
 #[derive(Default)]
 pub(super) struct ProtocolCompiler {
     problems: Vec<(String, String)>,
+    browser_problems: Vec<(String, String)>,
     /// Distinct sets of headers.
     pub(super) headers: Vec<RequestHeaders>,
     /// Headers that every request has.
@@ -70,6 +71,12 @@ pub(super) struct ProtocolCompiler {
 impl ProtocolCompiler {
     pub(super) fn add_problem(&mut self, field: &str, message: impl Into<String>) {
         self.problems.push((field.to_string(), message.into()));
+    }
+
+    /// Records something that only a native run can send.
+    pub(super) fn add_browser_problem(&mut self, field: &str, message: &str) {
+        self.browser_problems
+            .push((field.into(), format!("{message}. The CLI sends it with --native")));
     }
 
     /// Returns the value, or adds the error to the problems.
@@ -149,6 +156,12 @@ impl ProtocolCompiler {
         if let Some(header) = &file.request_id {
             self.check_header("request_id", header, "");
         }
+        if file.no_status_requests && file.leader.is_some() {
+            self.add_problem(
+                "no_status_requests",
+                "“leader” needs status requests: remove one of them",
+            );
+        }
         let leader = match &file.leader {
             Some(leader) => self.compile_leader_discovery(leader)?,
             None => self.default_root_path_probe()?,
@@ -179,6 +192,7 @@ impl ProtocolCompiler {
             events,
             faults,
             metrics_request: vitals,
+            browser_problems: std::mem::take(&mut self.browser_problems),
         })
     }
 
@@ -439,7 +453,6 @@ mod tests {
                 |f| f["operations"][0]["request"]["path"] = json!("/${api_key}"),
                 "is not allowed in a URL",
             ),
-            (|f| f["operations"][0]["request"]["body"] = json!("x"), "sends no body with GET"),
             (|f| f["operations"][0]["name"] = json!("Get it"), "operations.0.name"),
             (|f| f["operations"][0]["kind"] = json!("publish"), "operations.0.key"),
             (

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::compile::ProtocolCompiler;
 use super::encoding::{PlaceholderEncoding, encode_query_value, is_url_safe_char};
 use super::file::{CaptureSpec, MultipartSpec, RequestSpec};
-use super::headers::header_problems;
+use super::headers::{header_problems, is_forbidden_header};
 use super::placeholder::{Placeholder, TemplateVariable};
 use super::request::RequestTemplate;
 use super::template::TextTemplate;
@@ -190,7 +190,7 @@ impl ProtocolCompiler {
         };
         if (spec.body.is_some() || !spec.multipart.is_empty()) && !spec.method.has_body() {
             let text = format!("a browser sends no body with {}", spec.method.name());
-            self.add_problem(&format!("{field_path}.body"), text);
+            self.add_browser_problem(&format!("{field_path}.body"), &text);
         }
         let (templates, fixed): (Vec<_>, Vec<_>) =
             headers.into_iter().partition(|(_, value)| self.is_header_template(value));
@@ -303,6 +303,12 @@ impl ProtocolCompiler {
     pub(super) fn check_header(&mut self, field_path: &str, name: &str, value: &str) {
         for problem in header_problems(name, value) {
             self.add_problem(field_path, problem);
+        }
+        if is_forbidden_header(&name.to_ascii_lowercase()) {
+            self.add_browser_problem(
+                field_path,
+                &format!("browsers do not allow a page to set “{name}”"),
+            );
         }
     }
 }

@@ -16,6 +16,7 @@ pub const NO_POOL: &str = "none";
 
 /// A protocol as stored in a file, not yet compiled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ProtocolFile {
     /// Always `fwit-dialect`.
@@ -63,6 +64,9 @@ pub struct ProtocolFile {
     /// How to find the leader; left out if the protocol has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<LeaderDiscoverySpec>,
+    /// The nodes get only the operations, and no request that asks whether they respond.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub no_status_requests: bool,
     /// How to subscribe to events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub events: Option<EventStreamSpec>,
@@ -77,8 +81,8 @@ pub struct ProtocolFile {
 /// A Prometheus endpoint, and the names of its metrics. Names that are left out are those of
 /// Prometheus's own process collector.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct VitalsFile")]
 pub struct ServerMetricsSpec {
     /// Path and query.
     pub path: String,
@@ -98,8 +102,8 @@ pub struct ServerMetricsSpec {
 
 /// A fault that can be injected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct FaultFile")]
 pub struct FaultSpec {
     pub name: String,
     /// The request goes to the current leader.
@@ -117,8 +121,8 @@ pub struct FaultSpec {
 
 /// How the API key is sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct AuthFile")]
 pub struct AuthSpec {
     /// Name of the header.
     pub header: String,
@@ -134,8 +138,8 @@ pub struct AuthSpec {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct OperationFile")]
 pub struct OperationSpec {
     pub name: String,
     pub kind: OperationKind,
@@ -244,6 +248,7 @@ impl OperationSpec {
 
 /// Where a response has a value to capture.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum CaptureSpec {
     /// A JSON pointer; empty for the body's whole text.
@@ -263,6 +268,7 @@ impl std::fmt::Display for CaptureSpec {
 
 /// How to obtain a token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct LoginSpec {
     /// The origin of the login server, if that is not a node.
@@ -282,6 +288,7 @@ pub struct LoginSpec {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct TokenRejectionSpec {
     /// As in a [`ResponseRuleSpec`].
@@ -292,6 +299,7 @@ pub struct TokenRejectionSpec {
 
 /// A request of the setup or the teardown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct StepSpec {
     pub request: RequestSpec,
@@ -304,6 +312,7 @@ pub struct StepSpec {
 
 /// A part of a `multipart/form-data` body.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct MultipartSpec {
     pub name: String,
@@ -317,6 +326,7 @@ pub struct MultipartSpec {
 
 /// The key that an operation uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum KeySelectionSpec {
     Any,
@@ -328,8 +338,8 @@ pub enum KeySelectionSpec {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct RequestFile")]
 pub struct RequestSpec {
     pub method: HttpMethod,
     /// Path and query.
@@ -383,6 +393,32 @@ impl RequestSpec {
 }
 
 impl ProtocolFile {
+    /// A protocol of the newest version with only these operations.
+    pub fn new(title: &str, operations: Vec<OperationSpec>) -> ProtocolFile {
+        ProtocolFile {
+            format: protocol_format_name(),
+            version: PROTOCOL_FORMAT_VERSION,
+            title: title.chars().take(60).collect(),
+            tested: String::new(),
+            notes: String::new(),
+            headers: BTreeMap::new(),
+            auth: None,
+            login: None,
+            setup: Vec::new(),
+            teardown: Vec::new(),
+            spare_parameter: None,
+            operations,
+            response_rules: Vec::new(),
+            hint: None,
+            request_id: None,
+            leader: None,
+            no_status_requests: false,
+            events: None,
+            vitals: None,
+            faults: Vec::new(),
+        }
+    }
+
     /// Whether nodes report the leader.
     pub fn has_leader(&self) -> bool {
         let names_leader = |spec: &LeaderDiscoverySpec| {
@@ -394,8 +430,8 @@ impl ProtocolFile {
 
 /// Assigns its class to the responses that match it. The first matching rule is used.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct RuleFile")]
 pub struct ResponseRuleSpec {
     /// `200`, `2xx`, `500-503`, several with commas; left out for all statuses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -409,8 +445,8 @@ pub struct ResponseRuleSpec {
 
 /// A condition on a body: on its whole text, or on the value at a pointer in its JSON.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct ConditionFile")]
 pub struct BodyConditionSpec {
     /// A JSON pointer (RFC 6901).
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -434,8 +470,8 @@ pub struct BodyConditionSpec {
 
 /// Where a value is in a response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct ExtractFile")]
 pub struct ValueExtractorSpec {
     /// A JSON pointer; empty for the body's whole text.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -447,6 +483,7 @@ pub struct ValueExtractorSpec {
 
 /// How a text is encoded in a response.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum ValueEncoding {
     /// Not encoded. JSON that is not a string is returned as JSON text.
@@ -457,8 +494,8 @@ pub enum ValueEncoding {
 
 /// Where a response has the leader's address. Exactly one field is set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct HintFile")]
 pub struct LeaderHintSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
@@ -468,8 +505,8 @@ pub struct LeaderHintSpec {
 
 /// How a node reports the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct LeaderFile")]
 pub struct LeaderDiscoverySpec {
     /// The request for a node's status.
     pub request: RequestSpec,
@@ -510,8 +547,8 @@ pub struct LeaderDiscoverySpec {
 
 /// How to subscribe to events.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct EventsFile")]
 pub struct EventStreamSpec {
     pub stream: EventStreamKind,
     /// Path and query; `${key}` is the topic.
@@ -539,8 +576,8 @@ pub struct EventStreamSpec {
 /// How to resume listening after an interruption. `${position}` is the last position seen, and
 /// `${version}` the one after it, if positions are whole numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct ResumeFile")]
 pub struct StreamResumeSpec {
     /// A pointer to the positions of the events in a message. Left out if the stream has them
     /// outside its messages: server-sent events in their `id`, long polling in `position_header`.

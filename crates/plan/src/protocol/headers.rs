@@ -31,8 +31,12 @@ pub fn is_forbidden_header(name: &str) -> bool {
     FORBIDDEN_HEADERS.contains(&name) || name.starts_with("proxy-") || name.starts_with("sec-")
 }
 
-/// Checks that a header is valid in HTTP and that a browser lets a page set it. Returns one message
-/// per problem.
+/// Headers that describe the framing of a request, which the HTTP client chooses.
+const FRAMING_HEADERS: [&str; 6] =
+    ["content-length", "expect", "te", "trailer", "transfer-encoding", "upgrade"];
+
+/// Checks that a header is valid in HTTP, and that fwit can send it. Returns one message per
+/// problem.
 pub fn header_problems(name: &str, value: &str) -> Vec<String> {
     let mut problems = Vec::new();
     let token = |b: u8| b.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&b);
@@ -46,9 +50,8 @@ pub fn header_problems(name: &str, value: &str) -> Vec<String> {
                 .into(),
         );
     }
-    let lower = name.to_ascii_lowercase();
-    if is_forbidden_header(&lower) {
-        problems.push(format!("browsers do not allow a page to set “{name}”"));
+    if FRAMING_HEADERS.contains(&name.to_ascii_lowercase().as_str()) {
+        problems.push(format!("“{name}” is for the HTTP client to set: leave it out"));
     }
     problems
 }
@@ -65,8 +68,7 @@ mod tests {
             ("a b", "a", "not a valid header name"),
             ("X", "a\nb", "line break"),
             ("X", "ключ", "Latin-1"),
-            ("cookie", "a", "do not allow a page to set"),
-            ("Sec-Fetch-Mode", "a", "do not allow a page to set"),
+            ("Content-Length", "1", "leave it out"),
         ] {
             let found = header_problems(name, value);
             assert!(found.len() == 1 && found[0].contains(expected), "{found:?}");

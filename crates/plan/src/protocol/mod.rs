@@ -50,6 +50,7 @@ pub use faults::{ProtocolFault, validate_fault_name};
 pub use features::{DataFileUse, ProtocolFeature};
 use file::{AuthSpec, ProtocolFile};
 pub use generated::GeneratedValue;
+pub use headers::header_problems;
 pub use login::{Login, LoginCredentials};
 pub use operation::{CleanupRule, Operation};
 pub use placeholder::{
@@ -89,6 +90,7 @@ pub struct Protocol {
     events: Option<EventStreamConfig>,
     faults: Vec<ProtocolFault>,
     metrics_request: Option<RequestTemplate>,
+    browser_problems: Vec<(String, String)>,
 }
 
 #[derive(Clone, Debug)]
@@ -131,6 +133,16 @@ impl Protocol {
     /// The file that it was compiled from.
     pub fn source_file(&self) -> &ProtocolFile {
         &self.file
+    }
+
+    /// What a browser can't send: field paths and messages.
+    pub fn browser_problems(&self) -> &[(String, String)] {
+        &self.browser_problems
+    }
+
+    /// Whether nodes get requests besides the operations, to see whether they respond.
+    pub fn sends_status_requests(&self) -> bool {
+        !self.file.no_status_requests
     }
 
     /// The credentials that are written into its requests.
@@ -371,6 +383,16 @@ impl Protocol {
     /// The request that asks a node for its role and the leader.
     pub fn status_request(&self) -> ProtocolRequest<'_> {
         self.leader.request.render_read_only()
+    }
+
+    /// Whether a response to the protocol's own status request must be from another system: the
+    /// path does not exist there, or it is a web page.
+    pub fn is_foreign_status_response(&self, status: u16, text: Option<&str>) -> bool {
+        let start =
+            text.unwrap_or_default().trim_start().get(..5).unwrap_or_default().to_ascii_lowercase();
+        let is_web_page =
+            self.name != CUSTOM_PROTOCOL && ["<!doc", "<html"].contains(&start.as_str());
+        self.file.leader.is_some() && (matches!(status, 404 | 405 | 501) || is_web_page)
     }
 
     /// Parses the response to [`Protocol::status_request`]. `None` if it is not from this system.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// Whether an operation reads or writes. Comparisons group by it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum OperationKind {
     /// Changes nothing; a follower may serve it.
@@ -64,6 +65,7 @@ pub enum KeyPool {
 
 /// An HTTP method. The worker's `fetch.js` lists them in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "UPPERCASE")]
 pub enum HttpMethod {
     Get,
@@ -216,7 +218,7 @@ pub struct ProtocolResponse<'a> {
 
 /// The content of an event: `{"run": …, "publisher": …, "seq": …, "sent_us": …}`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(expecting = "struct Published")]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PublishedEvent {
     /// The run's id.
     pub run: String,
@@ -253,6 +255,7 @@ pub struct NodeStatus {
 
 /// How events are transferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum EventStreamKind {
     /// A WebSocket, with one event per message.

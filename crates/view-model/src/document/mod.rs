@@ -15,6 +15,7 @@ pub mod lead;
 pub mod live;
 mod requests;
 pub mod run;
+pub mod summary;
 mod table;
 mod traffic;
 pub mod trend;

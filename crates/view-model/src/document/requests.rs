@@ -46,6 +46,17 @@ pub(super) fn latency_table(
     rows: &[StatsRow],
     measure: Measure,
 ) -> DocumentTable {
+    latency_table_with_columns(run, group_by, rows, measure, &StatColumn::ALL)
+}
+
+/// The counts of “not found” and conflicts come before the last column.
+pub(super) fn latency_table_with_columns(
+    run: &RunView,
+    group_by: &[&str],
+    rows: &[StatsRow],
+    measure: Measure,
+    columns: &[StatColumn],
+) -> DocumentTable {
     let overhead = browser_overhead::run_browser_overhead(run);
     let value_cell = |column: StatColumn, row: &StatsRow| {
         let mut cell = TableCell {
@@ -66,7 +77,7 @@ pub(super) fn latency_table(
     let outcomes = [RequestOutcome::NotFound, RequestOutcome::Conflict];
     let outcomes: Vec<RequestOutcome> =
         outcomes.into_iter().filter(|o| run.total.outcome_count(*o) > 0).collect();
-    let (columns, last) = StatColumn::ALL.split_at(StatColumn::ALL.len() - 1);
+    let (columns, last) = columns.split_at(columns.len().saturating_sub(1));
     let cells = |row: &StatsRow| {
         let mut cells: Vec<TableCell> =
             row.op.iter().chain(&row.node).map(TableCell::from).collect();
@@ -99,6 +110,17 @@ fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> O
     rows.iter().chain([&run.total]).any(is_marked).then(|| hint_block(overhead.legend_text()))
 }
 
+/// `Status codes: 200 × 9,120, 503 × 12.`
+pub(super) fn describe_status_counts(run: &RunView) -> Option<String> {
+    let counts = run
+        .file
+        .statuses
+        .iter()
+        .map(|(status, count)| format!("{status} × {}", format_integer(*count)));
+    (!run.file.statuses.is_empty())
+        .then(|| format!("Status codes: {}.", Vec::from_iter(counts).join(", ")))
+}
+
 pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> Vec<Block> {
     let run = filters.selection.map_or(whole_run, |part| &part.run);
     let measure = filters.measure.unwrap_or(Measure::Cluster);
@@ -111,6 +133,9 @@ pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> V
     let mut blocks = Vec::new();
     blocks.extend((run.total.issued > 0).then(|| text_block(messages::describe_run_totals(run))));
     blocks.push(table.into_block());
+    blocks.extend(
+        describe_status_counts(run).filter(|_| filters.selection.is_none()).map(text_block),
+    );
     blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few samples. Counts are of requests sent in the \
         measured time, and rates of responses that arrived in it."));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));

@@ -85,6 +85,16 @@ pub fn literal_secrets_warning(plan: &Plan) -> Option<String> {
     (!names.is_empty()).then(|| format!("The value of {} looks like a credential. Saved plans and runs contain it; reports and links don't. Supply it as the API key or in a data file instead.", names.join(", ")))
 }
 
+/// The result of sending one request of each operation.
+pub fn describe_trial(count: usize, failed: usize, not_found: usize) -> String {
+    let all = if count == 1 { "The operation".into() } else { format!("All {count} operations") };
+    match (failed, not_found) {
+        (0, 0) => format!("{all} received the response that the protocol expects."),
+        (0, _) => format!("{all} received a response, {not_found} of them with “not found”."),
+        _ => format!("{failed} of {count} operations failed."),
+    }
+}
+
 /// A plan in one sentence.
 pub fn describe_plan(plan: &Plan) -> String {
     let load = &plan.load;
@@ -157,7 +167,10 @@ pub fn describe_plan(plan: &Plan) -> String {
     format!(
         "{simulated}{load_text} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}{verify}{cleanup}.",
         format_count_and_noun(nodes as u32, "node", "nodes"),
-        format_planned_duration(load.duration),
+        load.requests.map_or_else(
+            || format_planned_duration(load.duration),
+            |count| number_format::format_count_with_noun(count.into(), "request")
+        ),
         describe_operation_mix(&plan.mix)
     )
 }

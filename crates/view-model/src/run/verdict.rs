@@ -38,6 +38,8 @@ pub struct RunVerdict {
     pub cause: Option<String>,
     /// Whether reads might be faster at nodes other than the leader, which an experiment can test.
     pub suggests_near_reads: bool,
+    /// Whether the headline says nothing that a table of the latencies lacks.
+    pub states_only_medians: bool,
 }
 
 /// Summarizes a run in a headline and its likely cause.
@@ -46,7 +48,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict {
             headline,
             cause: rolling::describe_overlapping_faults(run),
-            suggests_near_reads: false,
+            ..RunVerdict::default()
         };
     }
     if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.file.capacity.is_none() {
@@ -56,7 +58,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict {
             headline,
             cause: describe_failing_nodes(run),
-            suggests_near_reads: false,
+            ..RunVerdict::default()
         };
     }
     if let Some(reason) = &run.inconclusive_reason {
@@ -71,7 +73,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     if let Some(found) = &run.file.capacity {
         let (headline, cause) =
             (capacity::capacity_headline(found), capacity::describe_bottleneck(found));
-        return RunVerdict { headline, cause, suggests_near_reads: false };
+        return RunVerdict { headline, cause, ..RunVerdict::default() };
     }
     let shifted = describe_latency_shift_after_event(run);
     // The final leader does not explain the latency before an event.
@@ -83,6 +85,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         .filter(|node| node.leads != Some(true))
         .find_map(|node| describe_slow_node(run, node));
     let (cause, near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
+    let states_only_medians = shifted.is_none() && describe_failing_nodes(run).is_none();
     let speed = shifted
         .or_else(|| describe_median_latencies(run))
         .unwrap_or_else(|| crate::run::messages::describe_run_totals(run));
@@ -97,7 +100,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict {
             headline: fault,
             cause: Some(headline + &last.unwrap_or_default()),
-            suggests_near_reads: false,
+            ..RunVerdict::default()
         };
     }
     if let Some(kind) = dividing_kind(run).filter(|_| describe_failing_nodes(run).is_none())
@@ -109,10 +112,15 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict {
             headline: format!("{groups} (means)."),
             cause: Some(cause),
-            suggests_near_reads: false,
+            ..RunVerdict::default()
         };
     }
-    RunVerdict { headline, cause, suggests_near_reads: near_reads.unwrap_or_default() }
+    RunVerdict {
+        headline,
+        cause,
+        suggests_near_reads: near_reads.unwrap_or_default(),
+        states_only_medians,
+    }
 }
 
 /// Describes the medians before and after the first event that changed them substantially.
@@ -307,7 +315,7 @@ mod tests {
 
     #[test]
     fn reports_distant_leader_as_cause() {
-        let RunVerdict { headline, cause, suggests_near_reads: near_reads } =
+        let RunVerdict { headline, cause, suggests_near_reads: near_reads, .. } =
             run_verdict(&run_with_distant_leader());
         assert!(near_reads);
         assert_eq!(

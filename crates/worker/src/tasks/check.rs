@@ -181,7 +181,8 @@ async fn probe_address(
         facts.redirects_to = reply.final_url;
         facts.max_age_s = reply.max_age.map(|age| (age.0 / 1_000_000) as u32);
         let status = reply.text.as_deref().and_then(|t| protocol.parse_node_status(t));
-        facts.protocol_fits = status.is_some();
+        facts.protocol_fits = status.is_some()
+            && !protocol.is_foreign_status_response(reply.status, reply.text.as_deref());
         // After a redirect, the status is that of another node.
         let status = status.filter(|_| facts.redirects_to.is_none());
         facts.node = status.as_ref().and_then(|s| s.name.clone());

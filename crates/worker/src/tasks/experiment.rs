@@ -39,6 +39,7 @@ async fn execute_experiment(
 ) -> Result<(), RunFailure> {
     let (saved_file, mut experiment) =
         experiment::read_experiment(start.plan_json.as_bytes()).map_err(|e| e.to_string())?;
+    super::check_browser_can_send(&experiment.plans())?;
     let inputs = std::sync::Arc::new(experiment.load_inputs(start.inputs)?);
     let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
     let clock = BrowserClock::new(performance.clone());

@@ -64,12 +64,13 @@ pub(super) fn import_protocol_into_draft_json(
     draft_json: &str,
     text: &str,
     only: &[String],
-) -> Result<(String, Vec<String>), String> {
+) -> Result<(String, Vec<String>, Option<String>), String> {
     let mut draft =
         fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
     let imported = fwit_plan::protocol::import::import_selected_operations(text, only)?;
-    let message = fwit_page_forms::protocol::apply_import_to_draft(&mut draft, &imported);
-    Ok((fwit_plan::json::to_compact_string(&draft), message))
+    let (notes, credentials) =
+        fwit_page_forms::protocol::apply_import_with_credentials(&mut draft, imported);
+    Ok((fwit_plan::json::to_compact_string(&draft), notes, credentials))
 }
 
 /// Returns the file's entry in a plan, as JSON.

@@ -51,6 +51,7 @@ async fn execute_plan(
 ) -> Result<(), RunFailure> {
     let mut plan = plan::serialization::parse_plan(&start.plan_json)
         .map_err(|problems| problems.iter().map(ToString::to_string).collect::<Vec<_>>())?;
+    super::check_browser_can_send(&[&plan])?;
     let inputs = RunInputs::load(&[&plan.cluster.protocol], start.inputs)?;
     inputs.describe_files(&plan.cluster.protocol, &mut plan.data);
     let (plan, search) = match &start.capacity {

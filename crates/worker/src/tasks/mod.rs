@@ -323,6 +323,12 @@ fn handle_query(
 }
 
 /// Reads a plan, or returns all its problems.
+fn check_browser_can_send(plans: &[&Plan]) -> Result<(), Vec<String>> {
+    let problems = plans.iter().flat_map(|plan| plan.browser_problems());
+    let messages = Vec::from_iter(problems.map(|problem| problem.to_string()));
+    if messages.is_empty() { Ok(()) } else { Err(messages) }
+}
+
 fn parse_plan(json: &str) -> Result<Plan, String> {
     let join_problems = |problems: Vec<ValidationProblem>| {
         problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")

@@ -89,7 +89,11 @@ impl EngineClient {
                         .cloned(),
                 );
             }
-            SuppliedInputs { files, confirmed_origins: inputs.confirmed_origins.clone() }
+            SuppliedInputs {
+                files,
+                confirmed_origins: inputs.confirmed_origins.clone(),
+                ..SuppliedInputs::default()
+            }
         };
         self.inputs.try_update_untracked(take).unwrap_or_default()
     }

@@ -51,6 +51,7 @@ pub struct RunMerger {
     findings: findings::MergedErrorsAndViolations,
     events: events::MergedEvents,
     subscribers: Vec<(u32, Vec<SubscriberStats>)>,
+    statuses: BTreeMap<u16, u64>,
     published: u64,
     faults: Vec<FaultResult>,
     longest_outage_us: Option<u64>,
@@ -81,6 +82,7 @@ impl RunMerger {
             findings: findings::MergedErrorsAndViolations::default(),
             events: events::MergedEvents::default(),
             subscribers: Vec::new(),
+            statuses: BTreeMap::new(),
             published: 0,
             faults: Vec::new(),
             longest_outage_us: None,
@@ -206,6 +208,10 @@ impl RunMerger {
         }
         self.concurrency.add_part(&run.concurrency, measured_s);
         self.published = self.published.saturating_add(run.subscribers.published);
+        for (status, count) in run.statuses {
+            let sum = self.statuses.entry(status).or_default();
+            *sum = sum.saturating_add(count);
+        }
         self.subscribers.push((number, run.subscribers.list));
         let sum = |count_of: fn(&NodeCountsRecord) -> u64| {
             run.counts.iter().fold(0_u64, |sum, counts| sum.saturating_add(count_of(counts)))
@@ -277,6 +283,7 @@ impl RunMerger {
                 seconds: self.seconds.into_per_second_records(&self.plan.load),
             },
             clients: self.clients.into_renumbered(&ranges),
+            statuses: self.statuses,
             subscribers: SubscriberResults {
                 list: self.subscribers.into_iter().flat_map(|(_, list)| list).collect(),
                 published: self.published,

@@ -18,6 +18,7 @@ pub(super) use validation::validate_sim_cluster;
 
 /// A simulated cluster: nodes, network delays, service times, faults. See docs/simulation.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct SimCluster {
     /// In files, a preset's name may replace the parameters. It is empty in a validated plan, which
@@ -90,6 +91,7 @@ impl Default for SimCluster {
 
 /// One simulated node: a single server that handles requests in order of arrival.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct SimNode {
     /// Name in tables; empty for `n1`, `n2` and so on.
@@ -119,8 +121,8 @@ impl Default for SimNode {
 /// A round trip. Each direction takes half of it, plus or minus up to half the jitter, uniformly
 /// distributed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct Delay")]
 pub struct SimRoundTrip {
     pub mean_ms: f64,
     /// Largest difference from the mean, ms. It must not exceed the mean.
@@ -129,8 +131,8 @@ pub struct SimRoundTrip {
 
 /// A service time. `mean_ms` is the mean for every shape.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct Service")]
 pub struct ServiceTime {
     /// The distribution.
     pub shape: DistributionShape,
@@ -164,6 +166,7 @@ impl Default for ServiceTime {
 
 /// A distribution of service times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum DistributionShape {
     /// Always the mean.
@@ -176,8 +179,8 @@ pub enum DistributionShape {
 
 /// A round trip between two nodes that differs from [`SimCluster::between`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct Link")]
 pub struct SimNodeLink {
     /// Name of one node.
     pub from: String,
@@ -189,6 +192,7 @@ pub struct SimNodeLink {
 
 /// How a follower handles a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum FollowerReadMode {
     /// Serves its own copy, which lags the leader's by the network delay.
@@ -201,6 +205,7 @@ pub enum FollowerReadMode {
 
 /// How a follower handles a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum FollowerWriteMode {
     /// Redirects the client to the leader (307).
@@ -211,8 +216,8 @@ pub enum FollowerWriteMode {
 
 /// A node that crashes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct Outage")]
 pub struct SimOutage {
     /// The node's name.
     pub node: String,
@@ -225,8 +230,8 @@ pub struct SimOutage {
 
 /// A token bucket for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[serde(expecting = "struct RateLimit")]
 pub struct SimRateLimit {
     /// Accepted requests per second.
     pub per_s: f64,
@@ -236,8 +241,8 @@ pub struct SimRateLimit {
 
 /// How an event gets from the leader to a subscriber.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct Events")]
 pub struct SimEventDelivery {
     /// Delay in addition to those of the network.
     pub delay: SimRoundTrip,
@@ -250,8 +255,8 @@ pub struct SimEventDelivery {
 /// How all service times change over time. They are multiplied by `per_minute^minutes * exp(x)`,
 /// where x changes once per second: `x = persistence * x + sigma * normal`.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[serde(expecting = "struct Drift")]
 pub struct ServiceTimeDrift {
     /// Factor per minute; 1 for no change.
     pub per_minute: f64,

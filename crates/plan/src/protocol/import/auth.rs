@@ -1,6 +1,9 @@
-//! Chooses the header that carries the API key. Values of secrets are never kept.
+//! Chooses the header that carries the API key. Values of secrets never enter a protocol.
 
-use super::ImportedRequest;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+
+use super::{ImportedRequest, VARIABLE_MARKERS};
 use crate::protocol::encode_query_value;
 use crate::protocol::file::AuthSpec;
 use crate::secret::is_literal_secret;
@@ -49,8 +52,51 @@ fn dropped_header_note(dropped: &AuthSpec, retained: &AuthSpec) -> String {
     format!("{} was left out: fwit sends one API key, in {}.", dropped.header, retained.header)
 }
 
+/// The API key or `user:password` that the source contained, for the form's Credentials field.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ImportedCredentials(pub String);
+
+impl std::fmt::Debug for ImportedCredentials {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("ImportedCredentials")
+    }
+}
+
+impl ImportedCredentials {
+    /// `None` for a variable or a placeholder.
+    pub(super) fn new(text: &str) -> Option<ImportedCredentials> {
+        let is_literal = !text.is_empty()
+            && !text.contains("${")
+            && !text.contains(['…', '<', VARIABLE_MARKERS[0]]);
+        is_literal.then(|| ImportedCredentials(text.into()))
+    }
+
+    /// From the header that `auth` describes.
+    pub(super) fn from_headers(
+        headers: &[(String, String)],
+        auth: &AuthSpec,
+    ) -> Option<ImportedCredentials> {
+        let (_, value) =
+            headers.iter().find(|(name, value)| auth_spec_from_header(name, value) == *auth)?;
+        match auth.basic {
+            true => Self::new(
+                &String::from_utf8(BASE64.decode(value.split_whitespace().nth(1)?).ok()?).ok()?,
+            ),
+            false => Self::new(value.trim().strip_prefix(&auth.prefix)?.trim()),
+        }
+    }
+}
+
+/// The header's value for `user:password`, or a stand-in if a variable or a prompt supplies a part.
+pub(super) fn basic_authorization(credentials: &str) -> String {
+    match credentials.contains(':') && !credentials.contains(VARIABLE_MARKERS[0]) {
+        true => format!("Basic {}", BASE64.encode(credentials)),
+        false => "Basic …".into(),
+    }
+}
+
 /// How a header sends its secret.
-pub(super) fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
+pub fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
     let name = name.trim();
     // A variable after the scheme has already been removed. The first word of a key must not be
     // mistaken for a scheme and kept.

@@ -1,6 +1,8 @@
 //! Imports curl commands: parses curl's options and applies them to a request.
 
+use super::auth::basic_authorization;
 use super::login;
+use super::plain_urls::{TypedUrl, is_url};
 use super::response_variables::ResponseVariables;
 use std::collections::BTreeMap;
 
@@ -25,7 +27,14 @@ const LOOP_VARIABLE_PREFIX: char = '@';
 
 /// Reads all curl commands of a text.
 pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, String> {
-    if let Some(found) = collect_curl_requests(text)? {
+    // A line with only a URL is a GET. It is not for a shell, so `&` needs no quotes.
+    let as_command = |line: &str| match line.trim() {
+        url if is_url(url) && !url.contains([' ', '\'', '"']) => Some(format!("curl -g '{url}'\n")),
+        "" => Some(String::new()),
+        _ => None,
+    };
+    let commands: Option<String> = text.lines().map(as_command).collect();
+    if let Some(found) = collect_curl_requests(commands.as_deref().unwrap_or(text))? {
         return Ok(found);
     }
     // The root prompt `#` looks like the start of a comment.
@@ -297,14 +306,8 @@ impl CurlOptions {
                 self.form.push(parse_multipart_argument(&text, name != "--form-string", notes));
             }
             "-T" | "--upload-file" => self.upload = Some(value()),
-            "-u" | "--user" => {
-                value();
-                self.add_header("Authorization", "Basic …");
-            }
-            "--oauth2-bearer" => {
-                value();
-                self.add_header("Authorization", "Bearer …");
-            }
+            "-u" | "--user" => self.add_header("Authorization", &basic_authorization(&value())),
+            "--oauth2-bearer" => self.add_header("Authorization", &format!("Bearer {}", value())),
             "--digest" | "--ntlm" | "--negotiate" => self.signed = Some(name.into()),
             "--aws-sigv4" => {
                 value();
@@ -426,6 +429,8 @@ impl CurlOptions {
             false => urls.flat_map(|url| expand_globs_and_mark_placeholders(&url)).collect(),
         };
         for url in &urls {
+            let credentials =
+                TypedUrl::parse(url).and_then(|url| url.credentials).unwrap_or_default();
             let (url, has_user) = strip_credentials(url);
             let Some((origin, path)) = resolve_origin_and_path(&url, variables, notes) else {
                 let url = restore_variable_syntax(&url);
@@ -438,7 +443,7 @@ impl CurlOptions {
             };
             let named = |(name, _): &(String, String)| name.eq_ignore_ascii_case("authorization");
             if has_user && !raw.headers.iter().any(named) {
-                raw.headers.push(("Authorization".into(), "Basic …".into()));
+                raw.headers.push(("Authorization".into(), basic_authorization(&credentials)));
             }
             let mut path = self.target.clone().unwrap_or(path);
             if let Some(file) = self.upload.as_ref().filter(|_| path.ends_with('/')) {

@@ -1,11 +1,14 @@
 //! Finds the login among curl commands, and removes its credentials.
 
-use super::auth::{AuthHeaderCounts, auth_spec_from_header};
+use std::collections::BTreeMap;
+
+use super::auth::{AuthHeaderCounts, ImportedCredentials, auth_spec_from_header};
 use super::response_variables::ResponseVariable;
 use super::service_filter::LOGIN_ENDPOINTS;
 use super::{ImportedRequest, last_path_segment, request, urls};
-use crate::protocol::edit::set_login;
-use crate::protocol::file::{CaptureSpec, ProtocolFile};
+use crate::protocol::edit::{edit_body_fields, set_login};
+use crate::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
+use crate::protocol::percent_decode;
 use crate::protocol::types::HttpMethod;
 use crate::secret::is_secret_name;
 
@@ -121,4 +124,47 @@ pub(super) fn add_login(
     }
     notes.retain(|note| !note.starts_with("Type the API key"));
     notes.splice(0..0, added);
+}
+
+/// The values that the login's placeholders have replaced.
+pub(super) fn find_credentials(
+    file: &ProtocolFile,
+    raw: &ImportedRequest,
+) -> Option<ImportedCredentials> {
+    if let Some((name, value)) = raw.headers.iter().find(|(name, _)| is_secret_name(name)) {
+        return ImportedCredentials::from_headers(
+            &raw.headers,
+            &auth_spec_from_header(name, value),
+        );
+    }
+    let fields = |mut request: RequestSpec| {
+        let mut fields = BTreeMap::new();
+        edit_body_fields(&mut request, &mut |name, value| {
+            drop(fields.insert(name.to_string(), value.clone()));
+        });
+        fields
+    };
+    let (template, text) = (&file.login.as_ref()?.request, raw.body.as_ref()?);
+    let json = request::parse_lenient_json(text);
+    let is_form = json.is_none()
+        && template.content_type.as_deref().is_some_and(|kind| kind.contains("urlencoded"));
+    let (placeholders, values) = (
+        fields(template.clone()),
+        fields(RequestSpec {
+            body: json.or_else(|| Some(text.as_str().into())),
+            ..template.clone()
+        }),
+    );
+    let value_of = |placeholder: &str| {
+        let value = values.get(placeholders.iter().find(|(_, value)| *value == placeholder)?.0)?;
+        Some(if is_form && !text.trim_start().starts_with('{') {
+            percent_decode(&value.replace('+', " "))
+        } else {
+            value.clone()
+        })
+    };
+    let pair = value_of("${user}")
+        .zip(value_of("${password}"))
+        .map(|(user, password)| format!("{user}:{password}"));
+    ImportedCredentials::new(&pair.or_else(|| value_of("${api_key}"))?)
 }

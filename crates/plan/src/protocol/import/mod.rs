@@ -10,6 +10,7 @@ mod har;
 mod login;
 mod multipart;
 mod openapi;
+mod plain_urls;
 mod request;
 mod response_variables;
 mod service_filter;
@@ -17,7 +18,6 @@ mod shell;
 mod urls;
 #[cfg(test)]
 mod workflow_tests;
-mod yaml;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,12 +28,14 @@ use super::edit::{is_literal_id, unique_operation_name};
 use super::encoding::PlaceholderEncoding;
 use super::file::{
     AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, VALUES_POOL,
-    protocol_format_name,
 };
 use super::placeholder::{PlaceholderScope, RUN_PLACEHOLDER};
 use super::template::TextTemplate;
 use super::types::{HttpMethod, OperationKind};
+use crate::yaml;
+pub use auth::{ImportedCredentials, auth_spec_from_header};
 pub use openapi::OperationChoice;
+pub use plain_urls::{TypedUrl, is_url, protocol_for_paths};
 use response_variables::{RESPONSE_VARIABLE_PREFIX, ResponseVariable};
 
 /// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
@@ -61,6 +63,24 @@ pub struct ImportedProtocol {
     pub nodes: Vec<String>,
     /// What was left out, and why: one sentence each.
     pub notes: Vec<String>,
+    pub credentials: Option<ImportedCredentials>,
+}
+
+/// The notes that ask for the credentials begin like this.
+const CREDENTIAL_NOTES: [&str; 3] =
+    ["Type the API key", "Its credentials were removed.", "Its secret was removed."];
+
+impl ImportedProtocol {
+    /// Takes the credentials, and replaces the notes that ask for them.
+    pub fn take_credentials(&mut self) -> Option<String> {
+        let credentials = self.credentials.take()?;
+        self.notes.retain(|note| !CREDENTIAL_NOTES.iter().any(|start| note.starts_with(start)));
+        self.notes.insert(
+            0,
+            "The key or password is now in the field below, and not in the plan.".into(),
+        );
+        Some(credentials.0)
+    }
 }
 
 /// A request as found in a command, a recording or a document.
@@ -231,6 +251,7 @@ fn build_protocol(
     let mut operations: Vec<OperationSpec> = Vec::new();
     let (mut outputs, mut id_pointers) = (Vec::new(), BTreeMap::new());
     let is_generated = requests.iter().any(|raw| raw.is_generated);
+    let all_headers = Vec::from_iter(requests.iter().flat_map(|raw| raw.headers.clone()));
     for raw in requests {
         if !raw.origin.is_empty() && !nodes.contains(&raw.origin) {
             nodes.push(raw.origin.clone());
@@ -263,7 +284,7 @@ fn build_protocol(
         let raw =
             ImportedRequest { path: urls::encode_and_redact_path(&raw.path, &mut notes), ..raw };
         let request = request::to_redacted_request_spec(method, &raw, &mut keys, &mut notes);
-        let reads = !method.has_body() || method == HttpMethod::Post && is_search;
+        let reads = is_read(method, &raw.path);
         let uses = |placeholder: &str| {
             let body =
                 request.body.as_ref().map(crate::json::to_compact_string).unwrap_or_default();
@@ -283,28 +304,8 @@ fn build_protocol(
     }
     let auth = keys.into_most_common(&mut notes);
 
-    let title: String = title.chars().take(60).collect();
-    let mut file = ProtocolFile {
-        format: protocol_format_name(),
-        version: super::file::PROTOCOL_FORMAT_VERSION,
-        title: if title.trim().is_empty() { "My API".into() } else { title },
-        tested: String::new(),
-        notes: String::new(),
-        headers: BTreeMap::new(),
-        auth,
-        login: None,
-        setup: Vec::new(),
-        teardown: Vec::new(),
-        spare_parameter: None,
-        operations,
-        response_rules: Vec::new(),
-        hint: None,
-        request_id: None,
-        leader: None,
-        events: None,
-        vitals: None,
-        faults: Vec::new(),
-    };
+    let title = if title.trim().is_empty() { "My API" } else { title };
+    let mut file = ProtocolFile { auth, ..ProtocolFile::new(title, operations) };
     response_variables::connect_operations(&mut file, outputs, &mut notes);
     if !is_generated {
         existing_records::replace_client_chosen_ids(&mut file, &mut notes);
@@ -319,14 +320,26 @@ fn build_protocol(
         );
         notes.insert(0, text);
     }
-    if let Some(raw @ ImportedRequest { token: Some(token), .. }) = &login {
-        login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
-    }
+    let credentials = match &login {
+        Some(raw @ ImportedRequest { token: Some(token), .. }) => {
+            login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
+            login::find_credentials(&file, raw)
+        }
+        _ => file
+            .auth
+            .as_ref()
+            .and_then(|auth| ImportedCredentials::from_headers(&all_headers, auth)),
+    };
     response_variables::replace_unresolved_markers(&mut file, &variables, &mut notes);
     existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
     let mut seen = BTreeSet::new();
     notes.retain(|note| seen.insert(note.clone()));
-    Ok(ImportedProtocol { file, nodes, notes })
+    Ok(ImportedProtocol { file, nodes, notes, credentials: credentials.filter(|_| !is_generated) })
+}
+
+fn is_read(method: HttpMethod, path: &str) -> bool {
+    !method.has_body()
+        || method == HttpMethod::Post && SEARCH_ENDPOINTS.contains(&last_path_segment(path))
 }
 
 /// The apparent hard-coded key, if no operation has a key placeholder: the last segment of a path
@@ -357,7 +370,7 @@ fn last_path_segment(path: &str) -> &str {
 }
 
 /// Like [`escape_unintended_placeholders`], for commands: users may write any placeholder in them.
-fn escape_unknown_placeholders(text: &str) -> String {
+pub fn escape_unknown_placeholders(text: &str) -> String {
     let scope = PlaceholderScope {
         is_dynamic: true,
         has_repetitions: true,

@@ -118,7 +118,7 @@ fn is_browser_managed_header(name: &str, value: &str) -> bool {
 /// Parses a text as a JSON array or object. Typographic quotes are read as plain ones, and unquoted
 /// placeholders get quotes. An object with duplicate member names gives `None`, because a `Value`
 /// can't represent it.
-fn parse_lenient_json(text: &str) -> Option<Value> {
+pub(super) fn parse_lenient_json(text: &str) -> Option<Value> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
     }

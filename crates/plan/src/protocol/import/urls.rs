@@ -162,7 +162,7 @@ pub(super) fn is_id_or_key_name(name: &str) -> bool {
 }
 
 /// Percent-encodes the characters that a URL parser would encode.
-fn percent_encode_url(text: &str) -> String {
+pub(super) fn percent_encode_url(text: &str) -> String {
     let (mut out, mut rest) = (String::new(), text);
     while let Some(c) = rest.chars().next() {
         if let Some(end) = rest.strip_prefix("${").and_then(|placeholder| placeholder.find('}')) {

@@ -2,49 +2,69 @@
 //!
 //! The meaning of each file is defined in its own module.
 
+mod comments;
+mod messages;
+mod positions;
+
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+pub use comments::blank_comments_and_trailing_commas;
+pub use messages::{closest_name, suggest_name};
+pub use positions::{find_duplicate_field, line_of_field, top_level_keys};
+
 /// A JSON parse error with its location.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, thiserror::Error)]
 #[error("{message} at {location}")]
 pub struct JsonError {
     /// The field's path, line and column, as far as known: `load.entities (line 3, column 17)`.
     pub location: String,
-    /// The error's text from serde.
+    /// The field's path; empty at the top.
+    pub path: String,
     pub message: String,
+    /// For an unknown field, the fields that its object may have.
+    pub valid_fields: Vec<String>,
+}
+
+impl JsonError {
+    /// `has_position`: whether the user can see the text.
+    fn new(text: &[u8], error: &serde_json::Error, has_position: bool) -> JsonError {
+        let (full, line, column) = (error.to_string(), error.line(), error.column());
+        let (path, position) =
+            (positions::field_path_at(text, line, column), format!("line {line}, column {column}"));
+        let location = match (path.is_empty(), has_position) {
+            (true, true) => position,
+            (true, false) => "the top".into(),
+            (false, true) => format!("{path} ({position})"),
+            (false, false) => path.clone(),
+        };
+        let message = full.strip_suffix(&format!(" at line {line} column {column}"));
+        let (message, valid_fields) = messages::describe_serde_error(message.unwrap_or(&full));
+        JsonError { location, path, message, valid_fields }
+    }
 }
 
 /// Parses a file, which must be a JSON object. An array is rejected, because serde would read its
 /// items as the struct's fields, in order.
 pub fn parse_object<'de, T: Deserialize<'de>>(text: &'de [u8]) -> Result<T, JsonError> {
     if text.trim_ascii_start().first() == Some(&b'[') {
-        let message = "invalid type: a list, expected an object".to_string();
-        return Err(JsonError { location: "the top".to_string(), message });
+        let message = "expected an object, not a list".to_string();
+        return Err(JsonError { location: "the top".to_string(), message, ..JsonError::default() });
     }
     parse_json(text)
 }
 
 /// Parses a complete JSON text.
 pub fn parse_json<'de, T: Deserialize<'de>>(text: &'de [u8]) -> Result<T, JsonError> {
-    serde_json::from_slice(text).map_err(|error| {
-        let (line, column) = (error.line(), error.column());
-        let (path, position) =
-            (field_path_at(text, line, column), format!("line {line}, column {column}"));
-        let location = if path.is_empty() { position } else { format!("{path} ({position})") };
-        JsonError { location, message: message_without_position(&error) }
-    })
+    serde_json::from_slice(text).map_err(|error| JsonError::new(text, &error, true))
 }
 
 /// Deserializes a JSON value.
 pub fn from_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, JsonError> {
     let text = to_compact_string(value);
     // `from_str` would compile a second reader for each type.
-    serde_json::from_slice(text.as_bytes()).map_err(|error| {
-        let path = field_path_at(text.as_bytes(), error.line(), error.column());
-        let location = if path.is_empty() { "the top".to_string() } else { path };
-        JsonError { location, message: message_without_position(&error) }
-    })
+    serde_json::from_slice(text.as_bytes())
+        .map_err(|error| JsonError::new(text.as_bytes(), &error, false))
 }
 
 /// Returns JSON text without white space.
@@ -78,70 +98,6 @@ pub mod as_json_string {
     }
 }
 
-/// serde_json's error text, without the line and column at its end.
-fn message_without_position(error: &serde_json::Error) -> String {
-    let (text, line, column) = (error.to_string(), error.line(), error.column());
-    let position = format!(" at line {line} column {column}");
-    text.strip_suffix(&position).unwrap_or(&text).to_string()
-}
-
-/// One step of a path.
-enum PathSegment<'t> {
-    /// In an object, at this key; no key yet before the first one.
-    Key(&'t [u8]),
-    /// In a list, at this index.
-    Index(usize),
-}
-
-/// The path of the value that ends at a position of a JSON text: `leaves[1].a`; empty at the top.
-/// It is only computed after an error: deserializers that track the path of every value take three
-/// times as long.
-fn field_path_at(text: &[u8], line: usize, column: usize) -> String {
-    let before = text.split_inclusive(|byte| *byte == b'\n').take(line.saturating_sub(1));
-    let end = before.map(<[u8]>::len).sum::<usize>().saturating_add(column).min(text.len());
-    let text = text.get(..end).unwrap_or_default();
-    let (mut path, mut at, mut is_key) = (Vec::new(), 0, false);
-    while let Some(byte) = text.get(at) {
-        at += 1;
-        match byte {
-            b'{' => {
-                path.push(PathSegment::Key(b""));
-                is_key = true;
-            }
-            b'[' => path.push(PathSegment::Index(0)),
-            b'}' | b']' => drop(path.pop()),
-            b':' => is_key = false,
-            b',' => match path.last_mut() {
-                Some(PathSegment::Index(index)) => *index += 1,
-                _ => is_key = true,
-            },
-            b'"' => {
-                let from = at;
-                while let Some(byte) = text.get(at).filter(|byte| **byte != b'"') {
-                    at += if *byte == b'\\' { 2 } else { 1 };
-                }
-                if let (true, Some(PathSegment::Key(key))) = (is_key, path.last_mut()) {
-                    *key = text.get(from..at).unwrap_or_default();
-                }
-                at += 1;
-            }
-            _ => {}
-        }
-    }
-    let mut out = String::new();
-    for step in path {
-        match step {
-            PathSegment::Key(b"") => {}
-            PathSegment::Key(key) => {
-                out.push_str(if out.is_empty() { "" } else { "." });
-                out.push_str(&String::from_utf8_lossy(key));
-            }
-            PathSegment::Index(index) => out.push_str(&format!("[{index}]")),
-        }
-    }
-    out
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -164,12 +120,15 @@ mod tests {
         let error =
             parse_json::<TestTree>(b"{\"leaves\": [{\"a\": 1},\n {\"a\": -1}]}").unwrap_err();
         assert_eq!(error.location, "leaves[1].a (line 2, column 9)");
-        assert_eq!(error.message, "invalid value: integer `-1`, expected u32");
+        assert_eq!(error.message, "expected a whole number from 0 to 4,294,967,295, not -1");
         let error = from_value::<TestTree>(&json!({ "leaves": [{ "a": "x" }] })).unwrap_err();
         assert_eq!(error.location, "leaves[0].a");
-        assert_eq!(error.message, "invalid type: string \"x\", expected u32");
+        assert_eq!(
+            error.message,
+            "expected a whole number from 0 to 4,294,967,295, not the text \"x\""
+        );
         let error = from_value::<TestTree>(&json!({})).unwrap_err();
-        assert_eq!(error.to_string(), "missing field `leaves` at the top");
+        assert_eq!(error.to_string(), "missing field “leaves” at the top");
         assert!(parse_json::<TestLeaf>(b"{\"a\":1} x").unwrap_err().message.contains("trailing"));
         // Quotes, brackets and commas within strings must be ignored. The path of a missing field
         // is that of its object.

@@ -1,7 +1,8 @@
-//! Converts YAML to JSON, for API descriptions. Aliases are copied, so the size of the result is
-//! limited.
+//! Converts YAML to JSON, for plans and API descriptions. Aliases are copied, so the size of the
+//! result is limited.
 
 use std::collections::HashMap;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash};
 
 use saphyr_parser::{Event, Parser, ScalarStyle};
 use serde_json::{Map, Number, Value};
@@ -23,13 +24,22 @@ struct YamlToJsonBuilder {
     anchors: HashMap<usize, (Value, usize)>,
     value_count: usize,
     root: Option<Value>,
+    /// Only for a file of fwit's own, which is read strictly: the line of each value, by the hash
+    /// of its path.
+    lines: Option<HashMap<u64, usize>>,
+    /// The hashes of the open collections' paths.
+    open_paths: Vec<u64>,
+}
+
+fn child_path(parent: u64, step: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one((parent, step))
 }
 
 /// Converts the first document in a text.
 ///
 /// # Errors
 /// The YAML is invalid, or too large. The error has the reason.
-pub(super) fn yaml_to_json(text: &str) -> Result<Value, String> {
+pub fn yaml_to_json(text: &str) -> Result<Value, String> {
     let mut reader = YamlToJsonBuilder::default();
     for event in Parser::new_from_str(text) {
         let (event, _) = event.map_err(|error| error.to_string())?;
@@ -41,8 +51,98 @@ pub(super) fn yaml_to_json(text: &str) -> Result<Value, String> {
     Err("it is empty".into())
 }
 
+/// Converts a plan to JSON text in which each value is on the line that it has in the YAML.
+///
+/// # Errors
+/// The YAML is invalid or too large, or it has a key twice, or a second document.
+pub fn to_json_text(text: &str) -> Result<String, String> {
+    let mut reader = YamlToJsonBuilder { lines: Some(HashMap::new()), ..Default::default() };
+    for event in Parser::new_from_str(text) {
+        let (event, span) =
+            event.map_err(|error| format!("line {}: {}", error.marker().line(), error.info()))?;
+        let line = span.start.line();
+        let is_value = matches!(
+            event,
+            Event::Scalar(..)
+                | Event::Alias(_)
+                | Event::SequenceStart(..)
+                | Event::MappingStart(..)
+        );
+        if reader.root.is_some() && is_value {
+            if matches!(&event, Event::Scalar(text, ..) if parse_plain_scalar(text).is_null()) {
+                continue;
+            }
+            return Err(format!(
+                "line {line}: a second document begins. Put each into a file of its own"
+            ));
+        }
+        // A field is on the line of its key.
+        if let (true, Some(path), Some(lines)) =
+            (is_value, reader.path_of_next_value(&event), &mut reader.lines)
+        {
+            lines.entry(path).or_insert(line);
+        }
+        reader.handle_event(event).map_err(|error| format!("line {line}: {error}"))?;
+    }
+    let mut writer =
+        LineKeepingWriter { lines: reader.lines.unwrap_or_default(), line: 1, text: String::new() };
+    writer.write(&reader.root.ok_or("it is empty")?, 0);
+    Ok(writer.text)
+}
+
+struct LineKeepingWriter {
+    lines: HashMap<u64, usize>,
+    line: usize,
+    text: String,
+}
+
+impl LineKeepingWriter {
+    fn write(&mut self, value: &Value, path: u64) {
+        let (brackets, children): (_, Vec<_>) = match value {
+            Value::Array(list) => (['[', ']'], list.iter().map(|item| (None, item)).collect()),
+            Value::Object(map) => {
+                (['{', '}'], map.iter().map(|(key, item)| (Some(key), item)).collect())
+            }
+            scalar => return self.text.push_str(&scalar.to_string()),
+        };
+        self.text.push(brackets[0]);
+        for (index, (key, child)) in children.into_iter().enumerate() {
+            self.text.extend((index > 0).then_some(','));
+            let path = key.map_or_else(|| child_path(path, index), |key| child_path(path, key));
+            while self.lines.get(&path).is_some_and(|line| self.line < *line) {
+                self.text.push('\n');
+                self.line += 1;
+            }
+            self.text.extend(key.map(|key| crate::json::to_compact_string(key) + ":"));
+            self.write(child, path);
+        }
+        self.text.push(brackets[1]);
+    }
+}
+
 impl YamlToJsonBuilder {
+    /// The path of the value that an event begins, or names as a key.
+    fn path_of_next_value(&self, event: &Event<'_>) -> Option<u64> {
+        let parent = *self.open_paths.last()?;
+        match (&self.open.last()?.0, event) {
+            (UnclosedYamlCollection::List(list), _) => Some(child_path(parent, list.len())),
+            (UnclosedYamlCollection::Map(_, Some(key)), _) => Some(child_path(parent, key)),
+            (UnclosedYamlCollection::Map(..), Event::Scalar(key, ..)) => {
+                Some(child_path(parent, &**key))
+            }
+            _ => None,
+        }
+    }
+
     fn handle_event(&mut self, event: Event<'_>) -> Result<(), String> {
+        let is_strict = self.lines.is_some();
+        match event {
+            Event::SequenceStart(..) | Event::MappingStart(..) => {
+                self.open_paths.push(self.path_of_next_value(&event).unwrap_or_default());
+            }
+            Event::SequenceEnd | Event::MappingEnd => drop(self.open_paths.pop()),
+            _ => {}
+        }
         let begin = |reader: &mut YamlToJsonBuilder, open, anchor| {
             reader.open.push((open, anchor));
             let deep = reader.open.len() > MAX_NESTING_DEPTH;
@@ -53,18 +153,28 @@ impl YamlToJsonBuilder {
             }
         };
         match event {
-            Event::Scalar(text, style, anchor, _) => {
+            Event::Scalar(text, style, anchor, tag) => {
                 let value = match style {
+                    _ if tag.is_some_and(|tag| tag.suffix == "str") => {
+                        Value::String(text.into_owned())
+                    }
+                    ScalarStyle::Plain if is_strict => {
+                        text.parse().map_or_else(|_| parse_plain_scalar(&text), Value::Number)
+                    }
                     ScalarStyle::Plain => parse_plain_scalar(&text),
                     _ => Value::String(text.into_owned()),
                 };
                 // A key keeps its notation: `200`, `yes`.
-                if let Some((UnclosedYamlCollection::Map(_, key @ None), _)) = self.open.last_mut()
+                if let Some((UnclosedYamlCollection::Map(map, key @ None), _)) =
+                    self.open.last_mut()
                 {
-                    *key = Some(match value {
+                    let name = key.insert(match value {
                         Value::String(text) => text,
                         other => other.to_string(),
                     });
+                    if is_strict && map.contains_key(name) {
+                        return Err(format!("“{name}” is given twice: remove one"));
+                    }
                     return Ok(());
                 }
                 self.add_value(value, anchor, 1)
@@ -119,7 +229,7 @@ impl YamlToJsonBuilder {
 
 /// Adds the fields of the maps at the key `<<` that the map does not have itself.
 fn apply_merge_key(mut map: Map<String, Value>) -> Map<String, Value> {
-    let added = match map.remove("<<") {
+    let added = match map.shift_remove("<<") {
         Some(Value::Array(list)) => list,
         Some(value) => vec![value],
         None => return map,
@@ -196,6 +306,9 @@ mod tests {
         #[test]
         fn parses_arbitrary_text_without_panic(text in "[-a&*:\\[\\]{}?|> \n'\"#,!%]{0,40}") {
             let _ = yaml_to_json(&text);
+            if let Ok(json) = to_json_text(&text) {
+                prop_assert!(serde_json::from_str::<Value>(&json).is_ok(), "{json}");
+            }
         }
     }
 }

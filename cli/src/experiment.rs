@@ -1,0 +1,180 @@
+//! `fwit experiment`: runs an experiment from a file, a plan or URLs.
+
+use std::path::Path;
+
+use anyhow::{Result, anyhow, bail, ensure};
+use fwit_analysis::experiment::format::{ExperimentFile, VariantSpec};
+use fwit_analysis::experiment::{Experiment, stickiness_experiment};
+use fwit_plan::data::SuppliedInputs;
+use fwit_plan::json;
+use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::validate_plan;
+use fwit_view_model::library::run_file_name;
+
+use crate::browsers::{BrowserOutcomes, BrowserStopHandle};
+use crate::checkpoint::CheckpointFile;
+use crate::exit::ExitOutcome;
+use crate::faults::ShellFaultInjector;
+use crate::files::{self, OpenedItem};
+use crate::flags::ExperimentFlags;
+use crate::interrupt::InterruptFlag;
+use crate::native::{self, NativeClientConfig};
+use crate::progress::ProgressReporter;
+use crate::run::{check_outputs_writable, check_stdout_conflict, print_result, save_result};
+use crate::targets::{Target, is_url_list};
+use crate::terminal::{self, TerminalTextBuilder};
+use crate::{browsers, gate, show, simulate};
+
+pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
+    let (mut file, inputs) = load_experiment(&flags)?;
+    flags.browsers.data.from_target = inputs;
+    file.design.pairs = flags.pairs.unwrap_or(file.design.pairs);
+    if let Some(period_s) = flags.period.map(f64::from) {
+        (file.design.period_s, file.design.settle_s) = (period_s, period_s / 4.0);
+    }
+    check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
+    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?
+        .with_timeout(flags.native.fault_timeout);
+    let variants = Experiment::from_file(&file)
+        .map_err(|problems| files::validation_error("the experiment", &problems))?;
+    faults.validate_for_plans(variants.variants.iter().map(|variant| &variant.plan))?;
+    check_outputs_writable(
+        &flags.sim_and_save.save,
+        [&flags.verdict.junit, &flags.verdict.markdown],
+    )?;
+    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
+    let (progress, stop) =
+        (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
+    let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
+    let before_exit = move || pending_faults.undo_all_detached();
+    let interrupt = InterruptFlag::install_handler(
+        progress.line_printer(),
+        move || stop_handle.request_stop(),
+        before_exit,
+    )?;
+    let (file, mut view, browser_outcomes) = if file.base.cluster.sim.is_some() {
+        let (file, view) = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
+        (file, view, BrowserOutcomes::default())
+    } else if flags.native.native {
+        let client_config = NativeClientConfig::new(&flags.native, &flags.browsers)?
+            .with_checkpoint(&checkpoint)
+            .with_faults(faults);
+        let (file, view) = native::run_experiment_natively(
+            &file,
+            &client_config,
+            &|_| Ok(()),
+            &interrupt,
+            &progress,
+        )?;
+        (file, view, BrowserOutcomes::default())
+    } else {
+        let (file, outcomes) =
+            browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
+        let view = fwit_analysis::experiment::analyze_experiment(&file)?;
+        (file, view, outcomes)
+    };
+    progress.finish_and_clear();
+    let saved = save_result(
+        &flags.sim_and_save.save,
+        &checkpoint,
+        &run_file_name(&view.name, &view.id),
+        &json::to_compact_string(&file),
+    );
+    let exit = flags
+        .verdict
+        .apply_gate_to_experiment(&mut view)
+        .override_if_interrupted(interrupt.is_interrupted());
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    show::write_experiment(&mut sheet, &view);
+    browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
+    let written = flags.verdict.write_reports(&view);
+    let saved = print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
+    written?;
+    if flags.json {
+        let file = saved.map(|path| path.display().to_string());
+        let fields = serde_json::json!({
+            "answer": crate::experiment_summary::summary_line(&view),
+            "comparisons": view.comparisons,
+            "file": file,
+        });
+        gate::print_json_result(fields, &view.checks, exit)?;
+    }
+    progress.metrics.publish_variant_totals(&file.variants, &file.periods);
+    progress.metrics.wait_for_final_scrape();
+    Ok(exit)
+}
+
+/// A plan becomes the “Sticky or not?” experiment.
+fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInputs)> {
+    let (words, sim) = (&flags.file, flags.sim_and_save.sim.as_deref());
+    ensure!(
+        flags.target.duration.is_none() && flags.target.requests.is_none(),
+        "an experiment alternates between its variants: set its length with --pairs and --period"
+    );
+    if is_url_list(words) && flags.target.protocol.is_none() {
+        return compare_urls(flags);
+    }
+    let opened = match &words[..] {
+        [path] if Path::new(path).exists() => files::open_items(Path::new(path))?.pop(),
+        _ => None,
+    };
+    let name = words.first().map_or("", String::as_str);
+    let mut file = match opened {
+        Some(OpenedItem::Experiment(experiment)) if experiment.1.is_benchmark => {
+            bail!("{name} has no plan: only `fwit ab --load` can repeat it")
+        }
+        Some(OpenedItem::Experiment(experiment)) => experiment.0,
+        Some(OpenedItem::Run(_)) => bail!("{name} is a run, not an experiment"),
+        // The file may be a pipe, so it is not read again.
+        Some(OpenedItem::Plan(plan)) => stickiness_experiment(&plan),
+        None => {
+            let Target { plan, inputs } = Target::from_flags(words, &flags.target, sim)?;
+            return Ok((stickiness_experiment(&plan), inputs));
+        }
+    };
+    let base = validate_plan(&file.base).map_err(|problems| {
+        files::validation_error(&format!("the base plan of {name}"), &problems)
+    })?;
+    let Target { plan, inputs } = Target::from_plan(name, base.clone(), &flags.target, sim)?;
+    if plan != base {
+        file.base = to_plan_file(&plan);
+    }
+    Ok((file, inputs))
+}
+
+/// Each URL is a variant.
+fn compare_urls(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInputs)> {
+    let target = |url| Target::from_flags(std::slice::from_ref(url), &flags.target, None);
+    let targets: Vec<Target> = flags.file.iter().map(target).collect::<Result<_>>()?;
+    let [first, _, ..] = &targets[..] else {
+        bail!(
+            "an experiment needs a second URL to compare with, or --protocol to compare sticky clients with others. To compare loads: `fwit run URL --vary clients=10,50`"
+        );
+    };
+    ensure!(flags.sim_and_save.sim.is_none(), "URLs can't be simulated: leave out --sim");
+    ensure!(
+        targets.iter().all(|other| other.inputs == first.inputs),
+        "all URLs must have the same user and password"
+    );
+    let variant = |Target { plan, .. }: &Target| {
+        let mut cluster = to_plan_file(plan).cluster;
+        // Operations are compared by their names.
+        let operations = cluster.custom.iter_mut().flat_map(|protocol| &mut protocol.operations);
+        operations
+            .zip(&first.plan.mix)
+            .for_each(|(operation, (name, _))| operation.name.clone_from(name));
+        let changes = [("cluster".to_string(), serde_json::to_value(cluster)?)].into();
+        Ok(VariantSpec { name: plan.name.clone(), changes })
+    };
+    let variants = targets
+        .iter()
+        .map(variant)
+        .collect::<Result<_, serde_json::Error>>()
+        .map_err(|error| anyhow!(error))?;
+    let file = ExperimentFile {
+        name: "Which URL is faster?".into(),
+        variants,
+        ..stickiness_experiment(&first.plan)
+    };
+    Ok((file, first.inputs.clone()))
+}

@@ -1,0 +1,209 @@
+//! Parses the command line: `fwit URL`, the flags that a URL implies, and hints for the flags of
+//! other load testers.
+
+use std::ffi::OsString;
+
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Command, CommandFactory as _, FromArgMatches as _};
+
+use super::examples::with_examples;
+use super::{BrowserFlags, Cli, CliCommand, NativeLoadFlags};
+use crate::targets::{is_url, is_url_list};
+
+/// Flags of oha, hey, wrk, ab, k6, vegeta and curl, and what to write instead.
+const HINTS: &[(&[&str], &str)] = &[
+    (&["-d"], "write --duration 10s for a duration, or --body TEXT for a body"),
+    (&["-t"], "write --timeout 5s for a timeout, --threads N for threads, or --duration 10s"),
+    (&["-m"], "write -X POST"),
+    (
+        &["-q", "-R", "--rps", "--qps", "--query-per-second", "--rate-limit"],
+        "write --rate N, in requests per second of all clients together",
+    ),
+    (
+        &["-u"],
+        "write -c N for virtual users, or put the credentials into the URL: http://USER:PASSWORD@HOST/",
+    ),
+    (&["--vus", "--users", "--concurrency", "--workers", "--max-workers"], "write -c N"),
+    (&["-i", "--iterations", "--number", "--amount"], "write -n N"),
+    (
+        &["-D", "-p", "--body-file", "--data-binary", "--data-raw"],
+        "write --body @FILE, or --body TEXT",
+    ),
+    (&["-T", "--content-type"], "write -H 'Content-Type: TYPE'"),
+    (&["-A", "--accept"], "write -H 'Accept: TYPE'"),
+    (&["-U", "--user-agent"], "write -H 'User-Agent: NAME'"),
+    (&["-b", "-C", "--cookie"], "write -H 'Cookie: NAME=VALUE', or --body TEXT for a body"),
+    (
+        &["-a", "--user", "--basic-auth"],
+        "put the credentials into the URL: http://USER:PASSWORD@HOST/",
+    ),
+    (&["--host"], "write -H 'Host: NAME'"),
+    (&["--connect-to", "--resolve"], "use the address in the URL, and write -H 'Host: NAME'"),
+    (&["-k"], "write --insecure to accept any certificate. Connections are kept alive by default"),
+    (&["--insecure-skip-tls-verify"], "write --insecure"),
+    (&["--cacert"], "write --ca FILE"),
+    (&["--cert", "--key"], "write --client-cert FILE --client-key FILE"),
+    (&["--disable-keepalive", "--no-connection-reuse"], "write -H 'Connection: close'"),
+    (&["--disable-compression"], "write -H 'Accept-Encoding: identity'"),
+    (
+        &["--http2", "--h2", "--http-version"],
+        "leave it out: fwit uses HTTP/2 if an https server offers it, and otherwise HTTP/1.1",
+    ),
+    (
+        &["--no-tui", "--quiet", "--no-color"],
+        "leave it out: progress goes to standard error, and has no colors in a pipe or with NO_COLOR",
+    ),
+    (
+        &["-L", "-r", "--redirect", "--max-redirects"],
+        "leave it out: fwit follows redirects within the node, and always prints percentiles. For a rate, write --rate N",
+    ),
+    (
+        &["--latency", "--summary-trend-stats", "--stats-success-breakdown", "--verbose", "-v"],
+        "percentiles are always printed. --details prints more, and --trial shows a request and its response",
+    ),
+    (
+        &["--debug", "--http-debug", "--dry-run"],
+        "write --trial to send one request and see its response",
+    ),
+    (
+        &["--latency-correction"],
+        "leave it out: with --rate, the response time is measured from when a request was due",
+    ),
+    (
+        &["-w", "--wait-ongoing-requests-after-deadline"],
+        "leave it out: fwit waits for the last responses. For workers, write -c N",
+    ),
+    (
+        &["-j", "--output-format", "--summary-export", "--format"],
+        "write --json for the summary. -o FILE saves the whole run, and `fwit convert` makes CSV of it",
+    ),
+    (&["--out"], "write -o FILE to save the run. `fwit convert` makes other formats of it"),
+    (
+        &["-s", "--script", "--stage", "--stages"],
+        "fwit runs no scripts. For stages, write --set 'load.stages=[{\"duration\":\"30s\",\"clients\":20}]'; for several requests, see `fwit protocol --help`",
+    ),
+    (&["--warmup", "--warm-up"], "write --set warmup=5s"),
+    (&["--think", "--think-time", "--sleep", "--delay"], "write --set think=100ms"),
+    (&["--thresholds"], "write --threshold 'p95 < 200ms'"),
+    (&["--url", "--target"], "write the URL without a flag"),
+    (&["--urls-from-file", "--targets"], "write the URLs as arguments: $(cat FILE)"),
+    (
+        &["--rand-regex-url"],
+        "write a placeholder into the URL, in single quotes: '…/items/${int(1,1000)}'",
+    ),
+    (
+        &["-F", "--form"],
+        "write the request as a curl command, and import it with `fwit protocol FILE --plan`",
+    ),
+    (
+        &["-e", "--env"],
+        "write --set PATH=VALUE to change a plan, or --key-env VARIABLE for its credentials",
+    ),
+    (
+        &["-x", "--proxy", "--unix-socket"],
+        "fwit connects to the nodes directly, over TCP: give it their address",
+    ),
+];
+
+/// The definition of the command line, with its examples.
+pub fn command_definition() -> Command {
+    with_examples(Cli::command(), "")
+}
+
+pub fn parse_command_line(
+    args: impl IntoIterator<Item = impl Into<OsString>>,
+) -> Result<Cli, clap::Error> {
+    let mut args: Vec<OsString> = args.into_iter().map(Into::into).collect();
+    let mut command = command_definition();
+    let words = Vec::from_iter(args.iter().skip(1).map(|arg| arg.to_string_lossy().into_owned()));
+    let has_subcommand =
+        words.first().is_some_and(|word| word == "help" || command.find_subcommand(word).is_some());
+    if !has_subcommand && words.iter().any(|word| is_url(word)) {
+        args.insert(1, "run".into());
+    }
+    let sends_load = args.get(1).is_some_and(|name| {
+        ["run", "plan", "capacity", "experiment"].iter().any(|known| name == known)
+    });
+    let matches = command
+        .try_get_matches_from_mut(args)
+        .map_err(|error| if sends_load { with_hint(error) } else { error })?;
+    let mut cli = Cli::from_arg_matches(&matches)?;
+    let problem = match &mut cli.task {
+        CliCommand::Run(flags) => {
+            let is_implied = is_url_list(&flags.plan) || flags.trial;
+            if is_url_list(&flags.plan) && flags.target.rate.is_none() {
+                // As in wrk, each connection has a client.
+                flags.target.clients = flags.target.clients.or(flags.native.connections);
+            }
+            resolve_native(
+                &mut flags.native,
+                is_implied && flags.sim_and_save.sim.is_none(),
+                &flags.browsers,
+            )
+        }
+        CliCommand::Experiment(flags) => resolve_native(
+            &mut flags.native,
+            is_url_list(&flags.file) && flags.sim_and_save.sim.is_none(),
+            &flags.browsers,
+        ),
+        _ => None,
+    };
+    match problem {
+        Some(flag) => Err(clap::Error::raw(
+            ErrorKind::MissingRequiredArgument,
+            format!("{flag} needs --native\n"),
+        )),
+        None => Ok(cli),
+    }
+}
+
+/// Turns `--native` on if it `is_implied` and no browser is named. Returns a flag that needs it, if
+/// it stays off.
+fn resolve_native(
+    flags: &mut NativeLoadFlags,
+    is_implied: bool,
+    browsers: &BrowserFlags,
+) -> Option<&'static str> {
+    let BrowserFlags { browsers, webdriver, driver, browser, firefox, page, page_url, .. } =
+        browsers;
+    let paths = [driver, browser, page].iter().any(|path| path.is_some());
+    let names_browser =
+        browsers.is_some() || webdriver.is_some() || page_url.is_some() || *firefox || paths;
+    flags.native |= is_implied && !names_browser;
+    let native_only = [
+        ("--connections", flags.connections.is_some()),
+        ("--threads", flags.threads.is_some()),
+        ("--fault", !flags.fault.is_empty()),
+    ];
+    let used = native_only.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name);
+    used.or(flags.tls.first_set_flag()).filter(|_| !flags.native)
+}
+
+fn with_hint(mut error: clap::Error) -> clap::Error {
+    let Some(ContextValue::String(flag)) = error.get(ContextKind::InvalidArg) else { return error };
+    let flag = flag.split('=').next().unwrap_or_default();
+    let hint = HINTS.iter().find(|(flags, _)| flags.contains(&flag)).map(|(_, hint)| *hint);
+    if let (ErrorKind::UnknownArgument, Some(hint)) = (error.kind(), hint) {
+        error.remove(ContextKind::SuggestedArg);
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![hint.into()]));
+    } else if error.kind() == ErrorKind::UnknownArgument {
+        // clap would suggest passing it as the plan's name, after `--`.
+        error.remove(ContextKind::Suggested);
+    }
+    error
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_hint_is_shown_for_its_flags() {
+        for (flags, hint) in HINTS {
+            for flag in *flags {
+                let error = parse_command_line(["fwit", flag, "1", "http://a:1/"]).unwrap_err();
+                assert!(error.to_string().contains(hint), "{flag}: {error}");
+            }
+        }
+    }
+}

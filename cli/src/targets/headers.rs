@@ -1,0 +1,70 @@
+//! Adds the headers of `-H` to a plan, except those with credentials, which are never saved.
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use fwit_analysis::sweep::{Setting, change_plan};
+use fwit_plan::data::SecretHeaders;
+use fwit_plan::json;
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::import::{auth_spec_from_header, escape_unknown_placeholders};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, header_problems};
+use fwit_plan::secret::is_secret_name;
+
+/// A built-in protocol becomes a copy of the plan's own if it gets a header.
+pub(super) fn add_headers(
+    plan: &Plan,
+    headers: &[String],
+    secrets: &mut SecretHeaders,
+) -> Result<Plan> {
+    let mut protocol = plan.cluster.protocol.source_file().clone();
+    let mut seen: Vec<String> =
+        secrets.0.iter().map(|(name, _)| name.to_ascii_lowercase()).collect();
+    for header in headers {
+        // The text is not quoted, because it may be a credential.
+        let (name, value) =
+            header.split_once(':').context("--header: write 'NAME: VALUE', in quotes")?;
+        let (name, value, lower) = (name.trim(), value.trim(), name.trim().to_ascii_lowercase());
+        ensure!(
+            !name.contains(' '),
+            "--header: write 'NAME: VALUE', with the colon after the name"
+        );
+        let problems = header_problems(name, value);
+        ensure!(problems.is_empty(), "--header {name}: {}", problems.join("; "));
+        ensure!(
+            !seen.contains(&lower),
+            "--header: {name} is given twice. Join its values in one header"
+        );
+        let is_key_header =
+            protocol.auth.as_ref().is_some_and(|auth| auth.header.eq_ignore_ascii_case(name));
+        let template = escape_unknown_placeholders(value);
+        let has_placeholder = template.replace("${$}", "").contains("${");
+        if (is_secret_name(name) || is_key_header || lower == "cookie") && !has_placeholder {
+            secrets.0.push((name.into(), value.into()));
+        } else {
+            let requests = protocol.operations.iter_mut().map(|operation| &mut operation.request);
+            for request in requests {
+                request.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
+                request.content_type.take_if(|_| lower == "content-type");
+            }
+            protocol.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
+            protocol
+                .headers
+                .insert(name.into(), if protocol.version > 1 { template } else { value.into() });
+        }
+        seen.push(lower);
+    }
+    // The plan for a URL says where its key belongs, for a later run with --key-env.
+    if let (true, Some((name, value))) =
+        (protocol.no_status_requests && protocol.login.is_none(), secrets.0.first())
+    {
+        protocol.auth = Some(auth_spec_from_header(name, value));
+    }
+    if protocol == *plan.cluster.protocol.source_file() {
+        return Ok(plan.clone());
+    }
+    ensure!(plan.cluster.sim.is_none(), "--header: a simulated cluster gets no headers");
+    let settings = [
+        Setting::new("protocol", CUSTOM_PROTOCOL),
+        Setting::new("cluster.custom", &json::to_compact_string(&protocol)),
+    ];
+    change_plan(plan, &settings).map_err(|problem| anyhow!("--header: {problem}"))
+}

@@ -1,0 +1,171 @@
+//! Turns the arguments of `run`, `plan`, `capacity` and `experiment` into a plan: a file, a preset
+//! or URLs, changed by the flags through the mechanism of `--set`.
+
+mod headers;
+mod urls;
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use fwit_analysis::sweep::{Setting, apply_settings, change_plan};
+use fwit_plan::data::SuppliedInputs;
+use fwit_plan::json;
+use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::{
+    PLAN_PRESETS, Plan, SIM_PRESETS, preset_mix_for_protocol, preset_plan, validate_plan,
+};
+use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, Protocol, built_in_protocol};
+
+use crate::files::{self, OpenedItem};
+use crate::flags::TargetFlags;
+use crate::simulate;
+
+/// A plan, and what the flags supply that a plan never contains.
+#[derive(Debug)]
+pub struct Target {
+    pub plan: Plan,
+    pub inputs: SuppliedInputs,
+}
+
+impl Target {
+    /// `sim` is the value of `--sim`.
+    pub fn from_flags(words: &[String], flags: &TargetFlags, sim: Option<&str>) -> Result<Target> {
+        let mut inputs = SuppliedInputs::default();
+        match words {
+            _ if is_url_list(words) => {
+                let plan = urls::plan_for_urls(words, flags, &mut inputs)?;
+                Target { plan, inputs }.with_flags(flags, sim)
+            }
+            [name] => Target::from_plan(
+                name,
+                plan_from_file_or_preset(name, flags.protocol.as_deref())?,
+                flags,
+                sim,
+            ),
+            _ => bail!(
+                "name one plan, or only URLs. “{}” is not a URL",
+                words.iter().rfind(|word| !is_url(word)).map_or("", String::as_str)
+            ),
+        }
+    }
+
+    /// `name` is that of the plan's file.
+    pub fn from_plan(
+        name: &str,
+        plan: Plan,
+        flags: &TargetFlags,
+        sim: Option<&str>,
+    ) -> Result<Target> {
+        ensure!(
+            flags.method.is_none() && flags.body.is_none(),
+            "--method and --body need a URL. In a plan, the protocol has the requests"
+        );
+        let protocol = plan.cluster.protocol.name();
+        ensure!(
+            flags.protocol.as_ref().is_none_or(|wanted| wanted == protocol),
+            "--protocol: {name} is written for {protocol}. Change the file, or give URLs instead of it"
+        );
+        Target { plan, inputs: SuppliedInputs::default() }.with_flags(flags, sim)
+    }
+
+    fn with_flags(mut self, flags: &TargetFlags, sim: Option<&str>) -> Result<Target> {
+        if let Some(name) = sim {
+            self.plan = simulate::ensure_simulated_cluster(self.plan, name)?;
+        }
+        self.plan =
+            headers::add_headers(&self.plan, &flags.header, &mut self.inputs.secret_headers)?;
+        let number = |count: &Option<u32>| count.map(|count| count.to_string());
+        let switch = |is_on: bool| is_on.then(|| "true".to_string());
+        let thresholds = self.plan.thresholds.iter().map(|threshold| &threshold.text);
+        let thresholds =
+            json::to_compact_string(&Vec::from_iter(thresholds.chain(&flags.threshold)));
+        ensure!(
+            flags.timeout.as_ref().is_none_or(|text| text.ends_with(char::is_alphabetic)),
+            "--timeout needs a unit, such as 5s or 500ms"
+        );
+        for (flag, name, value) in [
+            ("--nodes", "nodes", flags.nodes.clone()),
+            ("--clients", "clients", number(&flags.clients)),
+            ("--rate", "rate", flags.rate.clone()),
+            ("--requests", "requests", number(&flags.requests)),
+            ("--duration", "duration", flags.duration.clone()),
+            ("--timeout", "timeout", flags.timeout.clone()),
+            ("--verify", "verify", switch(flags.verify)),
+            ("--cleanup", "cleanup", switch(flags.cleanup)),
+            ("--threshold", "thresholds", (!flags.threshold.is_empty()).then_some(thresholds)),
+        ] {
+            if let Some(value) = value {
+                self.plan = change_plan(&self.plan, &[Setting::new(name, &value)])
+                    .map_err(|problem| anyhow!("{flag}: {problem}"))?;
+            }
+        }
+        self.plan =
+            apply_settings(&self.plan, &flags.set).map_err(|problem| anyhow!("--set {problem}"))?;
+        Ok(self)
+    }
+}
+
+/// An existing file is never a URL.
+pub fn is_url(word: &str) -> bool {
+    fwit_plan::protocol::import::is_url(word) && !Path::new(word).exists()
+}
+
+pub fn is_url_list(words: &[String]) -> bool {
+    !words.is_empty() && words.iter().all(|word| is_url(word))
+}
+
+fn find_protocol(name: &str) -> Result<std::sync::Arc<Protocol>> {
+    built_in_protocol(name).with_context(|| {
+        format!(
+            "--protocol: there is no protocol “{name}”; {}",
+            json::suggest_name(name, BUILT_IN_PROTOCOLS)
+        )
+    })
+}
+
+/// A preset is written for the protocol with this name.
+fn plan_from_file_or_preset(name: &str, protocol_name: Option<&str>) -> Result<Plan> {
+    let mut plan = load_plan_or_preset(Path::new(name))?;
+    let Some(protocol_name) = protocol_name.filter(|_| name != "-" && !Path::new(name).exists())
+    else {
+        return Ok(plan);
+    };
+    let protocol = find_protocol(protocol_name)?;
+    plan.mix = preset_mix_for_protocol(name, &protocol).with_context(|| {
+        format!("{protocol_name} can't write and read by key, which {name} needs")
+    })?;
+    plan.subscribers *= u32::from(protocol.supports_event_subscriptions());
+    plan.cluster.protocol = protocol;
+    validate_plan(&to_plan_file(&plan))
+        .map_err(|problems| files::validation_error("the plan", &problems))
+}
+
+/// Reads the plan in a file. If no such file exists, `path` may be the name of a preset.
+pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
+    let name = path.to_string_lossy();
+    if !path.exists() && name != "-" {
+        let presets = PLAN_PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
+        return preset_plan(&name).with_context(|| match name.contains('.') {
+            true => format!(
+                "cannot open {name}: there is no such file. A URL begins with http:// or https://"
+            ),
+            false => format!(
+                "there is no plan “{name}”; name a file, a URL, or one of: {}",
+                Vec::from_iter(presets).join(", ")
+            ),
+        });
+    }
+    let Some(opened) = files::open_items(path)?.pop() else { bail!("{name} is empty") };
+    match opened {
+        OpenedItem::Plan(plan) => Ok(plan.with_generated_name_if_unnamed()),
+        // A run can be repeated: its file has the plan.
+        OpenedItem::Run(run) if run.view.file.source.is_none() => {
+            let plan = validate_plan(&run.view.file.plan);
+            plan.map_err(|_| anyhow!("{name} is a run whose plan this version of fwit can't run"))
+        }
+        OpenedItem::Run(_) => bail!("{name} is another tool's run: there is no plan in it"),
+        OpenedItem::Experiment(_) => {
+            bail!("{name} is an experiment: `fwit experiment {name}` runs it")
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! Builds the plan for URLs on the command line.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use fwit_plan::data::SuppliedInputs;
+use fwit_plan::json;
+use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
+use fwit_plan::plan::{OPEN_MODEL, Plan, validate_plan};
+use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec};
+use fwit_plan::protocol::import::{TypedUrl, escape_unknown_placeholders, protocol_for_paths};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod};
+use serde::de::IgnoredAny;
+
+use crate::flags::TargetFlags;
+use crate::{files, inputs};
+
+const DEFAULT_DURATION_S: f64 = 10.0;
+/// A larger or binary body becomes the data file `body`, which the plan does not contain.
+const MAX_INLINE_BODY_BYTES: usize = 16 * 1024;
+
+pub(super) fn plan_for_urls(
+    words: &[String],
+    flags: &TargetFlags,
+    supplied: &mut SuppliedInputs,
+) -> Result<Plan> {
+    let parse = |word: &String| {
+        TypedUrl::parse(word).with_context(|| {
+            format!(
+                "“{}…” is not an HTTP URL: write http://HOST:PORT/PATH",
+                word.split("//").next().unwrap_or_default()
+            )
+        })
+    };
+    let urls: Vec<TypedUrl> = words.iter().map(parse).collect::<Result<_>>()?;
+    let credentials =
+        distinct(urls.iter().map(|url| url.credentials.as_deref().unwrap_or_default()));
+    ensure!(credentials.len() == 1, "all URLs must have the same user and password");
+    if let Some(credentials) = credentials.first().filter(|text| !text.is_empty()) {
+        supplied
+            .secret_headers
+            .0
+            .push(("Authorization".into(), format!("Basic {}", BASE64.encode(credentials))));
+    }
+    let node = |url: String| NodeEntry {
+        name: String::new(),
+        url,
+        extra_addresses: Vec::new(),
+        raft: None,
+    };
+    let mut file = PlanFile { load: default_load(flags), ..PlanFile::default() };
+    if let Some(name) = &flags.protocol {
+        ensure!(
+            flags.method.is_none() && flags.body.is_none(),
+            "--protocol has its own requests: leave out --method and --body"
+        );
+        super::find_protocol(name)?;
+        let nodes = urls.iter().map(|url| node(format!("{}{}", url.origin, url.path)));
+        file.cluster =
+            ClusterSection { protocol: name.clone(), nodes: nodes.collect(), ..file.cluster };
+    } else {
+        let origins = distinct(urls.iter().map(|url| url.origin.as_str()));
+        let protocol = protocol_for_urls(&urls, &origins, flags, supplied)?;
+        file.name = name_for_urls(&origins, &protocol);
+        file.cluster = ClusterSection {
+            protocol: CUSTOM_PROTOCOL.into(),
+            nodes: origins.iter().map(|origin| node(origin.to_string())).collect(),
+            custom: Some(protocol),
+            ..file.cluster
+        };
+    }
+    let plan = validate_plan(&file)
+        .map_err(|problems| files::validation_error("the plan for this command", &problems))?;
+    Ok(plan.with_generated_name_if_unnamed())
+}
+
+/// No think time and no warm-up, and equal gaps at a fixed rate, as in other tools.
+fn default_load(flags: &TargetFlags) -> LoadSection {
+    let load =
+        LoadSection { warmup_s: 0.0, duration_s: DEFAULT_DURATION_S, ..LoadSection::default() };
+    match flags.rate {
+        Some(_) => {
+            LoadSection { model: OPEN_MODEL.into(), arrivals: Some("constant".into()), ..load }
+        }
+        None => LoadSection { think_ms: Some(0.0), think_jitter_ms: Some(0.0), ..load },
+    }
+}
+
+fn distinct<'a>(texts: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut seen = std::collections::BTreeSet::new();
+    texts.filter(|text| seen.insert(*text)).collect()
+}
+
+fn protocol_for_urls(
+    urls: &[TypedUrl],
+    origins: &[&str],
+    flags: &TargetFlags,
+    supplied: &mut SuppliedInputs,
+) -> Result<ProtocolFile> {
+    ensure!(
+        !flags.verify && !flags.cleanup,
+        "--verify and --cleanup need to know how keys are written, read and deleted. Add --protocol, or describe your API with `fwit protocol`"
+    );
+    ensure!(flags.nodes.is_none(), "the URLs are the nodes: leave out --nodes");
+    let paths = distinct(urls.iter().map(|url| url.path.as_str()));
+    let is_given =
+        |origin: &str, path: &str| urls.iter().any(|url| url.origin == origin && url.path == path);
+    ensure!(
+        origins.iter().all(|origin| paths.iter().all(|path| is_given(origin, path))),
+        "every node gets every request, so URLs may differ in their host or in their path, but not in both. To compare them: `fwit experiment URL URL`"
+    );
+    let default_method = if flags.body.is_some() { HttpMethod::Post } else { HttpMethod::Get };
+    let mut request = RequestSpec::new(flags.method.unwrap_or(default_method), "");
+    if let Some(body) = &flags.body {
+        let (template, content_type) = body_template(body, supplied).context("--body")?;
+        let has_type = flags
+            .header
+            .iter()
+            .any(|header| header.to_ascii_lowercase().starts_with("content-type:"));
+        request.content_type = content_type.filter(|_| !has_type).map(Into::into);
+        request.body = Some(template.into());
+    }
+    // For --key-env, and for the page.
+    let auth = AuthSpec {
+        header: "Authorization".into(),
+        prefix: "Bearer ".into(),
+        basic: false,
+        sigv4: false,
+    };
+    Ok(ProtocolFile { auth: Some(auth), ..protocol_for_paths(&paths, &request) })
+}
+
+/// The body and its content type. A file is sent unchanged, and a text may have placeholders.
+fn body_template(
+    body: &str,
+    supplied: &mut SuppliedInputs,
+) -> Result<(String, Option<&'static str>)> {
+    let json_type = |bytes: &[u8]| {
+        let is_json = bytes.trim_ascii_start().starts_with(b"{\"")
+            || json::parse_json::<IgnoredAny>(bytes).is_ok();
+        (is_json && matches!(bytes.trim_ascii_start().first(), Some(b'{' | b'[')))
+            .then_some("application/json")
+    };
+    let Some(path) = body.strip_prefix('@') else {
+        ensure!(
+            !Path::new(body).is_file(),
+            "“{body}” is a file. To send its content, write @{body}"
+        );
+        return Ok((escape_unknown_placeholders(body), json_type(body.as_bytes())));
+    };
+    let file = inputs::read_data_file("body", path).map_err(|error| anyhow!("{error:#}"))?;
+    let (content_type, text) = (json_type(&file.bytes), std::str::from_utf8(&file.bytes).ok());
+    if let Some(text) = text.filter(|text| text.len() <= MAX_INLINE_BODY_BYTES) {
+        return Ok((text.replace("${", "${$}{"), content_type));
+    }
+    let content_type = content_type.or(text.is_none().then_some("application/octet-stream"));
+    supplied.files.push(file);
+    Ok(("${file(body)}".into(), content_type))
+}
+
+/// `GET http://host/health`, without the secrets in its query.
+fn name_for_urls(origins: &[&str], protocol: &ProtocolFile) -> String {
+    let label =
+        protocol.operations.first().map(|operation| operation.request.label()).unwrap_or_default();
+    let first = label.replacen(' ', &format!(" {}", origins.first().unwrap_or(&"")), 1);
+    let first: String = first.chars().take(100).collect();
+    match origins.len() * protocol.operations.len() {
+        1 => first,
+        count => format!("{first} and {} more", count - 1),
+    }
+}

@@ -1,0 +1,54 @@
+//! `fwit run --trial`: sends one request of each operation, and shows it with its response.
+
+use anyhow::{Result, ensure};
+use fwit_engine::diagnostics::trial::{TrialRequestResult, send_trial_requests};
+use fwit_plan::plan::Plan;
+use fwit_quantities::units::Micros;
+use fwit_view_model::run::messages::describe_trial;
+
+use crate::exit::ExitOutcome;
+use crate::native::{NativeClientConfig, block_on_local};
+use crate::progress::ProgressReporter;
+use crate::run_metadata;
+use crate::start_error::start_error_with_trust_hint;
+use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
+
+pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutcome> {
+    ensure!(plan.cluster.sim.is_none(), "--trial needs real nodes, and this plan is simulated");
+    // Each trial uses its own keys.
+    let id = format!("trial-{}", run_metadata::new_run_id()?);
+    let (session, transport) = config.prepare(&mut plan, &id, &ProgressReporter::new())?;
+    let steps =
+        block_on_local(send_trial_requests(plan, session, transport, config.network.clock))?
+            .map_err(start_error_with_trust_hint)?;
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    for step in &steps {
+        write_step(&mut sheet, step);
+    }
+    let failed = steps.iter().filter(|step| step.is_error).count();
+    let not_found = steps.iter().filter(|step| step.status == 404).count();
+    sheet.add_paragraph(TerminalTone::Strong, &describe_trial(steps.len(), failed, not_found));
+    terminal::print_stdout(&sheet.into_text())?;
+    Ok(if failed > 0 { ExitOutcome::Failed } else { ExitOutcome::Success })
+}
+
+fn write_step(sheet: &mut TerminalTextBuilder, step: &TrialRequestResult) {
+    let (mark, tone) =
+        if step.is_error { ("✗", TerminalTone::Bad) } else { ("✓", TerminalTone::Good) };
+    sheet.add_list_item(mark, tone, &format!("{}: {}", step.op, step.class));
+    let headers = step.headers.iter().map(|(name, value)| format!("{name}: {value}"));
+    let sent = [step.request.clone()].into_iter().chain(headers).chain([step.body.clone()]);
+    let status =
+        (step.status > 0).then(|| format!("HTTP {} in {}", step.status, Micros(step.took_us)));
+    let received = status.into_iter().chain([step.response.clone()]);
+    let value = step.value.as_ref().map(|value| format!("value {value}"));
+    let notes =
+        [&step.captured, &value, &step.problem, &step.failure].into_iter().flatten().cloned();
+    let lines = sent.map(|text| ("  >", text)).chain(received.map(|text| ("  <", text)));
+    for (mark, text) in
+        lines.chain(notes.map(|text| ("   ", text))).filter(|(_, text)| !text.is_empty())
+    {
+        sheet.add_list_item(mark, TerminalTone::Faint, &text);
+    }
+    sheet.add_blank_line();
+}

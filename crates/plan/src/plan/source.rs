@@ -1,0 +1,67 @@
+//! Recognizes the plans and experiments that people write, in JSON with comments or in YAML, and
+//! converts them to plain JSON. Each value stays on its line, so errors name the line of the
+//! source.
+
+use crate::{json, yaml};
+
+/// A file is searched for YAML keys only up to here.
+const MAX_YAML_HEAD_LINES: usize = 2_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WrittenKind {
+    Plan,
+    Experiment,
+}
+
+/// The text without comments, if it is meant to be a JSON object.
+fn as_plain_json(text: &[u8]) -> Option<Vec<u8>> {
+    Some(json::blank_comments_and_trailing_commas(text))
+        .filter(|plain| plain.trim_ascii_start().starts_with(b"{"))
+}
+
+/// The kind of a file, by the top-level keys at its beginning. A plan whose fields are in the wrong
+/// place is recognized too, so that its reader can say where they belong.
+pub fn detect_written_kind(head: &[u8]) -> Option<WrittenKind> {
+    let plain = as_plain_json(head);
+    let keys = plain.as_deref().map_or_else(|| top_level_yaml_keys(head), json::top_level_keys);
+    let has_any = |names: &[&str]| names.iter().any(|name| keys.contains(&name.as_bytes()));
+    let has_settings = has_any(&["load", "protocol", "clients", "duration", "thresholds"]);
+    if has_any(&["plan", "operations"]) {
+        None
+    } else if has_any(&["base"]) && has_any(&["arms", "variants", "design", "format"]) {
+        Some(WrittenKind::Experiment)
+    } else if has_any(&["cluster"]) || has_any(&["nodes", "load"]) && has_settings {
+        Some(WrittenKind::Plan)
+    } else {
+        None
+    }
+}
+
+fn top_level_yaml_keys(head: &[u8]) -> Vec<&[u8]> {
+    let lines = head.split(|byte| *byte == b'\n').take(MAX_YAML_HEAD_LINES);
+    let mut lines = lines
+        .filter(|line| {
+            !matches!(line.trim_ascii(), [] | [b'#' | b'%', ..] | [b'-', b'-', b'-', ..])
+        })
+        .peekable();
+    let indent_of = |line: &[u8]| line.len() - line.trim_ascii_start().len();
+    let indent = lines.peek().map(|line| indent_of(line));
+    // A line without a key ends the search, because a log may quote a plan.
+    let top_level = lines.filter(|line| Some(indent_of(line)) == indent).map(<[u8]>::trim_ascii);
+    let entries = top_level.filter(|line| !matches!(line, [b'-' | b']' | b'}', ..]));
+    entries
+        .map_while(|line| match line[..memchr::memchr(b':', line)?].trim_ascii() {
+            [b'"' | b'\'', key @ .., _] => Some(key),
+            key => Some(key).filter(|key| !key.contains(&b' ')),
+        })
+        .collect()
+}
+
+/// # Errors
+/// The text is invalid YAML. The message has the line.
+pub fn to_plain_json(text: &[u8]) -> Result<Vec<u8>, String> {
+    as_plain_json(text).map_or_else(
+        || yaml::to_json_text(&String::from_utf8_lossy(text)).map(String::into_bytes),
+        Ok,
+    )
+}

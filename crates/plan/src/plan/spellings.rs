@@ -1,0 +1,367 @@
+//! The spellings that people may write in plans and experiments, such as `clients` and
+//! `"duration": "30s"`. Reading replaces them by the names that fwit saves, so no other code knows
+//! them.
+
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value, json};
+
+use super::duration::parse_duration_to_seconds;
+use super::fields::{OPEN_MODEL, field_range};
+use super::problem::ValidationProblem;
+use crate::json::{self, JsonError};
+
+/// How a value is converted for the saved field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Conversion {
+    None,
+    /// From a duration, which may be a number of seconds.
+    Seconds,
+    /// From a duration with a unit.
+    Milliseconds,
+    /// From a number, or a text such as `500/s`.
+    Rate,
+    Negation,
+}
+
+/// The object that has the field (`*` is any item of a list), the written name, and the saved name.
+pub type Spelling = (&'static str, &'static str, &'static str, Conversion);
+
+pub const PLAN_SPELLINGS: [Spelling; 13] = [
+    ("", "sticky", "disable_leader_stickiness", Conversion::Negation),
+    ("cluster", "protocol", "dialect", Conversion::None),
+    ("cluster.nodes.*", "extra_addresses", "lanes", Conversion::None),
+    ("load", "clients", "entities", Conversion::None),
+    ("load", "rate", "rate_per_s", Conversion::Rate),
+    ("load", "duration", "duration_s", Conversion::Seconds),
+    ("load", "warmup", "warmup_s", Conversion::Seconds),
+    ("load", "timeout", "timeout_ms", Conversion::Milliseconds),
+    ("load", "think", "think_ms", Conversion::Milliseconds),
+    ("load", "think_jitter", "think_jitter_ms", Conversion::Milliseconds),
+    ("load.stages.*", "clients", "entities", Conversion::None),
+    ("load.stages.*", "rate", "rate_per_s", Conversion::Rate),
+    ("load.stages.*", "duration", "duration_s", Conversion::Seconds),
+];
+
+const EXPERIMENT_SPELLINGS: [Spelling; 3] = [
+    ("", "variants", "arms", Conversion::None),
+    ("design", "period", "period_s", Conversion::Seconds),
+    ("design", "settle", "settle_s", Conversion::Seconds),
+];
+
+/// Names that other tools use, and the paths of the fields that fwit has for them.
+const SYNONYMS: [(&[&str], &str); 6] = [
+    (&["vus", "users", "concurrency", "connections", "threads", "workers"], "load.clients"),
+    (&["rps", "qps", "arrival_rate", "arrivalRate"], "load.rate"),
+    (&["requests", "iterations"], "load.requests"),
+    (&["nodes", "url", "urls", "host", "hosts", "target", "targets", "endpoints"], "cluster.nodes"),
+    (&["stages", "phases"], "load.stages"),
+    (&["headers"], "cluster.custom.headers"),
+];
+
+impl Conversion {
+    fn apply(self, value: &Value) -> Result<Value, String> {
+        let seconds = |text: &str| parse_duration_to_seconds(text.trim());
+        let converted = match (self, value) {
+            (Conversion::None, _) | (Conversion::Seconds | Conversion::Rate, Value::Number(_)) => {
+                Some(value.clone())
+            }
+            (Conversion::Seconds, Value::String(text)) => seconds(text).map(Value::from),
+            (Conversion::Milliseconds, Value::String(text)) => seconds(text)
+                .filter(|s| *s == 0.0 || text.trim().ends_with(char::is_alphabetic))
+                .map(|s| ((s * 1e6).round() / 1e3).into()),
+            (Conversion::Milliseconds, zero) if zero.as_f64() == Some(0.0) => Some(zero.clone()),
+            (Conversion::Rate, Value::String(text)) => {
+                let (count, per) = text.split_once('/').unwrap_or((text, "s"));
+                let per = seconds(per).or_else(|| seconds(&format!("1{}", per.trim())));
+                let count = fwit_quantities::units::parse_decimal(count);
+                count.zip(per.filter(|s| *s > 0.0)).map(|(count, per)| (count / per).into())
+            }
+            (Conversion::Negation, Value::Bool(is_on)) => Some((!is_on).into()),
+            _ => None,
+        };
+        converted.ok_or_else(|| {
+            let expected = match self {
+                Conversion::Seconds => "a duration such as 30s or 2m",
+                Conversion::Milliseconds => "a duration with its unit, such as 500ms or 5s",
+                Conversion::Rate => "requests per second, such as 500",
+                Conversion::None | Conversion::Negation => "true or false",
+            };
+            format!("expected {expected}, not {value}")
+        })
+    }
+}
+
+/// The saved path of a written one. A field of `load` or `cluster` needs no prefix, as in
+/// `clients`.
+fn find_spelling(path: &str) -> Option<(String, Conversion)> {
+    let (parent, name) = path.rsplit_once('.').unwrap_or(("", path));
+    let is_index = |step: &str| step.parse::<usize>().is_ok();
+    let pattern =
+        Vec::from_iter(parent.split('.').map(|step| if is_index(step) { "*" } else { step }))
+            .join(".");
+    let found = PLAN_SPELLINGS.iter().find(|(object, written, ..)| {
+        *written == name && (*object == pattern || parent.is_empty() && !object.contains('*'))
+    });
+    let parent = |object| if parent.is_empty() { object } else { parent };
+    match (found, path) {
+        (Some((object, _, saved, conversion)), _) => {
+            Some((join_path(parent(*object), saved), *conversion))
+        }
+        (None, "nodes") => Some(("cluster.nodes".into(), Conversion::None)),
+        (None, "requests") => Some(("load.requests".into(), Conversion::None)),
+        (None, "value_bytes") => Some(("keys.value_bytes".into(), Conversion::None)),
+        _ => None,
+    }
+}
+
+/// The path in a saved plan of a path or short name, as in `--set` and an experiment's changes.
+pub fn saved_path(path: &str) -> String {
+    find_spelling(path).map_or_else(|| path.into(), |(saved, _)| saved)
+}
+
+fn join_path(parent: &str, name: &str) -> String {
+    if parent.is_empty() || name.is_empty() {
+        [parent, name].concat()
+    } else {
+        format!("{parent}.{name}")
+    }
+}
+
+/// A file that people may have written, with all spellings replaced.
+#[derive(Debug)]
+pub struct WrittenFile<'t> {
+    text: &'t [u8],
+    /// Saved and written paths, outer ones first. Each saved path has the saved names of its
+    /// parents.
+    renamed: Vec<(String, String)>,
+    is_changed: bool,
+    problems: Vec<ValidationProblem>,
+}
+
+impl<'t> WrittenFile<'t> {
+    pub fn new(text: &'t [u8]) -> WrittenFile<'t> {
+        WrittenFile { text, renamed: Vec::new(), is_changed: false, problems: Vec::new() }
+    }
+
+    /// Reads the text as a plan file.
+    pub fn read_plan<T: DeserializeOwned>(&mut self) -> Result<T, Vec<ValidationProblem>> {
+        self.read(|file, root| file.normalize_plan(root, ""))
+    }
+
+    /// Reads the text as an experiment file.
+    pub fn read_experiment<T: DeserializeOwned>(&mut self) -> Result<T, Vec<ValidationProblem>> {
+        self.read(|file, root| {
+            file.remove_schema(root);
+            EXPERIMENT_SPELLINGS.iter().for_each(|spelling| file.respell(root, "", spelling));
+            if let Some(base) = root.get_mut("base") {
+                file.normalize_plan(base, "base");
+            }
+            for_each_object(root, "", "arms.*.changes", &mut |changes, path| {
+                file.normalize_changes(changes, path);
+            });
+        })
+    }
+
+    fn read<T: DeserializeOwned>(
+        &mut self,
+        normalize: impl FnOnce(&mut Self, &mut Value),
+    ) -> Result<T, Vec<ValidationProblem>> {
+        let mut root: Value = json::parse_object(self.text).map_err(|error| {
+            vec![ValidationProblem::new("", format!("This is not JSON: {error}."))]
+        })?;
+        normalize(self, &mut root);
+        // `root` has only the last of two equal keys.
+        if let Some(field) =
+            self.is_changed.then(|| json::find_duplicate_field(self.text)).flatten()
+        {
+            self.problems
+                .push(ValidationProblem::new(to_dotted(&field), "is given twice: remove one"));
+        }
+        let problems = std::mem::take(&mut self.problems);
+        if !problems.is_empty() {
+            return Err(self.locate(problems));
+        }
+        let read =
+            if self.is_changed { json::from_value(&root) } else { json::parse_json(self.text) };
+        read.map_err(|error| self.locate(vec![describe_json_error(error)]))
+    }
+
+    /// Gives the problems the names and the lines that their fields have in the text.
+    pub fn locate(&self, mut problems: Vec<ValidationProblem>) -> Vec<ValidationProblem> {
+        /// Each line costs a pass over the text.
+        const MAX_LOCATED_PROBLEMS: usize = 100;
+        let has_lines = self.text.trim_ascii_end().contains(&b'\n');
+        for problem in problems.iter_mut().take(MAX_LOCATED_PROBLEMS) {
+            for (saved, written) in self.renamed.iter().rev() {
+                let rest = problem.field.strip_prefix(saved.as_str());
+                if let Some(rest) = rest.filter(|rest| rest.is_empty() || rest.starts_with('.')) {
+                    problem.field = format!("{written}{rest}");
+                }
+            }
+            problem.line = json::line_of_field(self.text, &problem.field).filter(|_| has_lines);
+        }
+        problems
+    }
+
+    fn remove_schema(&mut self, root: &mut Value) {
+        self.is_changed |=
+            root.as_object_mut().and_then(|root| root.shift_remove("$schema")).is_some();
+    }
+
+    fn normalize_plan(&mut self, plan: &mut Value, prefix: &str) {
+        self.remove_schema(plan);
+        let stages = plan.pointer("/load/stages").and_then(Value::as_array);
+        let has_rate = stages
+            .into_iter()
+            .flatten()
+            .chain(plan.get("load"))
+            .any(|part| part.get("rate").is_some());
+        PLAN_SPELLINGS.iter().for_each(|spelling| self.respell(plan, prefix, spelling));
+        for path in ["cluster.nodes", "thresholds", "chaos"] {
+            if let Some(list) = plan.pointer_mut(&format!("/{}", path.replace('.', "/"))) {
+                self.normalize_list(path, list);
+            }
+        }
+        let Some(Value::Object(load)) = plan.get_mut("load") else { return };
+        if has_rate {
+            load.entry("model").or_insert(OPEN_MODEL.into());
+        }
+        if load.get("requests").is_some_and(|requests| requests != 0) {
+            load.entry("warmup_s").or_insert(0.into());
+            load.entry("duration_s").or_insert(field_range("load.duration_s")[1].into());
+            self.is_changed = true;
+        }
+    }
+
+    /// A node may be a URL. YAML reads an unquoted `at 5s: pause leader` as an object.
+    fn normalize_list(&mut self, path: &str, list: &mut Value) {
+        for item in list.as_array_mut().into_iter().flatten() {
+            *item = match (path, &*item) {
+                ("cluster.nodes", Value::String(url)) => json!({ "url": url }),
+                ("thresholds" | "chaos", Value::Object(pair)) => match pair.iter().next() {
+                    Some((when, Value::String(what))) if pair.len() == 1 => {
+                        format!("{when}: {what}").into()
+                    }
+                    _ => continue,
+                },
+                _ => continue,
+            };
+            self.is_changed = true;
+        }
+    }
+
+    fn respell(&mut self, root: &mut Value, prefix: &str, spelling: &Spelling) {
+        let (pattern, written, saved, conversion) = *spelling;
+        for_each_object(root, prefix, pattern, &mut |object, path| {
+            self.rename(object, path, written, saved, conversion);
+            // The saved name may have a unit in its value too: `"duration_s": "2m"`.
+            if object.get(saved).is_some_and(Value::is_string)
+                && !matches!(conversion, Conversion::None | Conversion::Negation)
+            {
+                self.rename(object, path, saved, saved, conversion);
+            }
+        });
+    }
+
+    fn rename(
+        &mut self,
+        object: &mut Map<String, Value>,
+        path: &str,
+        written: &str,
+        saved: &str,
+        conversion: Conversion,
+    ) {
+        let Some(value) = object.shift_remove(written) else { return };
+        self.is_changed = true;
+        let converted = match object.contains_key(saved) {
+            true => Err(format!("is the same setting as “{saved}”: remove one of them")),
+            false => conversion.apply(&value),
+        };
+        match converted {
+            Ok(value) => {
+                object.insert(saved.into(), value);
+                self.renamed.push((join_path(path, saved), join_path(path, written)));
+            }
+            Err(message) => {
+                self.problems.push(ValidationProblem::new(join_path(path, written), message));
+            }
+        }
+    }
+
+    /// The keys of a variant's changes are paths.
+    fn normalize_changes(&mut self, changes: &mut Map<String, Value>, path: &str) {
+        let has_rate = ["rate", "load.rate"].iter().any(|name| changes.contains_key(*name));
+        for written in Vec::from_iter(changes.keys().cloned()) {
+            if let Some((saved, conversion)) = find_spelling(&written) {
+                self.rename(changes, path, &written, &saved, conversion);
+            }
+        }
+        if has_rate {
+            changes.entry("load.model").or_insert(OPEN_MODEL.into());
+        }
+        changes.iter_mut().for_each(|(path, value)| self.normalize_list(path, value));
+    }
+}
+
+/// Visits the objects at a path, in which `*` is any item of a list.
+fn for_each_object(
+    value: &mut Value,
+    path: &str,
+    pattern: &str,
+    visit: &mut dyn FnMut(&mut Map<String, Value>, &str),
+) {
+    let (step, rest) = pattern.split_once('.').unwrap_or((pattern, ""));
+    match (step, value) {
+        ("", Value::Object(object)) => visit(object, path),
+        ("*", Value::Array(items)) => {
+            for (index, item) in items.iter_mut().enumerate() {
+                for_each_object(item, &join_path(path, &index.to_string()), rest, visit);
+            }
+        }
+        (_, Value::Object(object)) => {
+            if let Some(child) = object.get_mut(step) {
+                for_each_object(child, &join_path(path, step), rest, visit);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// `nodes[0].url` becomes `nodes.0.url`.
+fn to_dotted(path: &str) -> String {
+    path.replace('[', ".").replace(']', "")
+}
+
+/// For an unknown field, suggests the spelling that the manual uses.
+fn describe_json_error(error: JsonError) -> ValidationProblem {
+    let field = to_dotted(&error.path);
+    if error.valid_fields.is_empty() {
+        return ValidationProblem::new(field, error.message);
+    }
+    let (parent, name) = field.rsplit_once('.').unwrap_or(("", &field));
+    let spellings = || PLAN_SPELLINGS.iter().chain(&EXPERIMENT_SPELLINGS);
+    let written = Vec::from_iter(error.valid_fields.iter().map(|valid| {
+        spellings().find(|(_, _, saved, _)| saved == valid).map_or(valid.as_str(), |found| found.1)
+    }));
+    let all = written.iter().copied().chain(error.valid_fields.iter().map(String::as_str));
+    let synonym =
+        SYNONYMS.iter().find(|(names, _)| names.contains(&name)).map(|(_, path)| path.to_string());
+    let elsewhere = spellings()
+        .find(|(object, written, saved, _)| {
+            !object.contains('*') && [written, saved].contains(&&name)
+        })
+        .map(|(object, written, ..)| join_path(object, written));
+    let is_in_plan = ["", "load", "cluster"]
+        .contains(&parent.trim_start_matches("base").trim_start_matches('.'));
+    let advice = match (synonym.or(elsewhere).filter(|_| is_in_plan), json::closest_name(name, all))
+    {
+        (Some(path), _) => match path.rsplit_once('.') {
+            Some((object, name)) if parent.ends_with(object) => format!("write “{name}”"),
+            Some((object, name)) => format!("write “{name}” inside “{object}”"),
+            None => format!("write “{path}” at the top level"),
+        },
+        (None, Some(closest)) => format!("write “{closest}”"),
+        (None, None) => format!("choose one of: {}", written.join(", ")),
+    };
+    ValidationProblem::new(&field, format!("is not a field: {advice}"))
+}
