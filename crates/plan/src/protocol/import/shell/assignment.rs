@@ -35,6 +35,9 @@ fn jq_filter_to_pointer(filter: &str) -> Option<String> {
         .split(['.', '|'])
         .map(|step| step.trim().trim_matches(['"', '?']))
         .filter(|step| !step.is_empty());
-    let is_name = |step: &str| step.chars().all(|c| c.is_alphanumeric() || "_-*@".contains(c));
+    // A pointer can't count from the end, as `.[-1]` does.
+    let is_name = |step: &str| {
+        !step.starts_with('-') && step.chars().all(|c| c.is_alphanumeric() || "_-*@".contains(c))
+    };
     steps.map(|step| is_name(step).then(|| format!("/{step}"))).collect()
 }
