@@ -74,6 +74,8 @@ pub enum RemainingReason {
     OldVersions,
     /// The delete did not find a key that was written.
     NotFound,
+    /// The load's delete had no clear response, so another record may have the numeric ID now.
+    DeleteUnconfirmed,
 }
 
 impl LoginResult {

@@ -33,6 +33,7 @@ pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
         || has(RemainingReason::NotProvenNew)
         || has(RemainingReason::OldVersions)
         || has(RemainingReason::NotFound)
+        || has(RemainingReason::DeleteUnconfirmed)
         || cleanup.deleted == 0 && cleanup.not_found > 0;
     let mut parts = Vec::new();
     let status = match cleanup.skipped {
@@ -78,6 +79,9 @@ fn describe_remaining(remaining: &RemainingData) -> String {
     let keys = format!("{} of “{op}”{examples}", format_count_with_noun(*count, "key"));
     match remaining.reason {
         RemainingReason::NotFound => format!("may remain: {keys}, which the delete did not find"),
+        RemainingReason::DeleteUnconfirmed => format!(
+            "may remain: {keys}, whose delete had no clear response; other records may have these IDs now"
+        ),
         RemainingReason::NotDeleted => format!("remaining: {keys}"),
         RemainingReason::NotProvenNew => format!("kept: {keys}, which may have existed before"),
         RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),

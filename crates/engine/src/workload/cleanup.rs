@@ -12,7 +12,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
-use super::created_items::{CreatedItem, ItemOrigin, Permission};
+use super::created_items::{CreatedItem, Deletion, ItemOrigin, Permission};
 use super::created_keys::{CreatedKey, CreatedKeys};
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::request::exchange::Exchange;
@@ -115,7 +115,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let items = std::mem::take(&mut created.items)
             .into_values()
             .filter(|_| self.plan.cleanup)
-            .filter_map(|CreatedItem { item, op, node, may_be_deleted }| {
+            .filter_map(|CreatedItem { item, op, node, deletion }| {
                 let CleanupRule::DeleteWith(delete) = operations[op].cleanup else { return None };
                 let key = item.borrow().key.clone();
                 Some((
@@ -127,30 +127,37 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                         item: Some(item),
                         writes: 1,
                         pending_writes: 0,
-                        must_exist: !may_be_deleted,
+                        must_exist: deletion != Deletion::Unknown,
                     },
                 ))
             });
         let mut keys: Vec<KeyToDelete> = keys.chain(items).collect();
         keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
-        let reason_to_keep = |(_, key, CreatedKey { op, item, .. }): &KeyToDelete| match item
-            .as_ref()
-            .map(|item| item.borrow())
-        {
-            Some(item)
-                if matches!(item.origin, ItemOrigin::Returned { is_literal_or_cell: true, .. }) =>
+        let reason_to_keep =
+            |(_, key, CreatedKey { op, item, must_exist, .. }): &KeyToDelete| match item
+                .as_ref()
+                .map(|item| item.borrow())
             {
-                Some(RemainingReason::MayBeRealRecord)
-            }
-            Some(item) => (created.permission_by_evidence(&item) != Permission::Allowed)
-                .then_some(RemainingReason::NotProvenNew),
-            None if operations[*op].key != KeySelection::Counter => None,
-            None => {
-                counters_existed.get(key).map_or(Some(RemainingReason::NotProvenNew), |existed| {
-                    existed.then_some(RemainingReason::ExistedBefore)
-                })
-            }
-        };
+                Some(item)
+                    if matches!(
+                        item.origin,
+                        ItemOrigin::Returned { is_literal_or_cell: true, .. }
+                    ) =>
+                {
+                    Some(RemainingReason::MayBeRealRecord)
+                }
+                Some(item) if !must_exist && item.has_reusable_id() => {
+                    Some(RemainingReason::DeleteUnconfirmed)
+                }
+                Some(item) => (created.permission_by_evidence(&item) != Permission::Allowed)
+                    .then_some(RemainingReason::NotProvenNew),
+                None if operations[*op].key != KeySelection::Counter => None,
+                None => counters_existed
+                    .get(key)
+                    .map_or(Some(RemainingReason::NotProvenNew), |existed| {
+                        existed.then_some(RemainingReason::ExistedBefore)
+                    }),
+            };
         keys.retain(|key| {
             reason_to_keep(key)
                 .inspect(|reason| self.add_remaining_key(result, key, *reason))

@@ -96,8 +96,30 @@ pub(crate) struct CreatedItem {
     pub item: SharedPoolItem,
     pub op: usize,
     pub node: u16,
-    /// A delete was sent and not rejected, so the server may assign the ID again.
-    pub may_be_deleted: bool,
+    pub deletion: Deletion,
+}
+
+/// What the load's deletes of an item have done, short of deleting it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Deletion {
+    None,
+    NotFound,
+    /// One is in flight, or had no clear response.
+    Unknown,
+}
+
+impl CreatedItem {
+    /// If so, the server may assign the ID again.
+    fn may_be_deleted(&self) -> bool {
+        self.deletion != Deletion::None
+    }
+}
+
+impl PoolItem {
+    /// A server that counts may give a deleted record's number to somebody else's record.
+    pub fn has_reusable_id(&self) -> bool {
+        self.origin != ItemOrigin::Generated && self.id.text.parse::<u64>().is_ok()
+    }
 }
 
 #[derive(Debug, Default)]
@@ -116,11 +138,11 @@ impl CreatedItems {
     /// Returns `false` if there are too many to remember it.
     pub fn try_insert(&mut self, op: usize, node: u16, item: &SharedPoolItem) -> bool {
         let id = item.borrow().id.clone();
-        if let Some(known) = self.items.get(&id).filter(|known| !known.may_be_deleted) {
+        if let Some(known) = self.items.get(&id).filter(|known| !known.may_be_deleted()) {
             [&known.item, item].iter().for_each(|item| item.borrow_mut().is_duplicate = true);
         } else if self.items.len() < MAX_CREATED_KEYS {
             self.items
-                .insert(id, CreatedItem { item: item.clone(), op, node, may_be_deleted: false });
+                .insert(id, CreatedItem { item: item.clone(), op, node, deletion: Deletion::None });
         } else {
             return false;
         }
@@ -138,7 +160,7 @@ impl CreatedItems {
         let exists = |item: &SharedPoolItem| {
             self.items
                 .get(&item.borrow().id)
-                .is_some_and(|known| !known.may_be_deleted && Rc::ptr_eq(&known.item, item))
+                .is_some_and(|known| !known.may_be_deleted() && Rc::ptr_eq(&known.item, item))
         };
         let is_valid_repetition = request.repeats.as_ref().is_some_and(exists);
         let evidence = self.evidence.entry(op).or_default();
@@ -170,19 +192,18 @@ impl CreatedItems {
     }
 
     pub fn record_delete_start(&mut self, id: &ItemId) {
-        self.items.get_mut(id).into_iter().for_each(|known| known.may_be_deleted = true);
+        self.items.get_mut(id).into_iter().for_each(|known| known.deletion = Deletion::Unknown);
     }
 
     pub fn record_delete_end(&mut self, id: &ItemId, outcome: RequestOutcome) {
-        let Some(known) = self.items.get_mut(id).filter(|known| known.may_be_deleted) else {
+        let Some(known) = self.items.get_mut(id).filter(|known| known.may_be_deleted()) else {
             return;
         };
         match outcome {
             RequestOutcome::Ok => drop(self.items.remove(id)),
-            _ => {
-                known.may_be_deleted =
-                    outcome == RequestOutcome::NotFound || may_have_taken_effect(outcome);
-            }
+            RequestOutcome::NotFound => known.deletion = Deletion::NotFound,
+            _ if may_have_taken_effect(outcome) => {}
+            _ => known.deletion = Deletion::None,
         }
     }
 

@@ -23,7 +23,7 @@ pub(crate) struct CreatedKey {
     pub writes: u64,
     /// Writes that have not ended. After a stop, the server may still execute them.
     pub pending_writes: u64,
-    /// It was created, and no delete was sent.
+    /// It was created, and no delete can have removed it.
     pub must_exist: bool,
 }
 

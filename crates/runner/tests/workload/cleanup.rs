@@ -267,3 +267,30 @@ fn items_that_a_delete_does_not_find_are_tried_again_and_then_reported() {
         assert_eq!(api.state().items.is_empty(), status == CheckStatus::Passed);
     }
 }
+
+#[test]
+fn a_number_is_not_deleted_again_after_a_delete_without_a_clear_response() {
+    let (api, mut scenario) = (RestApi::with_tokens_for(1e3), Scenario::from_curl());
+    scenario.plan["mix"] = json!({ "post_items": 2, "delete_items": 1 });
+    let mut lost_responses = 0..3;
+    api.respond_instead(move |request, items| {
+        let id = request.path.strip_prefix("/items/").filter(|_| request.method == "DELETE")?;
+        lost_responses.next()?;
+        // The server gives the free number to another user's record.
+        items.insert(id.into(), json!("foreign"));
+        Some((502, json!({})))
+    });
+    let file = scenario.run(&api).unwrap();
+    assert_eq!(Vec::from_iter(api.state().items.values()), [&json!("foreign"); 3]);
+    assert_check(&file, CheckKind::Cleanup, CheckStatus::Inconclusive, "may remain: 3 keys");
+}
+
+#[test]
+fn keys_that_no_delete_finds_are_all_reported() {
+    let (api, mut scenario) = (RestApi::with_tokens_for(1e3), Scenario::from_curl());
+    scenario.plan["mix"] = json!({ "post_items": 2, "delete_items": 1 });
+    api.respond_instead(|request, _| (request.method == "DELETE").then(|| (404, json!({}))));
+    let file = scenario.run(&api).unwrap();
+    let expected = format!("may remain: {} keys", api.state().items.len());
+    assert_check(&file, CheckKind::Cleanup, CheckStatus::Inconclusive, &expected);
+}
