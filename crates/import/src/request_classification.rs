@@ -37,6 +37,15 @@ pub fn outcome_from_status(status: u16) -> RequestOutcome {
     }
 }
 
+/// The outcome of a request that the tool reports as successful.
+pub fn classify_success(status: u16) -> RequestOutcome {
+    match status {
+        404 => RequestOutcome::NotFound,
+        409 | 412 => RequestOutcome::Conflict,
+        _ => RequestOutcome::Ok,
+    }
+}
+
 /// The outcome of a request that the tool reports as failed.
 pub fn classify_failure(status: u16, text: &str) -> RequestOutcome {
     let mentions_timeout = || {

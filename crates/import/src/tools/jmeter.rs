@@ -166,8 +166,7 @@ impl JmeterRun {
             failure => failure,
         };
         let outcome = match (success, status) {
-            (true, 404) => RequestOutcome::NotFound,
-            (true, _) => RequestOutcome::Ok,
+            (true, status) => crate::request_classification::classify_success(status),
             (false, 0) => classify_failure(0, &format!("{} {}", row.code, row.message)),
             (false, status) => classify_failure(status, ""),
         };

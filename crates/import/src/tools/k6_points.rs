@@ -122,8 +122,7 @@ fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_>) -> bool 
     let redirected = (300..400).contains(&status);
     let outcome = match (point.expected, outcome_from_status(status)) {
         _ if !point.has_outcome_tag() => RequestOutcome::Ok,
-        ("true", _) if status == 404 => RequestOutcome::NotFound,
-        ("true", _) => RequestOutcome::Ok,
+        ("true", _) => crate::request_classification::classify_success(status),
         // Only `http_req_failed` says so.
         ("false", _) if status == 0 && point.error.is_empty() => RequestOutcome::Rejected,
         ("false", _) => classify_failure(status, point.error),
