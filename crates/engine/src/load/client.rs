@@ -310,7 +310,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 let id = id.map(|id| shared.mask_for_request(request, id));
                 let key = match new_item.or(request.item()) {
                     Some(item) => shared.label_for_item(&item.borrow()),
-                    None => chosen.key.clone(),
+                    None if request.operation.sends_key() => chosen.key.clone(),
+                    None => String::new(),
                 };
                 slowest.add(pending.sample, &key, id.as_deref());
             }

@@ -204,6 +204,10 @@ impl Operation {
                 .any(|(found, _)| !matches!(found, Placeholder::Variable(_)))
     }
 
+    pub fn sends_key(&self) -> bool {
+        self.request.uses_variable(TemplateVariable::Key)
+    }
+
     pub(super) fn uses_key_number(&self) -> bool {
         let numbered = (&Placeholder::Variable(TemplateVariable::Key), PlaceholderEncoding::Number);
         self.request.placeholders().any(|found| found == numbered)
