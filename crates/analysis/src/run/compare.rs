@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::columns::StatColumn;
 use super::intervals::have_same_settings;
-use super::like_for_like::WorkDifference;
+use super::like_for_like::{WorkDifference, is_beyond_each_operation};
 use super::view::{LatencyGroupsView, Measure, RunView, StatsRow, SubscriberResults};
 use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 
@@ -222,7 +222,7 @@ pub fn build_run_comparison(
     neutralize_changes_confounded_by_errors(&mut metrics, runs);
     let work_differences: Vec<_> =
         runs.iter().map(|run| WorkDifference::between(runs[0], run)).collect();
-    neutralize_changes_of_other_work(&mut metrics, &work_differences);
+    neutralize_changes_of_other_work(&mut metrics, &work_differences, runs, measure);
     RunComparison {
         work_differences,
         measure,
@@ -400,12 +400,16 @@ fn neutralize_changes_confounded_by_errors(metrics: &mut [MetricAcrossRuns], run
 fn neutralize_changes_of_other_work(
     metrics: &mut [MetricAcrossRuns],
     differences: &[WorkDifference],
+    runs: &[&RunView],
+    measure: Measure,
 ) {
     for metric in metrics
         .iter_mut()
         .filter(|metric| matches!(metric.unit, ValueUnit::Micros | ValueUnit::PerSecond))
     {
-        for (change, difference) in metric.changes.iter_mut().zip(differences) {
+        let is_common_percentile = metric.op.is_none()
+            && Percentile::ALL.iter().any(|p| StatColumn::Percentile(*p).id() == metric.id);
+        for (run, (change, difference)) in metric.changes.iter_mut().zip(differences).enumerate() {
             let Some(
                 change @ MetricChange {
                     assessment: ChangeAssessment::Better | ChangeAssessment::Worse,
@@ -431,6 +435,13 @@ fn neutralize_changes_of_other_work(
                     && metric.unit == ValueUnit::Micros =>
                 {
                     ", including failed requests".into()
+                }
+                None if is_common_percentile
+                    && metric.values[run].zip(metric.values[0]).is_some_and(|(b, a)| {
+                        is_beyond_each_operation(b / a, [&runs[..1], &runs[run..=run]], measure)
+                    }) =>
+                {
+                    ", but no operation has changed that much".into()
                 }
                 None => continue,
             };

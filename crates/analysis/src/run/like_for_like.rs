@@ -2,9 +2,10 @@
 //! kinds of responses. Otherwise a lower latency does not mean a faster system.
 
 use fwit_quantities::sample::RequestOutcome;
+use fwit_stats::repeats::geometric_mean;
 use serde::Serialize;
 
-use super::view::{RunView, StatsRow};
+use super::view::{Measure, Percentile, RunView, StatsRow};
 
 /// A difference between two shares is beyond noise from this many standard errors on. A comparison
 /// tests dozens of shares.
@@ -130,6 +131,31 @@ impl WorkDifference {
             (shift.rise() > 0.0) == looks_better && (op.is_none() || shift.op.as_deref() == op)
         })
     }
+}
+
+/// Whether a latency of several operations together has changed by a `ratio` that no percentile of
+/// any operation comes near. A slight change of the mix does that, if it moves a percentile across
+/// the gap between a fast and a slow operation.
+pub fn is_beyond_each_operation(ratio: f64, groups: [&[&RunView]; 2], measure: Measure) -> bool {
+    const TOLERANCE: f64 = 1.25;
+    let ops = groups[0].first().map(|run| run.op_names()).unwrap_or_default();
+    let typical = |runs: &[&RunView], op: &str, percentile: Percentile| {
+        let rows = runs.iter().flat_map(|run| &run.by_op);
+        let values = rows
+            .filter(|row| row.op.as_deref() == Some(op))
+            .filter_map(|row| row.latency(measure).percentile_us_if_enough_samples(percentile));
+        geometric_mean(&Vec::from_iter(values.map(|us| us.max(1) as f64)))
+    };
+    let ratios_of = |op: &&str| {
+        Vec::from_iter(Percentile::ALL.into_iter().filter_map(|percentile| {
+            Some(typical(groups[1], op, percentile)? / typical(groups[0], op, percentile)?)
+        }))
+    };
+    let by_op = Vec::from_iter(ops.iter().map(ratios_of).filter(|ratios| !ratios.is_empty()));
+    let mut ratios = by_op.iter().flatten();
+    by_op.len() > 1
+        && (ratios.clone().all(|part| ratio > part * TOLERANCE)
+            || ratios.all(|part| ratio < part / TOLERANCE))
 }
 
 /// The two shares, and their difference in standard errors.

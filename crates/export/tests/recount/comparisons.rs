@@ -294,3 +294,18 @@ fn timeouts_never_pass_a_latency_threshold() {
         );
     }
 }
+
+#[test]
+fn a_median_that_crosses_the_gap_between_operations_is_no_improvement() {
+    let run = |fast_count, [fast_ms, slow_ms]: [u64; 2]| {
+        let pattern = Vec::from_iter(
+            (0..100).map(|n| if n < fast_count { (0, fast_ms, 200) } else { (1, slow_ms, 200) }),
+        );
+        extract(&formats::record(&steady_log(&pattern)), &Filter::default())
+    };
+    let Compared { comparison, headline, .. } =
+        compare(&[&run(49, [10, 200]), &run(51, [11, 220])]);
+    assert!(headline.contains("+10") && !headline.contains('−'), "{headline}");
+    let changes = comparison.metrics.iter().filter_map(|metric| metric.changes[1].as_ref());
+    assert!(changes.into_iter().all(|change| change.assessment != ChangeAssessment::Better));
+}

@@ -3,7 +3,9 @@
 use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::compare::{MetricAcrossRuns, RunComparison};
-use fwit_analysis::run::like_for_like::{OutcomeShift, ResponseClass, WorkDifference};
+use fwit_analysis::run::like_for_like::{
+    OutcomeShift, ResponseClass, WorkDifference, is_beyond_each_operation,
+};
 use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunView};
 
 use super::change::Certainty;
@@ -127,8 +129,17 @@ pub fn comparison_claims(
     } else {
         select_ranked_runs(runs, whole_runs)
     };
-    let mix_differs =
-        ranked.iter().any(|run| WorkDifference::between(runs[ranked[0]], runs[*run]).mix_differs);
+    let common = list_candidates(comparison, runs, percentile, false);
+    let mix_differs = ranked.iter().any(|run| {
+        let pair = [ranked[0], *run].map(|run| &runs[run..=run]);
+        let is_moved_by_mix = |candidate: &Candidate| {
+            let values = candidate.values[*run].zip(candidate.values[ranked[0]]);
+            candidate.metric.is_latency()
+                && values
+                    .is_some_and(|(b, a)| is_beyond_each_operation(b / a, pair, comparison.measure))
+        };
+        WorkDifference::between_groups(pair).mix_differs || common.iter().any(is_moved_by_mix)
+    });
     claims.extend(mix_differs.then_some(Claim::DifferentMix));
     claims.extend((ranked.len() < runs.len()).then_some(Claim::RankedRuns(ranked.len())));
     if ranked.len() < 2 {

@@ -1,6 +1,6 @@
 //! The typical values of each group, and their changes from the baseline of its row.
 
-use fwit_analysis::run::like_for_like::WorkDifference;
+use fwit_analysis::run::like_for_like::{WorkDifference, is_beyond_each_operation};
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, RatioTest, geometric_mean};
@@ -107,12 +107,16 @@ impl<'a> GroupTable<'a> {
                         test_capacities(&pair).filter(|_| metric.kind == MetricKind::Capacity)
                     });
                     let limits = pair
+                        .each_ref()
                         .map(|runs| runs[0].file.capacity.as_ref().map(|capacity| &capacity.limit));
                     let is_confounded = limits[0] != limits[1]
                         || work
                             .confounding_shift(metric.operation(), (b < a) == metric.is_latency())
                             .is_some()
                         || work.mix_differs && metric.operation().is_none()
+                        || metric.is_latency()
+                            && metric.operation().is_none()
+                            && is_beyond_each_operation(b / a, [&pair[0], &pair[1]], measure)
                         || work.latencies_include_failures && metric.is_latency();
                     cells[group].metrics[index].change = Some(GroupChange {
                         ratio: b / a,
