@@ -32,8 +32,36 @@ pub struct RatioTest {
     pub p: f64,
 }
 
+fn variance_of(values: &[f64]) -> f64 {
+    if values.len() < 2 { 0.0 } else { PooledVariance::of_groups([values]).variance() }
+}
+
+/// Chance alone puts about one of a hundred groups of three beyond it.
+fn max_typical_variance(groups: &[&[f64]]) -> f64 {
+    const MAX_RATIO_TO_MEDIAN: f64 = 16.0;
+    let repeated = groups.iter().filter(|values| values.len() > 1);
+    let mut variances = Vec::from_iter(repeated.map(|values| variance_of(values)));
+    variances.sort_by(f64::total_cmp);
+    MAX_RATIO_TO_MEDIAN * variances.get(variances.len() / 2).copied().unwrap_or_default()
+}
+
+/// For each group, whether its repeats differ by a quarter or more, and far more than in most.
+pub fn find_disturbed_groups(groups: &[&[f64]]) -> Vec<bool> {
+    let limit = max_typical_variance(groups).max(0.125 * 0.125);
+    groups.iter().map(|values| variance_of(values) > limit).collect()
+}
+
 impl PooledVariance {
-    pub fn of_groups<'a>(groups: impl IntoIterator<Item = &'a [f64]>) -> PooledVariance {
+    /// Leaves out the groups that vary far more than most, so that one disturbed run does not hide
+    /// the changes of all other rows.
+    pub fn of_typical_groups(groups: &[&[f64]]) -> PooledVariance {
+        let limit = max_typical_variance(groups);
+        PooledVariance::of_groups(
+            groups.iter().copied().filter(|values| variance_of(values) <= limit),
+        )
+    }
+
+    fn of_groups<'a>(groups: impl IntoIterator<Item = &'a [f64]>) -> PooledVariance {
         let mut pooled = PooledVariance::default();
         for values in groups {
             let Some(mean) = geometric_mean(values) else { continue };

@@ -3,7 +3,7 @@
 use fwit_analysis::run::like_for_like::{WorkDifference, is_beyond_each_operation};
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_stats::multiplicity::hochberg_adjust;
-use fwit_stats::repeats::{PooledVariance, RatioTest, geometric_mean};
+use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
 use serde::Serialize;
 
 use super::layout::Grouping;
@@ -51,6 +51,9 @@ pub struct GroupCell {
     pub error_share: Option<f64>,
     /// The runs in which most requests failed. They count only in `error_share`.
     pub failed_runs: usize,
+    /// Whether the repeats differ far more in the first metric than those of other cells.
+    #[serde(skip)]
+    pub is_disturbed: bool,
     pub work_difference: WorkDifference,
 }
 
@@ -81,14 +84,15 @@ impl<'a> GroupTable<'a> {
             }))
         }));
         for (index, metric) in metrics.iter().enumerate() {
-            let variance = PooledVariance::of_groups(
-                cells
-                    .iter()
-                    .flatten()
-                    .map(|cell| &cell.metrics[index])
-                    .filter(|value| !value.is_lower_bound)
-                    .map(|value| &value.values[..]),
-            );
+            let values = Vec::from_iter(cells.iter().flatten().map(|cell| {
+                let value = &cell.metrics[index];
+                if value.is_lower_bound { &[] } else { &value.values[..] }
+            }));
+            let variance = PooledVariance::of_typical_groups(&values);
+            let disturbed = find_disturbed_groups(&values);
+            for (cell, is_disturbed) in cells.iter_mut().flatten().zip(disturbed) {
+                cell.is_disturbed |= is_disturbed && index == 0;
+            }
             for (cells, row) in cells.iter_mut().zip(&grouping.rows) {
                 for group in 1..cells.len() {
                     let ([before, after], work) = (
@@ -150,6 +154,25 @@ impl<'a> GroupTable<'a> {
         GroupTable { grouping, metrics, cells }
     }
 
+    pub fn describe_disturbed_cells(&self) -> impl Iterator<Item = String> {
+        self.cells.iter().zip(&self.grouping.rows).flat_map(move |(cells, row)| {
+            let named =
+                cells.iter().zip(&self.grouping.names).filter(|(cell, _)| cell.is_disturbed);
+            named.map(move |(cell, name)| {
+                let (metric, value) = (&self.metrics[0], &cell.metrics[0]);
+                let [low, high] = value.range().unwrap_or_default();
+                format!(
+                    "the repeats of {name}{}{} disagree, with {} from {} to {}",
+                    if row.label.is_empty() { "" } else { " at " },
+                    row.label,
+                    metric.name,
+                    metric.format_number(low),
+                    metric.format_value(high)
+                )
+            })
+        })
+    }
+
     pub fn is_of_capacities(&self) -> bool {
         self.metrics.iter().any(|metric| metric.kind == MetricKind::Capacity)
     }
@@ -193,6 +216,7 @@ fn summarize(
     GroupCell {
         metrics: metrics.iter().map(value).collect(),
         error_share: has_load(runs).then(|| errors / f64::max(errors + successes, 1.0)),
+        is_disturbed: false,
         failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
         work_difference: if has_load(baseline) && has_load(runs) {
             WorkDifference::between_groups([baseline, runs])

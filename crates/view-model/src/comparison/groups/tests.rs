@@ -164,3 +164,16 @@ fn headline_says_from_where_only_if_lower_rows_exclude_the_change() {
         headline(&group(&runs), &runs).starts_with("v2 has more errors at 4 clients: 0 % → 50.0 %")
     );
 }
+
+#[test]
+fn one_disturbed_run_hides_no_change_in_another_row() {
+    let mut runs = sweep(0, [0.02; 5], [1.0, 1.0, 1.0, 1.0, 1.2]);
+    runs[0].total.cluster.at_us = runs[0].total.cluster.at_us.map(|us| 3 * us);
+    runs[0].total.rate_per_s /= 3.0;
+    let grouping = group(&runs);
+    assert!(headline(&grouping, &runs).starts_with("v2 is slower than v1 at 32 clients"));
+    let table =
+        GroupTable::new(&grouping, &Vec::from_iter(&runs), Measure::Cluster, Percentile::P50);
+    let named = Vec::from_iter(table.describe_disturbed_cells());
+    assert!(named.len() == 1 && named[0].contains("v1 at 2 clients"), "{named:?}");
+}

@@ -44,7 +44,7 @@ pub(super) fn groups_document(input: ComparisonInput, grouping: &Grouping) -> Do
         Block::Text(TextStyle::Verdict, headline),
         Block::Differences(list_differences(input, grouping)),
     ];
-    lead.extend(caveats_note(input));
+    lead.extend(caveats_note(input, &table));
     lead.push(Block::Control(PageControl::Grouping));
     lead.extend((!is_of_capacities).then_some(Block::Control(PageControl::Filter)));
     let mut charts = dashboard_charts(input, &table);
@@ -249,8 +249,22 @@ fn list_differences(input: ComparisonInput, grouping: &Grouping) -> Vec<RunDiffe
     [(settings, "Other changed settings"), (problems, "Other problems")].map(shorten).concat()
 }
 
-fn caveats_note(input: ComparisonInput) -> Option<Block> {
+fn caveats_note(input: ComparisonInput, table: &GroupTable) -> Option<Block> {
     let mut caveats = list_warnings(input);
+    caveats.extend(table.describe_disturbed_cells().take(MAX_LISTED_DIFFERENCES));
+    let is_behind = |RunView { file, total, .. }: &RunView| {
+        let sent = total.rate_per_s / (1.0 - total.error_share());
+        file.capacity.is_none()
+            && file.plan.load.stages.is_empty()
+            && file
+                .plan
+                .load
+                .rate_per_s
+                .is_some_and(|rate| sent < 0.8 * rate && rate * file.window.measured_s > 200.0)
+    };
+    caveats.extend(
+        input.quoted_names_where(is_behind).map(|names| format!("{names} fell behind the rate")),
+    );
     caveats.extend(
         input
             .quoted_names_where(|run| {
