@@ -16,7 +16,7 @@ use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::comparison::groups::entry_path;
-use fwit_view_model::comparison::groups::{GroupTable, Grouping, GroupingChoice};
+use fwit_view_model::comparison::groups::{GroupTable, Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_view_model::document::Document;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 
@@ -40,11 +40,16 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     }
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
     rename_paired_operations(&mut runs, &flags.pair)?;
-    let [by, across, baseline] =
-        [&flags.by, &flags.across, &flags.baseline].map(|name| name.clone().unwrap_or_default());
+    let [by, across, baseline, repeats] =
+        [&flags.by, &flags.across, &flags.baseline, &flags.repeats]
+            .map(|name| name.clone().unwrap_or_default());
+    // The page's menus call it “nothing”.
+    let [by, across] =
+        [by, across].map(|name| if name == "nothing" { NO_DIMENSION.into() } else { name });
+    let choice = GroupingChoice { by, across, baseline, repeats, row: String::new() };
     let (views, paths): (Vec<_>, Vec<_>) =
         runs.iter().map(|run| (&run.view, run.source_name.clone())).unzip();
-    let grouping = Grouping::new(&views, &paths, &GroupingChoice { by, across, baseline });
+    let grouping = Grouping::new(&views, &paths, &choice);
     if let Some(problem) = &grouping.problem {
         bail!("{problem}");
     }

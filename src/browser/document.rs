@@ -27,6 +27,17 @@ pub fn navigate_to_hash(hash: &str) {
     }
 }
 
+/// False in a tab that a link has opened.
+pub fn can_go_back() -> bool {
+    window().and_then(|w| w.history().ok()?.length().ok()) > Some(1)
+}
+
+pub fn go_back() {
+    if let Some(history) = window().and_then(|w| w.history().ok()) {
+        let _ = history.back();
+    }
+}
+
 /// Changes the URL fragment without adding a history entry.
 pub fn replace_hash(hash: &str) {
     if let Some(history) = window().and_then(|w| w.history().ok()) {

@@ -524,6 +524,9 @@ pub struct CompareFlags {
     /// The dimension that makes the rows, such as clients [default: automatic]
     #[arg(long, value_name = "DIMENSION")]
     pub across: Option<String>,
+    /// A tag, folder or name whose values only number the repeats
+    #[arg(long, value_name = "DIMENSION")]
+    pub repeats: Option<String>,
     /// The group that the others are compared with [default: one named like before, old or main, or
     /// else the first]
     #[arg(long, value_name = "GROUP")]

@@ -91,6 +91,7 @@ pub(super) fn ComparisonBody(
             percentile: filters.percentile.get(),
             grouping: Some(&grouping.read()),
         });
+        document.name_scope(&choice.read().row);
         let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
         document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
         document
@@ -131,6 +132,7 @@ pub(super) fn ComparisonBody(
         RunLink { runs, filters, measure: measure.into(), comparison: Some((styles, grouping)) };
     view! {
         <ComparisonActions link document csv>
+            {move || (!choice.read().row.is_empty() && crate::browser::document::can_go_back()).then(all_rows_button)}
             {move || repeat_as_experiment_button(&whole.read_value(), names).filter(|_| grouping.read().is_by_single_run)}
         </ComparisonActions>
         <div
@@ -185,6 +187,11 @@ fn ComparisonActions(
             </DropdownMenu>
         </div>
     }
+}
+
+/// Returns to the sweep whose row this is.
+fn all_rows_button() -> impl IntoView {
+    view! { <button type="button" class="button" on:click=|_| crate::browser::document::go_back()>"All rows"</button> }
 }
 
 /// Errors of the filter and the confidence intervals, and the progress of the latter.

@@ -54,7 +54,9 @@ pub(super) fn grouping_bar(grouping: Memo<Grouping>) -> AnyView {
         "Compare",
         grouping,
         |grouping| (grouping.by.clone(), grouping.by_options()),
-        |choice, by| *choice = GroupingChoice { by, ..GroupingChoice::default() },
+        |choice, by| {
+            (choice.by, choice.across, choice.baseline) = (by, String::new(), String::new())
+        },
     );
     let across_options = |grouping: &Grouping| {
         let others = grouping
@@ -83,9 +85,17 @@ pub(super) fn grouping_bar(grouping: Memo<Grouping>) -> AnyView {
     };
     let baseline =
         menu("Baseline", grouping, baselines, |choice, baseline| choice.baseline = baseline);
+    let repeats_options = |grouping: &Grouping| {
+        let labels = grouping.repeats_options().map(|name| (name.clone(), format!("by {name}")));
+        let options = [(String::new(), "automatic".into())].into_iter().chain(labels);
+        (grouping.repeats.clone().unwrap_or_default(), options.collect())
+    };
+    let repeats = menu("Repeats", grouping, repeats_options, |choice, repeats| {
+        *choice = GroupingChoice { repeats, ..GroupingChoice::default() };
+    });
     view! {
         <div class="filter-bar" role="group" aria-label="Grouping">
-            {by} {across} {baseline}
+            {by} {across} {baseline} {repeats}
             <span class="hint">{move || grouping.with(|grouping| grouping.problem.clone().unwrap_or_else(|| grouping.describe()))}</span>
         </div>
     }
@@ -119,7 +129,9 @@ pub(super) fn open_row(
         runs = runs.with_styles(present);
     } else if !row.runs[0].is_empty() {
         runs.grouping.baseline.clone_from(&compared.grouping.baseline);
+        runs.grouping.repeats.clone_from(&compared.grouping.repeats);
     }
+    runs.grouping.row.clone_from(&row.label);
     let route = match runs.runs() {
         [only] => {
             if let RunSource::Embedded(link) = &only.source {

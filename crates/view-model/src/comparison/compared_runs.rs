@@ -304,10 +304,16 @@ impl fmt::Display for ComparedRuns {
         if !names.is_empty() {
             write!(f, "{}pairs={}", std::mem::replace(&mut separator, '&'), names.join(","))?;
         }
-        let GroupingChoice { by, across, baseline } = &self.grouping;
-        for (name, value) in [("by", by), ("across", across), ("baseline", baseline)]
-            .into_iter()
-            .filter(|(_, value)| !value.is_empty())
+        let GroupingChoice { by, across, baseline, repeats, row } = &self.grouping;
+        for (name, value) in [
+            ("by", by),
+            ("across", across),
+            ("baseline", baseline),
+            ("repeats", repeats),
+            ("row", row),
+        ]
+        .into_iter()
+        .filter(|(_, value)| !value.is_empty())
         {
             write!(
                 f,

@@ -50,6 +50,17 @@ pub struct Document {
 }
 
 impl Document {
+    /// Says in the title and the headline that it shows only this part of a sweep.
+    pub fn name_scope(&mut self, scope: &str) {
+        if scope.is_empty() {
+            return;
+        }
+        self.title += &format!(", {scope}");
+        if let Some(Block::Text(_, headline)) = self.lead.first_mut() {
+            headline.insert_str(0, &format!("At {scope}: "));
+        }
+    }
+
     /// The facts on one line, followed by the start time in UTC.
     pub fn byline(&self) -> String {
         let utc = |at: &String| at.chars().take(19).collect::<String>().replace('T', " ") + " UTC";

@@ -7,8 +7,8 @@ use fwit_run_file::import_source::file_stem;
 use serde::Serialize;
 
 use super::names::{
-    independent_parts, level_count, levels_of, remove_repeat_numbers, split_quantity,
-    without_timestamps_and_seeds,
+    independent_parts, level_count, levels_of, remove_job_numbers, remove_repeat_numbers,
+    split_quantity, without_timestamps_and_seeds,
 };
 use crate::comparison::compared_runs::MAX_NAME_CHARS;
 use crate::comparison::differences::load_generator_name;
@@ -93,6 +93,11 @@ impl Dimension {
     /// Itself, followed by the coupled dimensions.
     pub fn members(&self) -> impl Iterator<Item = &Dimension> {
         [self].into_iter().chain(&self.coupled)
+    }
+
+    /// Whether it changes no setting.
+    pub(super) fn is_label(&self) -> bool {
+        self.members().all(|member| member.kind <= DimensionKind::Name)
     }
 
     pub(super) fn level_count(&self) -> usize {
@@ -243,6 +248,7 @@ fn find_dimensions_except(
                 .map(|name| String::from_iter(name.chars().take(MAX_ANALYSED_CHARS)))
                 .map(|name| if names_run { without_timestamps_and_seeds(&name) } else { name }),
         );
+        remove_job_numbers(&mut column, &joint_levels(&found, runs.len()));
         remove_repeat_numbers(&mut column, &joint_levels(&found, runs.len()), !names_run);
         for part in independent_parts(&column) {
             add_dimension(&mut found, Dimension::new(kind, label, part));

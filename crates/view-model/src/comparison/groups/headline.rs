@@ -83,7 +83,7 @@ pub fn groups_headline(table: &GroupTable) -> String {
             Some(table.describe_curve().unwrap_or("There are no values to compare".into()))
         }
         ([], true) => Some(format!(
-            "No row has both {} and another group, so nothing is compared",
+            "No row has both {} and another group, so nothing is compared. If the rows are repeats, choose that under Repeats (--repeats)",
             names.first().map_or("", String::as_str)
         )),
         ([], false) => Some(table.describe_no_difference()),
@@ -93,7 +93,8 @@ pub fn groups_headline(table: &GroupTable) -> String {
         )),
         (_, true) => None,
         ([only], _) if names.len() == 2 && table.starts_at_first_row(only) => {
-            Some("No difference was found below that".into())
+            let first = &table.grouping.rows[only.rows[0]].label;
+            Some(format!("No difference was found below {}", if only.rows.len() > 1 { first } else { "that" }))
         }
         _ => Some("No other difference was found".into()),
     });

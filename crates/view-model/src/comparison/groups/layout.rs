@@ -4,7 +4,7 @@ use fwit_analysis::run::view::RunView;
 use serde::Serialize;
 
 use super::dimensions::{Dimension, DimensionKind, find_dimensions, joint_levels};
-use super::names::{level_count, levels_of};
+use super::names::{level_count, levels_of, natural_order};
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, RunStyle};
 use crate::comparison::run_names::distinguishing_names;
 use crate::number_format::format_count_with_noun;
@@ -25,6 +25,10 @@ pub struct GroupingChoice {
     pub by: String,
     pub across: String,
     pub baseline: String,
+    /// A tag, folder or name whose values only number the repeats.
+    pub repeats: String,
+    /// The label of the sweep's row that these runs are. It is only shown.
+    pub row: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -49,6 +53,9 @@ pub struct Grouping {
     /// The compared groups. The first is the baseline of each row.
     pub names: Vec<String>,
     pub rows: Vec<GroupRow>,
+    /// The dimension that the user has declared as repeats.
+    #[serde(skip)]
+    pub repeats: Option<String>,
     /// Why the user's choice was not followed.
     #[serde(skip)]
     pub problem: Option<String>,
@@ -60,7 +67,14 @@ pub struct Grouping {
 impl Grouping {
     /// `paths` has the file that each run was opened from, as far as known.
     pub fn new(runs: &[&RunView], paths: &[String], choice: &GroupingChoice) -> Grouping {
-        let dimensions = if runs.is_empty() { Vec::new() } else { find_dimensions(runs, paths) };
+        let mut dimensions =
+            if runs.is_empty() { Vec::new() } else { find_dimensions(runs, paths) };
+        let labels = Vec::from_iter(
+            dimensions.iter().filter(|known| known.is_label()).map(|known| known.name.clone()),
+        );
+        let repeats =
+            labels.iter().find(|name| name.eq_ignore_ascii_case(&choice.repeats)).cloned();
+        dimensions.retain(|known| Some(&known.name) != repeats.as_ref());
         let find = |name: &str| {
             dimensions.iter().find(|known| {
                 known.members().any(|member| {
@@ -86,6 +100,13 @@ impl Grouping {
                 .join(", ")
             )
         });
+        if repeats.is_none() && !choice.repeats.is_empty() {
+            problem = Some(format!(
+                "“{}” can't number the repeats. Only a tag, folder or name that changes no setting can: {}.",
+                choice.repeats,
+                if labels.is_empty() { "there is none".into() } else { labels.join(", ") }
+            ));
+        }
         let (by, across) =
             choose_dimensions(&dimensions, choice, [find(&choice.by), find(&choice.across)], runs);
         let mut first_runs = Vec::from_iter(
@@ -104,6 +125,10 @@ impl Grouping {
             {
                 first_runs.sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
             }
+            // File listings put v1.10 before v1.9.
+            if first_runs.is_sorted_by_key(|run| &by.values[*run]) {
+                first_runs.sort_by_cached_key(|run| natural_order(&by.values[*run]));
+            }
             first_runs.sort_by_key(|run| {
                 (
                     !is_chosen(run),
@@ -120,13 +145,13 @@ impl Grouping {
             ));
         }
         let mut rows = arrange_rows(&dimensions, &by, across, &first_runs);
-        // A copy of a file is no repeat.
+        // A copy of a file is no repeat, nor is a simulation with the same seed.
         for group in rows.iter_mut().flat_map(|row| &mut row.runs) {
             let all = group.clone();
             group.retain(|run| {
                 !all.iter().any(|other| {
                     other < run
-                        && runs[*other].file.id == runs[*run].file.id
+                        && (runs[*other].file.id == runs[*run].file.id || runs[*run].is_simulated())
                         && runs[*other].total == runs[*run].total
                 })
             });
@@ -136,6 +161,7 @@ impl Grouping {
             across: across.map(|across| across.name.clone()),
             names,
             rows,
+            repeats,
             problem,
             is_by_single_run,
             dimensions,
@@ -155,14 +181,24 @@ impl Grouping {
             .collect()
     }
 
+    /// The possible values of [`GroupingChoice::repeats`].
+    pub fn repeats_options(&self) -> impl Iterator<Item = &String> {
+        let labels =
+            self.dimensions.iter().filter(|known| known.is_label() && known.name != self.by);
+        self.repeats.iter().chain(labels.map(|known| &known.name))
+    }
+
     /// `build + url` for dimensions that change together.
     pub fn label_of(&self, name: &str) -> String {
         const MAX_NAMED: usize = 3;
+        const MAX_NAME_BYTES: usize = 20;
         let members =
             self.dimensions.iter().filter(|known| known.name == name).flat_map(Dimension::members);
         let mut names = Vec::from_iter(members.map(|member| member.name.clone()));
-        if let more @ 1.. = names.len().saturating_sub(MAX_NAMED) {
-            names.splice(MAX_NAMED.., [format!("{more} more")]);
+        let short = names.iter().skip(1).take_while(|name| name.len() <= MAX_NAME_BYTES).count();
+        let named = MAX_NAMED.min(1 + short);
+        if let more @ 1.. = names.len().saturating_sub(named) {
+            names.splice(named.., [format!("{more} more")]);
         }
         if !names.is_empty() {
             names.join(" + ")
@@ -193,8 +229,9 @@ impl Grouping {
             Some((min, max)) if min == max => format!("{min} repeats each"),
             Some((min, max)) => format!("{min} to {max} repeats each"),
         };
+        let pooled = self.repeats.as_ref().map(|name| format!(" (by {name})")).unwrap_or_default();
         format!(
-            "{}{by}{across}, {repeats}",
+            "{}{by}{across}, {repeats}{pooled}",
             format_count_with_noun(sizes.iter().sum::<usize>() as u64, "run")
         )
     }

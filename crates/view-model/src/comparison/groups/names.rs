@@ -166,6 +166,30 @@ pub(super) fn remove_repeat_numbers(names: &mut [String], context: &[usize], nee
     }
 }
 
+/// Removes the numbers of CI jobs, as in `main/88123`: long and not round, one for each run, and
+/// inside of other groups.
+pub(super) fn remove_job_numbers(names: &mut [String], context: &[usize]) {
+    let is_job =
+        |number: u64| number >= 1000 && !number.is_multiple_of(100) && !number.is_power_of_two();
+    let numbers = Vec::from_iter(names.iter().filter_map(|name| {
+        name.trim_start_matches("job").trim_start_matches(SEPARATORS).parse::<u64>().ok()
+    }));
+    if level_count(context) > 1
+        && level_count(&levels_of(&numbers)) == names.len()
+        && 2 * numbers.iter().filter(|number| is_job(**number)).count() > names.len()
+    {
+        names.fill(String::new());
+    }
+}
+
+/// A sort key by which numbers compare by their values.
+pub(super) fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
+    let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
+    parts
+        .map(|part| (if part[0].is_ascii_digit() { part.len() } else { usize::MAX }, part.to_vec()))
+        .collect()
+}
+
 /// Splits names such as `old-c8` into parts that vary independently, without the words that all
 /// share. Each part has one entry per name.
 pub(super) fn independent_parts(names: &[String]) -> Vec<Vec<String>> {

@@ -41,6 +41,9 @@ fn file_names_give_groups_and_rows() {
         ("{a,b}-threads-{1,2,4}.json", "a|b", "threads-1|threads-2|threads-4", 1),
         ("run{1,2}/{a,b}.json", "a|b", "", 2),
         ("{a,b}/{1,2,3}/result.json", "a|b", "", 3),
+        ("{main,pr-412}/{88123,88140}/a.json", "main|pr-412", "88123|88140", 1),
+        ("main/{88123,88140}/a.json pr/{88201,88300}/a.json", "main|pr", "", 2),
+        ("v1.{10,11,9}/{1,2}.json", "v1.9|v1.10|v1.11", "", 2),
         ("build-{1,2}/{1,2,3}.json", "build-1|build-2", "", 3),
         (
             "{get,put}/{new,old}-c{1,8}-seed{4,9}.json",
@@ -59,6 +62,18 @@ fn file_names_give_groups_and_rows() {
             "{patterns}"
         );
     }
+}
+
+#[test]
+fn the_user_may_declare_a_name_as_repeats_but_no_setting() {
+    let paths = expand("{old,new}/{monday,friday}-{2,8}.json");
+    let runs = Vec::from_iter((0..8).map(|n| run([2, 8][n % 2], [1.0, 1.0, n as f64])));
+    let with = |repeats: &str| {
+        let choice = GroupingChoice { repeats: repeats.into(), ..Default::default() };
+        Grouping::new(&Vec::from_iter(&runs), &paths, &choice)
+    };
+    assert_eq!(with("file").rows[1].runs, [[1, 3], [5, 7]]);
+    assert!(with("clients").problem.unwrap().ends_with("can: folder, file."));
 }
 
 #[test]
@@ -82,7 +97,7 @@ fn any_names_and_choice_keep_each_run_once_and_never_pool_settings() {
             [(); 2].map(|()| pick(&["", "", "none", "all", "run", "clients", "file"]).into()),
         );
         let grouping =
-            Grouping::new(&runs, &paths, &GroupingChoice { by, across, baseline: String::new() });
+            Grouping::new(&runs, &paths, &GroupingChoice { by, across, ..Default::default() });
         let groups = Vec::from_iter(grouping.rows.iter().flat_map(|row| row.runs.clone()));
         assert!(
             groups
