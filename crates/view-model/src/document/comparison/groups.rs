@@ -1,6 +1,6 @@
 //! The document of repeats and sweeps.
 
-use fwit_analysis::run::view::{RunEndReason, RunView};
+use fwit_analysis::run::view::{Percentile, RunEndReason, RunView};
 use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
 
 use super::group_tables::{main_table, operations_table};
@@ -17,7 +17,7 @@ use crate::document::{
     charts_block, hint_block, new_section, note_block,
 };
 use crate::number_format::format_count_with_noun;
-use crate::page::view_state::ResultTab;
+use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::selection::selection_label;
 use crate::tone::ColorTone;
 
@@ -28,8 +28,21 @@ pub(super) fn groups_document(input: ComparisonInput, grouping: &Grouping) -> Do
     let ComparisonInput { comparison, whole_runs, selection, .. } = input;
     let is_of_capacities = whole_runs.iter().all(|run| run.file.capacity.is_some());
     let runs = if is_of_capacities { whole_runs } else { input.runs };
+    let has_percentile = runs.iter().any(|run| {
+        let latency = run.total.latency(comparison.measure);
+        latency.percentile_us_if_enough_samples(input.percentile).is_some()
+    });
+    let missing =
+        Some(input.percentile).filter(|chosen| !has_percentile && *chosen != Percentile::P50);
+    let input = ComparisonInput {
+        percentile: missing.map_or(input.percentile, |_| Percentile::P50),
+        ..input
+    };
     let table = GroupTable::new(grouping, runs, comparison.measure, input.percentile);
     let mut headline = groups_headline(&table);
+    if let Some(missing) = missing {
+        headline += &format!(" These runs have no {}.", percentile_label(missing));
+    }
     if !selection.is_whole_run() && !is_of_capacities {
         headline += &format!(" ({})", selection_label(selection));
     }
