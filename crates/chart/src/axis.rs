@@ -20,17 +20,19 @@ pub struct ChartAxis {
     pub quantity: AxisQuantity,
     /// The type of scale.
     pub kind: ScaleKind,
+    /// Whole numbers that an x axis labels instead of round ones, if they fit.
+    pub ticks: Vec<f64>,
 }
 
 impl ChartAxis {
     /// A linear axis.
     pub fn linear(title: &str, quantity: AxisQuantity) -> Self {
-        Self { title: title.to_owned(), quantity, kind: ScaleKind::Linear }
+        Self { title: title.to_owned(), quantity, kind: ScaleKind::Linear, ticks: Vec::new() }
     }
 
     /// A logarithmic axis.
     pub fn log(title: &str, quantity: AxisQuantity) -> Self {
-        Self { title: title.to_owned(), quantity, kind: ScaleKind::Log }
+        Self { kind: ScaleKind::Log, ..Self::linear(title, quantity) }
     }
 
     /// The title with the unit: `latency, ms`.
@@ -148,12 +150,9 @@ pub fn draw_x_axis(
     items: &mut Vec<SceneItem>,
 ) {
     let plot = frame.plot;
-    let ticks = ticks::fit_ticks(
-        &frame.x,
-        axis.quantity,
-        AxisOrientation::Horizontal([0.0, size.width]),
-        measure,
-    );
+    let orientation = AxisOrientation::Horizontal([0.0, size.width]);
+    let ticks = ticks::fit_given_ticks(&frame.x, axis.quantity, orientation, &axis.ticks, measure)
+        .unwrap_or_else(|| ticks::fit_ticks(&frame.x, axis.quantity, orientation, measure));
     let (top, bottom) = (plot.y, plot.bottom());
     let up = |px: f64, a: f64, b: f64| [PixelPoint::new(px, a), PixelPoint::new(px, b)];
     draw_grid_lines(items, ticks.major.iter().map(|t| up(t.px, top, bottom)).collect());

@@ -87,6 +87,7 @@ impl PercentileChart {
             title: "percentile".to_owned(),
             quantity: AxisQuantity::Rank,
             kind: ScaleKind::Percentile,
+            ticks: Vec::new(),
         };
         Ok(Self {
             title: title.to_owned(),

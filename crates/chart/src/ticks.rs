@@ -255,6 +255,29 @@ pub fn fit_ticks(
     ticks
 }
 
+/// Ticks at these ascending whole numbers. `None` if their labels would touch.
+pub fn fit_given_ticks(
+    scale: &AxisScale,
+    quantity: AxisQuantity,
+    orientation: AxisOrientation,
+    values: &[f64],
+    measure: MeasureText<'_>,
+) -> Option<AxisTicks> {
+    let [low, high] = scale.domain();
+    if values.len() < 2 || values.iter().any(|v| v.fract() != 0.0 || !(low..=high).contains(v)) {
+        return None;
+    }
+    let notation = TickFormat::new(quantity, ScaleKind::Linear, scale.domain(), 1.0);
+    let TickLayout { ticks: major, widest, fits } =
+        layout_ticks(scale, orientation, values, &notation, measure);
+    fits.then(|| AxisTicks {
+        major,
+        minor: Vec::new(),
+        unit: notation.unit(),
+        max_label_width: widest,
+    })
+}
+
 /// Removes every second tick until the labels fit. Empty if not even one fits.
 fn thin_until_labels_fit(
     major: Vec<Tick>,

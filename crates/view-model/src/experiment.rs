@@ -165,6 +165,7 @@ pub fn shift_function_chart(c: &VariantComparison) -> Result<OptionalChart, Char
         title: "percentile".into(),
         quantity: AxisQuantity::Rank,
         kind: ScaleKind::Percentile,
+        ticks: Vec::new(),
     };
     let title = format!("Shift function: {} against {}, percentile by percentile", c.b, c.a);
     let mut chart =

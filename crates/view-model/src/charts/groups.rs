@@ -100,6 +100,7 @@ impl ChartedGroups<'_> {
             across,
             AxisQuantity::Plain,
         );
+        let x_axis = ChartAxis { ticks: positions, ..x_axis };
         let curves = self.curves(metrics, &|row, _| {
             Some((grouping.rows[row].position?, grouping.rows[row].label.clone()))
         });
