@@ -81,6 +81,8 @@ fn format_percent_change(ratio: f64) -> String {
     let percent = (ratio - 1.0) * 100.0;
     // Near −100 %, a decimal distinguishes a hundredth from a thousandth.
     let digits = usize::from(percent.abs() < 9.95 || (ratio > 0.0 && ratio < 0.02));
+    let digits =
+        if ratio > 0.0 && ratio < 0.001 { -ratio.log10().floor() as usize - 2 } else { digits };
     let size = format!("{:.digits$}", percent.abs());
     if is_formatted_zero(&size) {
         return "0 %".into();
@@ -100,6 +102,7 @@ mod tests {
     fn changes_and_sentences_use_the_same_number() {
         for (ratio, change, description) in [
             (1.123, "+12 %", "12 % slower"),
+            (0.0004, "−99.96 %", "99.96 % faster"),
             (0.969, "−3.1 %", "3.1 % faster"),
             (1.00001, "0 %", "the same"),
             (1.63, "+63 %", "63 % slower"),
