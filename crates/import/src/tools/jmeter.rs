@@ -16,7 +16,6 @@
 
 use std::collections::HashMap;
 
-use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::jmeter_profile::JtlFileProfile;

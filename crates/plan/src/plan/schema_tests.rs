@@ -76,7 +76,7 @@ fn add_spelling(object: &mut Value, written: &str, saved: &str, conversion: Conv
     match conversion {
         Conversion::Negation => {
             copy["description"] =
-                "A client that was redirected to the leader sends its later requests there.".into()
+                "A client that was redirected to the leader sends its later requests there.".into();
         }
         Conversion::Milliseconds => (copy["minimum"], copy["maximum"]) = (0.into(), 0.into()),
         _ => {}

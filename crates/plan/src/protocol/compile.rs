@@ -440,7 +440,7 @@ mod tests {
     #[test]
     fn reports_each_error_with_its_field_path() {
         type ProtocolJsonMutation = fn(&mut Value);
-        let cases: [(ProtocolJsonMutation, &str); 14] = [
+        let cases: [(ProtocolJsonMutation, &str); 13] = [
             (|f| f["title"] = json!(""), "title: needs 1 to 60"),
             (|f| f["version"] = json!(4), "version: 4 is not known"),
             (|f| f["operations"] = json!([]), "operations: needs 1 to 255"),
