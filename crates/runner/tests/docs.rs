@@ -60,7 +60,12 @@ fn reserialize_example(example_type: &str, body: &str) -> Value {
     let failed =
         |error: &dyn std::fmt::Debug| -> ! { panic!("the example `{example_type}`: {error:?}") };
     match example_type {
-        "json plan" | "yaml" => {
+        "yaml" => {
+            let json = fwit_plan::plan::source::to_plain_json(body.as_bytes())
+                .unwrap_or_else(|e| failed(&e));
+            reserialize_example("json plan", std::str::from_utf8(&json).unwrap())
+        }
+        "json plan" => {
             let read = plan::parse_plan(body).unwrap_or_else(|e| failed(&e));
             serde_json::to_value(plan::to_plan_file(&read)).unwrap()
         }

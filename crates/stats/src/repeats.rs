@@ -36,18 +36,19 @@ fn variance_of(values: &[f64]) -> f64 {
     if values.len() < 2 { 0.0 } else { PooledVariance::of_groups([values]).variance() }
 }
 
-/// Chance alone puts about one of a hundred groups of three beyond it.
+/// Beyond it, repeats differ by a quarter or more, and far more than in most groups.
 fn max_typical_variance(groups: &[&[f64]]) -> f64 {
     const MAX_RATIO_TO_MEDIAN: f64 = 16.0;
     let repeated = groups.iter().filter(|values| values.len() > 1);
     let mut variances = Vec::from_iter(repeated.map(|values| variance_of(values)));
     variances.sort_by(f64::total_cmp);
-    MAX_RATIO_TO_MEDIAN * variances.get(variances.len() / 2).copied().unwrap_or_default()
+    let median = variances.get(variances.len() / 2).copied().unwrap_or_default();
+    f64::max(MAX_RATIO_TO_MEDIAN * median, 0.125 * 0.125)
 }
 
-/// For each group, whether its repeats differ by a quarter or more, and far more than in most.
+/// For each group, whether it stays out of the pooled variance.
 pub fn find_disturbed_groups(groups: &[&[f64]]) -> Vec<bool> {
-    let limit = max_typical_variance(groups).max(0.125 * 0.125);
+    let limit = max_typical_variance(groups);
     groups.iter().map(|values| variance_of(values) > limit).collect()
 }
 

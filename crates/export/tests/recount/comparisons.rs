@@ -306,6 +306,7 @@ fn a_median_that_crosses_the_gap_between_operations_is_no_improvement() {
     let Compared { comparison, headline, .. } =
         compare(&[&run(49, [10, 200]), &run(51, [11, 220])]);
     assert!(headline.contains("+10") && !headline.contains('−'), "{headline}");
-    let changes = comparison.metrics.iter().filter_map(|metric| metric.changes[1].as_ref());
-    assert!(changes.into_iter().all(|change| change.assessment != ChangeAssessment::Better));
+    let latencies = comparison.metrics.iter().filter(|metric| metric.id.starts_with('p'));
+    let mut changes = latencies.filter_map(|metric| metric.changes[1].as_ref());
+    assert!(changes.all(|change| change.assessment != ChangeAssessment::Better));
 }

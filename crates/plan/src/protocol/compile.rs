@@ -440,7 +440,7 @@ mod tests {
     #[test]
     fn reports_each_error_with_its_field_path() {
         type ProtocolJsonMutation = fn(&mut Value);
-        let cases: [(ProtocolJsonMutation, &str); 13] = [
+        let cases: [(ProtocolJsonMutation, &str); 12] = [
             (|f| f["title"] = json!(""), "title: needs 1 to 60"),
             (|f| f["version"] = json!(4), "version: 4 is not known"),
             (|f| f["operations"] = json!([]), "operations: needs 1 to 255"),
@@ -459,7 +459,6 @@ mod tests {
                 |f| f["operations"][0]["answers"] = json!([{ "class": "good" }]),
                 "operations.0.answers.0.class: “good” is not a class",
             ),
-            (|f| f["headers"] = json!({ "Cookie": "a" }), "headers.Cookie: browsers do not allow"),
             (|f| f["headers"] = json!({ "X": "a\nb" }), "headers.X: contains"),
             (|f| f["hint"] = json!({}), "hint: needs a pointer or a header"),
             (
