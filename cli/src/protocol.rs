@@ -6,9 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, anyhow};
 use fwit_page_forms::protocol::apply_import_to_draft;
 use fwit_plan::plan::{PlanDraft, preset_plan, serialization};
-use fwit_plan::protocol::import::{
-    OperationChoice, import_selected_operations, list_openapi_operations,
-};
+use fwit_request_import::{OperationChoice, import_selected_operations, list_openapi_operations};
 
 use crate::files;
 use crate::flags::ProtocolImportFlags;

@@ -5,9 +5,9 @@ use fwit_analysis::sweep::{Setting, change_plan};
 use fwit_plan::data::SecretHeaders;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
-use fwit_plan::protocol::import::{auth_spec_from_header, escape_unknown_placeholders};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, header_problems};
 use fwit_plan::secret::is_secret_name;
+use fwit_request_import::{auth_spec_from_header, escape_unknown_placeholders};
 
 /// A built-in protocol becomes a copy of the plan's own if it gets a header.
 pub(super) fn add_headers(

@@ -107,7 +107,7 @@ impl Target {
 
 /// An existing file is never a URL.
 pub fn is_url(word: &str) -> bool {
-    fwit_plan::protocol::import::is_url(word) && !Path::new(word).exists()
+    fwit_request_import::is_url(word) && !Path::new(word).exists()
 }
 
 pub fn is_url_list(words: &[String]) -> bool {

@@ -10,8 +10,8 @@ use fwit_plan::json;
 use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
 use fwit_plan::plan::{OPEN_MODEL, Plan, validate_plan};
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec};
-use fwit_plan::protocol::import::{TypedUrl, escape_unknown_placeholders, protocol_for_paths};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod};
+use fwit_request_import::{TypedUrl, escape_unknown_placeholders, protocol_for_paths};
 use serde::de::IgnoredAny;
 
 use crate::flags::TargetFlags;

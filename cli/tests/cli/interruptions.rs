@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
-use fwit_plan::protocol::import::import_protocol;
+use fwit_request_import::import_protocol;
 use fwit_test_support::rest_api::{CREDENTIALS, RestApi, curl_commands};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;

@@ -1,8 +1,8 @@
 //! The protocol section of the plan form: its options, notes on the selected protocol, and imports.
 
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
-use fwit_plan::protocol::import::ImportedProtocol;
 use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
+use fwit_request_import::ImportedProtocol;
 use fwit_view_model::page::plan_form;
 
 /// The built-in protocols: names in plans, and titles.
@@ -105,8 +105,7 @@ mod tests {
     use super::*;
 
     fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<String, String> {
-        Ok(apply_import_to_draft(draft, &fwit_plan::protocol::import::import_protocol(text)?)
-            .join(" "))
+        Ok(apply_import_to_draft(draft, &fwit_request_import::import_protocol(text)?).join(" "))
     }
 
     use fwit_plan::protocol::parse_protocol;

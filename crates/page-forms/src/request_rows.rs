@@ -352,7 +352,7 @@ fn edit_request(request: &mut RequestSpec, edit: RowEdit) {
 #[cfg(test)]
 mod tests {
     use fwit_plan::plan::preset_plan;
-    use fwit_plan::protocol::import::import_protocol;
+    use fwit_request_import::import_protocol;
 
     use super::*;
     use crate::protocol::apply_import_to_draft;

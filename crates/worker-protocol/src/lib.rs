@@ -13,7 +13,7 @@ pub mod run_cache;
 
 use fwit_plan::data::{SuppliedFile, SuppliedInputs};
 
-use fwit_plan::protocol::import::OperationChoice;
+use fwit_request_import::OperationChoice;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde::{Deserialize, Serialize};

@@ -2,8 +2,8 @@
 
 use fwit_plan::json;
 use fwit_plan::protocol::MAX_OPERATIONS;
-use fwit_plan::protocol::import::OperationChoice;
 use fwit_plan::text_encoding::decode_text_file;
+use fwit_request_import::OperationChoice;
 use fwit_worker_protocol::{ImportProtocol, ListOperations};
 use leptos::prelude::*;
 

@@ -31,7 +31,7 @@ const USER_FIELDS: [&str; 11] = [
 pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
 
 /// Whether a path segment looks like one item's ID: a number, a UUID, or a long hexadecimal text.
-pub(super) fn is_literal_id(segment: &str) -> bool {
+pub fn is_literal_id(segment: &str) -> bool {
     let is_number = !segment.is_empty() && segment.bytes().all(|byte| byte.is_ascii_digit());
     is_number
         || segment.len() >= 16
@@ -53,7 +53,7 @@ pub fn take_key_from_response(file: &mut ProtocolFile, provider: usize, place: C
 }
 
 /// Gives an operation `key_from` and a pool. Returns the pool's name.
-pub(super) fn make_key_provider(
+pub fn make_key_provider(
     file: &mut ProtocolFile,
     provider: usize,
     place: CaptureSpec,
@@ -74,7 +74,7 @@ pub(super) fn make_key_provider(
     Some(pool)
 }
 
-pub(super) fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
+pub fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
     let last = strip_query(path).rsplit('/').find(|segment| is_identifier(segment));
     let base = last.filter(|name| !["values", "blobs", "none"].contains(name)).unwrap_or("items");
     let mut names =
@@ -83,7 +83,7 @@ pub(super) fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
 }
 
 /// Makes an operation use the keys of a pool.
-pub(super) fn use_pool(spec: &mut OperationSpec, pool: &str) {
+pub fn use_pool(spec: &mut OperationSpec, pool: &str) {
     let last = strip_query(&spec.request.path).rsplit('/').next().unwrap_or_default();
     let removes = spec.request.method == HttpMethod::Delete
         || spec.kind == OperationKind::Write && REMOVING_ENDPOINTS.contains(&last);
@@ -92,13 +92,13 @@ pub(super) fn use_pool(spec: &mut OperationSpec, pool: &str) {
     spec.request.path = spec.request.path.replace("${key|number}", "${key}");
 }
 
-pub(super) fn strip_query(path: &str) -> &str {
+pub fn strip_query(path: &str) -> &str {
     path.split('?').next().unwrap_or_default()
 }
 
 /// If an operation addresses one item of the collection that `provider` creates items in, the
 /// position and the text of its ID in the path. `/silence/1` also belongs to `/silences`.
-pub(super) fn item_id_in_path<'a>(
+pub fn item_id_in_path<'a>(
     provider: &OperationSpec,
     spec: &'a OperationSpec,
 ) -> Option<(usize, &'a str)> {
@@ -113,7 +113,7 @@ pub(super) fn item_id_in_path<'a>(
 }
 
 /// Makes the operations on the items of a provider's collection use its keys.
-pub(super) fn link_item_operations(file: &mut ProtocolFile, provider: usize) {
+pub fn link_item_operations(file: &mut ProtocolFile, provider: usize) {
     let Some(provider) = file.operations.get(provider).cloned() else { return };
     for spec in &mut file.operations {
         let Some((start, id)) = item_id_in_path(&provider, spec) else { continue };
@@ -176,7 +176,7 @@ pub fn use_operation_as_login(file: &mut ProtocolFile, operation: usize, token: 
 
 /// Sets the login, with placeholders instead of the credentials in its body. Returns the names of
 /// the fields that were left empty.
-pub(super) fn set_login(
+pub fn set_login(
     file: &mut ProtocolFile,
     mut request: RequestSpec,
     token: CaptureSpec,
@@ -228,7 +228,7 @@ pub(super) fn set_login(
 }
 
 /// Calls `edit` with the name and the value of each field in a request's body.
-pub(super) fn edit_body_fields(request: &mut RequestSpec, edit: fields::FieldEditor) {
+pub fn edit_body_fields(request: &mut RequestSpec, edit: fields::FieldEditor) {
     request.body.iter_mut().for_each(|body| fields::edit_body_fields(body, edit));
     request.multipart.iter_mut().for_each(|part| edit(&part.name, &mut part.value));
 }

@@ -136,7 +136,7 @@ pub fn encode_query_value(text: &str) -> String {
 }
 
 /// Encodes a field of a form: a space is `+`.
-pub(super) fn encode_form_value(text: &str) -> String {
+pub fn encode_form_value(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     append_encoded(text, PlaceholderEncoding::Form, &mut out);
     out

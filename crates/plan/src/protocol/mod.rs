@@ -20,7 +20,6 @@ mod features;
 pub mod file;
 mod generated;
 mod headers;
-pub mod import;
 mod json_lookup;
 mod login;
 mod operation;
@@ -43,25 +42,28 @@ pub use capture::CapturedValues;
 pub use compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
 pub use compile_request::MULTIPART_BOUNDARY;
 use compile_workflow::NamedPool;
-pub use encoding::{encode_query_value, is_unsafe_path_segment, percent_decode};
+pub use encoding::{
+    encode_form_value, encode_query_value, is_unsafe_path_segment, is_url_safe_char, percent_decode,
+};
 use events::EventStreamConfig;
 pub use events::StreamPosition;
 pub use faults::{ProtocolFault, validate_fault_name};
 pub use features::{DataFileUse, ProtocolFeature};
 use file::{AuthSpec, ProtocolFile};
 pub use generated::GeneratedValue;
-pub use headers::header_problems;
+pub use headers::{header_problems, is_forbidden_header};
 pub use login::{Login, LoginCredentials};
 pub use operation::{CleanupRule, Operation};
 pub use placeholder::{
     DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
+    is_identifier, is_reserved_name,
 };
-pub use record_ids::{CreateTraits, ExistingRecords};
+pub use record_ids::{CreateTraits, ExistingRecords, existing_records_addressed_by};
 use request::RequestTemplate;
 pub use response_rules::ValueExtractor;
 use response_rules::{BodyCondition, ResponseBody};
 pub use server_metrics::DEFAULT_SERVER_METRIC_NAMES;
-
+pub use template::is_request_placeholder;
 use template::{TemplateValues, TextTemplate};
 pub use types::{
     EventStreamKind, EventSubscription, HttpMethod, HttpStatusSet, KeyPool, KeySelection,

@@ -133,14 +133,14 @@ pub(super) fn parse_dynamic(text: &str) -> Option<Result<Placeholder, String>> {
 }
 
 /// Whether a text can name an operation, a pool, a captured value or a data file.
-pub(super) fn is_identifier(name: &str) -> bool {
+pub fn is_identifier(name: &str) -> bool {
     name.len() <= 60
         && name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
 }
 
 /// Whether a placeholder of this name already has a meaning.
-pub(super) fn is_reserved_name(name: &str) -> bool {
+pub fn is_reserved_name(name: &str) -> bool {
     parse_variable(name).is_some()
         || parse_dynamic(name).is_some()
         || [RUN_PLACEHOLDER, USER_PLACEHOLDER, PASSWORD_PLACEHOLDER].contains(&name)

@@ -176,7 +176,7 @@ impl Protocol {
 }
 
 /// Whether an operation's own request may update or delete existing records.
-pub(super) fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRecords> {
+pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRecords> {
     let RequestSpec { method, path, body, .. } = &spec.request;
     let is_changing_call = is_changing_call(&spec.request);
     if spec.kind != OperationKind::Write && !is_changing_call

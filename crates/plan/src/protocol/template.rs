@@ -10,7 +10,9 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
 use super::encoding::{PlaceholderEncoding, append_encoded, parse_encoding};
-use super::placeholder::{DynamicValues, Placeholder, PlaceholderScope, TemplateVariable};
+use super::placeholder::{
+    DynamicValues, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, TemplateVariable,
+};
 
 /// The member that turns a JSON object into an array: `{"$repeat": 3, "item": …}`.
 pub(super) const REPEAT_MEMBER: &str = "$repeat";
@@ -413,6 +415,19 @@ fn append_placeholder(
         },
     };
     append_encoded(&text.unwrap_or_default(), encoder, out);
+}
+
+/// Whether the text between `${` and `}` is valid in the request of an operation.
+pub fn is_request_placeholder(text: &str) -> bool {
+    let names = vec![RUN_PLACEHOLDER.into()];
+    let scope = PlaceholderScope { is_dynamic: true, has_repetitions: true, names };
+    // These are only valid in events, faults and logins.
+    let is_misplaced = ["position", "api_key", "target"]
+        .iter()
+        .any(|other| text.trim().split('|').next() == Some(other));
+    !is_misplaced
+        && TextTemplate::parse_in_scope(&format!("${{{text}}}"), PlaceholderEncoding::Raw, &scope)
+            .is_ok()
 }
 
 /// The count and the item of `{"$repeat": 3, "item": …}`.

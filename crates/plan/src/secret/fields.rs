@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::protocol::{encode_query_value, percent_decode};
 
 /// Receives a field's name, and may change its value.
-pub(crate) type FieldEditor<'a> = &'a mut dyn FnMut(&str, &mut String);
+pub type FieldEditor<'a> = &'a mut dyn FnMut(&str, &mut String);
 
 /// Maximum depth of documents within the values of others.
 const MAX_NESTING: u32 = 3;

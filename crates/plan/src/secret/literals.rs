@@ -102,7 +102,7 @@ fn is_literal(value: &str) -> bool {
     !["", "true", "false", "null"].contains(&value) && !value.replace("${$}", "").contains("${")
 }
 
-pub(crate) fn is_literal_secret(name: &str, value: &str) -> bool {
+pub fn is_literal_secret(name: &str, value: &str) -> bool {
     is_credential_name(name) && is_literal(value)
 }
 
@@ -112,7 +112,7 @@ fn is_secret_header(name: &str, value: &str) -> bool {
         && is_literal(value)
 }
 
-pub(crate) fn is_secret_parameter(query: &str, name: &str, value: &str) -> bool {
+pub fn is_secret_parameter(query: &str, name: &str, value: &str) -> bool {
     // InfluxDB 1 has user and password in `u` and `p`.
     let is_password = name == "p" && query.split('&').any(|pair| pair.starts_with("u="));
     is_literal_secret(name, value)

@@ -6,7 +6,7 @@ mod literals;
 mod mask;
 
 pub use literals::{LiteralSecret, redact_path, redact_plan_secrets, redact_secrets_in_json_text};
-pub(crate) use literals::{is_literal_secret, is_secret_parameter};
+pub use literals::{is_literal_secret, is_secret_parameter};
 pub use mask::SecretMask;
 
 /// Words that, before `key` or `token`, indicate data rather than a secret.

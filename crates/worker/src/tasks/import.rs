@@ -67,7 +67,7 @@ pub(super) fn import_protocol_into_draft_json(
 ) -> Result<(String, Vec<String>, Option<String>), String> {
     let mut draft =
         fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
-    let imported = fwit_plan::protocol::import::import_selected_operations(text, only)?;
+    let imported = fwit_request_import::import_selected_operations(text, only)?;
     let (notes, credentials) =
         fwit_page_forms::protocol::apply_import_with_credentials(&mut draft, imported);
     Ok((fwit_plan::json::to_compact_string(&draft), notes, credentials))

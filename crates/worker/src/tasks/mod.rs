@@ -270,7 +270,7 @@ fn handle_query(
         QueryRequest::ListOperations(ListOperations { text }) => {
             port.send_reply::<ListOperations>(
                 query_id,
-                fwit_plan::protocol::import::list_openapi_operations(&text),
+                fwit_request_import::list_openapi_operations(&text),
             );
         }
         QueryRequest::ImportProtocol(ImportProtocol { draft_json, text, only }) => {

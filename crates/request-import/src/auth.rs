@@ -4,9 +4,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::{ImportedRequest, VARIABLE_MARKERS};
-use crate::protocol::encode_query_value;
-use crate::protocol::file::AuthSpec;
-use crate::secret::is_literal_secret;
+use fwit_plan::protocol::encode_query_value;
+use fwit_plan::protocol::file::AuthSpec;
+use fwit_plan::secret::is_literal_secret;
 use std::collections::BTreeMap;
 
 /// Authentication schemes that precede the key, in `Authorization` and in other headers.
@@ -155,7 +155,7 @@ mod tests {
     #[test]
     fn secrets_are_removed_from_fields_with_any_name() {
         let command = r#"curl 'http://a/b;jsessionid=SECRET1?t=SECRET2-12345' -H 'Authorization: Bearer SECRET2-12345' --json '["SECRET2-12345","pg://u:SECRET3@h/x"]'"#;
-        let text = format!("{:?}", crate::protocol::import::import_protocol(command).unwrap());
+        let text = format!("{:?}", crate::import_protocol(command).unwrap());
         assert!(!text.to_uppercase().contains("SECRET") && text.contains("pg://u:@h/x"), "{text}");
     }
 }

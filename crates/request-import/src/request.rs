@@ -1,17 +1,17 @@
 //! Converts an imported request to a protocol's request: decides which headers stay, and whether
 //! the body is JSON.
 
-use crate::protocol::edit::edit_body_fields;
+use fwit_plan::protocol::edit::edit_body_fields;
 use std::collections::BTreeMap;
 
 use serde_json::Value;
 
 use super::ImportedRequest;
 use super::auth::{AuthHeaderCounts, auth_spec_from_header};
-use crate::protocol::file::RequestSpec;
-use crate::protocol::headers::is_forbidden_header;
-use crate::protocol::types::HttpMethod;
-use crate::secret::{is_literal_secret, is_secret_name};
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::file::RequestSpec;
+use fwit_plan::protocol::is_forbidden_header;
+use fwit_plan::secret::{is_literal_secret, is_secret_name};
 
 /// Headers that a browser sends itself. Conditional headers are included, because their responses
 /// have no content.
@@ -123,7 +123,7 @@ pub(super) fn parse_lenient_json(text: &str) -> Option<Value> {
         return None;
     }
     let read = |text: &str| {
-        let json: Option<Value> = crate::json::parse_json(text.as_bytes()).ok();
+        let json: Option<Value> = fwit_plan::json::parse_json(text.as_bytes()).ok();
         json.filter(|json| {
             (json.is_object() || json.is_array())
                 && count_object_members(json) == count_colons_outside_strings(text)

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{import_protocol, import_selected_operations};
-use crate::protocol::compile_protocol;
+use fwit_plan::protocol::compile_protocol;
 
 /// The imported protocol as JSON. It must compile.
 fn import(text: &str) -> Value {

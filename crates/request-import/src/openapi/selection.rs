@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::refs::resolve_ref;
-use crate::protocol::MAX_OPERATIONS;
-use crate::protocol::import::existing_records::find_account_risk;
-use crate::protocol::import::urls::is_key_container_name;
-use crate::protocol::types::HttpMethod;
+use crate::existing_records::find_account_risk;
+use crate::urls::is_key_container_name;
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::MAX_OPERATIONS;
 
 /// Words in the path or the tags of a write that administers a system.
 const ADMINISTRATIVE_WORDS: [&str; 27] = [

@@ -1,9 +1,9 @@
 //! URLs in imported requests: splitting, encoding, glob expansion and placeholders.
 
 use super::VARIABLE_MARKERS;
-use crate::protocol::encoding::encode_query_value;
-use crate::protocol::encoding::is_url_safe_char;
-use crate::secret::is_secret_parameter;
+use fwit_plan::protocol::encode_query_value;
+use fwit_plan::protocol::is_url_safe_char;
+use fwit_plan::secret::is_secret_parameter;
 
 /// Maximum number of requests generated from one URL with lists or ranges.
 const MAX_GLOB_EXPANSIONS: usize = 10;

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use super::urls::{percent_encode_url, split_before_path, split_origin_and_path};
 use super::{escape_unknown_placeholders, is_read};
-use crate::protocol::edit::unique_operation_name;
-use crate::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec};
-use crate::protocol::{OperationKind, percent_decode};
+use fwit_plan::protocol::edit::unique_operation_name;
+use fwit_plan::protocol::file::{
+    KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec,
+};
+use fwit_plan::protocol::{OperationKind, percent_decode};
 
 /// The parts of a URL that a user has typed.
 #[derive(Clone, PartialEq, Eq)]

@@ -6,10 +6,12 @@ use std::collections::BTreeMap;
 use super::shell::OutputAssignment;
 use super::urls::is_id_or_key_name;
 use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
-use crate::protocol::edit::{item_id_in_path, link_item_operations, make_key_provider, use_pool};
-use crate::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
-use crate::protocol::placeholder::{is_identifier, is_reserved_name};
-use crate::protocol::types::{HttpMethod, OperationKind};
+use fwit_plan::protocol::edit::{
+    item_id_in_path, link_item_operations, make_key_provider, use_pool,
+};
+use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
+use fwit_plan::protocol::{HttpMethod, OperationKind};
+use fwit_plan::protocol::{is_identifier, is_reserved_name};
 
 /// The start of the placeholder that stands for such a variable during the import: `${~1~}`.
 pub(super) const RESPONSE_VARIABLE_PREFIX: char = '~';
@@ -190,7 +192,7 @@ pub(super) fn replace_unresolved_markers(
     for request in
         file.operations.iter_mut().map(|spec| &mut spec.request).chain(steps).chain(login)
     {
-        let mut json = crate::json::to_compact_string(request);
+        let mut json = fwit_plan::json::to_compact_string(request);
         while let Some((before, rest)) = json.split_once(&start) {
             let (number, after) = rest.split_once('}').unwrap_or((rest, ""));
             let variable = variables
@@ -201,13 +203,13 @@ pub(super) fn replace_unresolved_markers(
                 .push(format!("Type the value of {name} into the request: its name is there now."));
             json = format!("{before}{name}{after}");
         }
-        *request = crate::json::parse_json(json.as_bytes()).unwrap_or_else(|_| request.clone());
+        *request = fwit_plan::json::parse_json(json.as_bytes()).unwrap_or_else(|_| request.clone());
     }
 }
 
 fn replace_in_request(spec: &mut OperationSpec, from: &str, to: &str) {
-    let json = crate::json::to_compact_string(&spec.request).replace(from, to);
-    if let Ok(request) = crate::json::parse_json(json.as_bytes()) {
+    let json = fwit_plan::json::to_compact_string(&spec.request).replace(from, to);
+    if let Ok(request) = fwit_plan::json::parse_json(json.as_bytes()) {
         spec.request = request;
     }
 }

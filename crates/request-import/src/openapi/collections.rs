@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use super::refs::resolve_ref;
 use super::selection::DocumentedOperation;
-use crate::protocol::HttpMethod;
-use crate::protocol::import::urls::is_id_or_key_name;
+use crate::urls::is_id_or_key_name;
+use fwit_plan::protocol::HttpMethod;
 
 /// Members in which a response may wrap its item.
 const WRAPPERS: [&str; 3] = ["data", "result", "item"];

@@ -4,10 +4,10 @@
 use serde_json::{Map, Value};
 
 use super::urls::is_id_or_key_name;
-use crate::protocol::edit::{edit_body_fields, strip_query, unused_pool_name, use_pool};
-use crate::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
-use crate::protocol::record_ids::existing_records_addressed_by;
-use crate::protocol::{ExistingRecords, HttpMethod, OperationKind};
+use fwit_plan::protocol::edit::{edit_body_fields, strip_query, unused_pool_name, use_pool};
+use fwit_plan::protocol::existing_records_addressed_by;
+use fwit_plan::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
+use fwit_plan::protocol::{ExistingRecords, HttpMethod, OperationKind};
 
 const LOGIN_WORDS: [&str; 6] = ["authenticate", "login", "logon", "session", "signin", "token"];
 const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
@@ -258,7 +258,7 @@ fn fixed_identifying_fields(spec: &mut OperationSpec) -> Vec<String> {
 mod tests {
     use super::*;
 
-    use crate::protocol::import::import_protocol;
+    use crate::import_protocol;
 
     /// Each operation's weight, method, path and body.
     fn describe(source: &str) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! Tests with commands as users paste them, and the requests that curl would send.
 
 use super::super::{ImportedProtocol, import_protocol};
-use crate::protocol::types::OperationKind;
+use fwit_plan::protocol::OperationKind;
 use serde_json::{Value, json};
 
 /// Method, path and body of each operation.
@@ -82,7 +82,7 @@ fn finds_commands_in_any_shell_context() {
         let imported = import_protocol(&text.replace("N/", &format!("{node}/"))).unwrap();
         assert_eq!(json!(request_summaries(&imported)), expected, "{text}");
         assert_eq!(imported.nodes, [node], "{text}");
-        assert!(super::super::super::compile_protocol("custom", imported.file).is_ok(), "{text}");
+        assert!(fwit_plan::protocol::compile_protocol("custom", imported.file).is_ok(), "{text}");
     }
 }
 
@@ -119,7 +119,7 @@ fn notes_name_unresolved_shell_variables() {
     assert_eq!(imported.nodes, ["http://a:1"]);
     let notes = imported.notes.join(" ");
     assert!(notes.contains("$BASE_URL is a variable") && notes.contains("ITEM_ID became ${key}"));
-    assert!(!crate::json::to_compact_string(&imported.file).contains("TOKEN"));
+    assert!(!fwit_plan::json::to_compact_string(&imported.file).contains("TOKEN"));
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn assert_imported_requests(cases: &[(&str, Value)]) {
             });
         assert_eq!(json!(request_summaries(&imported)), *expected, "{text}");
         assert_eq!(imported.nodes, [NODE_URL], "{text}");
-        assert!(super::super::super::compile_protocol("custom", imported.file).is_ok(), "{text}");
+        assert!(fwit_plan::protocol::compile_protocol("custom", imported.file).is_ok(), "{text}");
     }
 }
 
@@ -308,7 +308,7 @@ fn chooses_one_api_key_header() {
             (header, prefix, basic),
             "{text}"
         );
-        assert!(!crate::json::to_compact_string(&imported.file).contains("s3"), "{text}");
+        assert!(!fwit_plan::json::to_compact_string(&imported.file).contains("s3"), "{text}");
         assert!(!imported.nodes.concat().contains("s3"), "{text}");
     }
     let imported =
@@ -427,7 +427,7 @@ fn maps_variables_to_values_or_placeholders() {
 #[test]
 fn keeps_json_field_order_and_strips_secrets() {
     let body = |text: &str| import_protocol(text).unwrap().file.operations.remove(0).request.body;
-    let sent = |text: &str| crate::json::to_compact_string(&body(text).unwrap());
+    let sent = |text: &str| fwit_plan::json::to_compact_string(&body(text).unwrap());
     let update = r#"{"delete":{"query":"*:*"},"add":{"doc":1}}"#;
     assert_eq!(sent(&format!("curl a.test/x --json '{update}'")), update);
     let twice = r#"{"add":{"id":"a:b"},"add":{"id":2}}"#;
@@ -440,7 +440,7 @@ fn keeps_json_field_order_and_strips_secrets() {
         "curl 'a.test/q?key=AIzas3T9xQsecretsecretsecret1'",
     ] {
         let imported = import_protocol(text).unwrap();
-        let json = crate::json::to_compact_string(&imported.file);
+        let json = fwit_plan::json::to_compact_string(&imported.file);
         assert!(!json.contains("s3") && !json.contains("PASSWORD"), "{text}: {json}");
     }
     let id = "/q?key=3fa85f64-5717-4562-b3fc-2c963f66afa6";
@@ -471,5 +471,5 @@ fn notes_report_options_a_browser_cannot_send() {
     assert_eq!((search.request.method.name(), search.kind), ("POST", OperationKind::Read));
     assert_eq!(search.request.headers.get("If-None-Match"), None);
     assert_eq!(run.request.headers["Content-Type"], "application/json");
-    assert!(super::super::super::compile_protocol("custom", imported.file).is_ok());
+    assert!(fwit_plan::protocol::compile_protocol("custom", imported.file).is_ok());
 }

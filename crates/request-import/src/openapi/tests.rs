@@ -2,8 +2,8 @@
 
 use serde_json::{Map, Value, json};
 
-use super::super::super::{OperationArgs, compile_protocol};
 use super::super::{VALUE_PLACEHOLDER, import_protocol};
+use fwit_plan::protocol::{OperationArgs, compile_protocol};
 
 #[test]
 fn operations_of_a_document_become_requests() {
@@ -62,7 +62,7 @@ fn recursive_schema_gives_a_bounded_body() {
     let imported = import_protocol(&text.to_string()).unwrap();
     let request = &imported.file.operations[0].request;
     assert_eq!(request.path, "/x/text/${key}");
-    assert!(crate::json::to_compact_string(&request.body).len() < 65_536);
+    assert!(fwit_plan::json::to_compact_string(&request.body).len() < 65_536);
 }
 
 /// References to references, variables of a server, types of version 3.1, forms, lists in a

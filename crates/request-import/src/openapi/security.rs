@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::refs::resolve_ref;
-use crate::protocol::file::AuthSpec;
+use fwit_plan::protocol::file::AuthSpec;
 
 /// How an operation's API key is sent. `None` if it needs none, or if fwit can't send it.
 pub(super) fn operation_auth(

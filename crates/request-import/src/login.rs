@@ -6,11 +6,11 @@ use super::auth::{AuthHeaderCounts, ImportedCredentials, auth_spec_from_header};
 use super::response_variables::ResponseVariable;
 use super::service_filter::LOGIN_ENDPOINTS;
 use super::{ImportedRequest, last_path_segment, request, urls};
-use crate::protocol::edit::{edit_body_fields, set_login};
-use crate::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
-use crate::protocol::percent_decode;
-use crate::protocol::types::HttpMethod;
-use crate::secret::is_secret_name;
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::edit::{edit_body_fields, set_login};
+use fwit_plan::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
+use fwit_plan::protocol::percent_decode;
+use fwit_plan::secret::is_secret_name;
 
 /// Removes the request that yields the token of the others, and returns it with its `token` set.
 pub(super) fn take_login_request(

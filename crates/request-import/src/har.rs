@@ -10,8 +10,8 @@ use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, service_filter,
 };
-use crate::protocol::encoding::encode_query_value;
-use crate::protocol::types::HttpMethod;
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::encode_query_value;
 
 /// Resource types that are not API calls, as browsers name them. Some of their responses never end.
 const NON_API_RESOURCE_TYPES: [&str; 5] =
@@ -227,7 +227,7 @@ mod tests {
         let bodies: Vec<_> =
             imported.file.operations.iter().map(|o| o.request.body.clone().unwrap()).collect();
         assert_eq!(bodies, ["user=a%20b&done=a%20b&next=%2Fx%3Fy%3D1", "Dear ${$}{name}"]);
-        assert!(super::super::super::compile_protocol("custom", imported.file).is_ok());
+        assert!(fwit_plan::protocol::compile_protocol("custom", imported.file).is_ok());
     }
 
     #[test]

@@ -17,8 +17,8 @@ use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS,
     escape_unknown_placeholders, service_filter,
 };
-use crate::protocol::types::HttpMethod;
-use crate::secret::is_secret_name;
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::secret::is_secret_name;
 
 /// Variables that are set in the text, and their values.
 type ShellVariables = BTreeMap<String, String>;
@@ -655,7 +655,7 @@ fn parse_urlencode_argument(text: &str, stdin: Option<&str>, notes: &mut Vec<Str
     let value = if value.contains(VARIABLE_MARKERS[0]) {
         value
     } else {
-        crate::protocol::encode_query_value(&value)
+        fwit_plan::protocol::encode_query_value(&value)
     };
     if name.is_empty() { value } else { format!("{name}={value}") }
 }

@@ -7,7 +7,7 @@ use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::parameter::{has_location, json_to_text, parameter_name};
 use super::refs::resolve_ref;
 use super::schema::{self, is_file_schema};
-use crate::protocol::encoding::encode_form_value;
+use fwit_plan::protocol::encode_form_value;
 
 const JSON_TYPE: &str = "application/json";
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";
@@ -88,8 +88,11 @@ fn render_body(
                 && value
                     .as_str()
                     .is_some_and(|text| text.trim_start().starts_with(['{', '[', '"']));
-            let body =
-                if is_text { json_to_text(&value) } else { crate::json::to_compact_string(&value) };
+            let body = if is_text {
+                json_to_text(&value)
+            } else {
+                fwit_plan::json::to_compact_string(&value)
+            };
             (body, content_type.to_string())
         }
         3 => (encode_as_form(&value), content_type.to_string()),

@@ -23,17 +23,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::MAX_OPERATIONS;
-use super::edit::{is_literal_id, unique_operation_name};
-use super::encoding::PlaceholderEncoding;
-use super::file::{
+pub use auth::{ImportedCredentials, auth_spec_from_header};
+use fwit_plan::protocol::MAX_OPERATIONS;
+use fwit_plan::protocol::edit::{is_literal_id, unique_operation_name};
+use fwit_plan::protocol::file::{
     AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, VALUES_POOL,
 };
-use super::placeholder::{PlaceholderScope, RUN_PLACEHOLDER};
-use super::template::TextTemplate;
-use super::types::{HttpMethod, OperationKind};
-use crate::yaml;
-pub use auth::{ImportedCredentials, auth_spec_from_header};
+use fwit_plan::protocol::is_request_placeholder;
+use fwit_plan::protocol::{HttpMethod, OperationKind};
+use fwit_plan::yaml;
 pub use openapi::OperationChoice;
 pub use plain_urls::{TypedUrl, is_url, protocol_for_paths};
 use response_variables::{RESPONSE_VARIABLE_PREFIX, ResponseVariable};
@@ -158,7 +156,7 @@ fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
     }
     if text.starts_with('{') {
         check_json_size(text)?;
-        let json: Value = match crate::json::parse_json(text.as_bytes()) {
+        let json: Value = match fwit_plan::json::parse_json(text.as_bytes()) {
             Ok(json) => json,
             // YAML may begin with a brace too.
             Err(error) => yaml::yaml_to_json(text)
@@ -287,7 +285,7 @@ fn build_protocol(
         let reads = is_read(method, &raw.path);
         let uses = |placeholder: &str| {
             let body =
-                request.body.as_ref().map(crate::json::to_compact_string).unwrap_or_default();
+                request.body.as_ref().map(fwit_plan::json::to_compact_string).unwrap_or_default();
             request.path.contains(placeholder) || body.contains(placeholder)
         };
         let key = match method {
@@ -371,21 +369,8 @@ fn last_path_segment(path: &str) -> &str {
 
 /// Like [`escape_unintended_placeholders`], for commands: users may write any placeholder in them.
 pub fn escape_unknown_placeholders(text: &str) -> String {
-    let scope = PlaceholderScope {
-        is_dynamic: true,
-        has_repetitions: true,
-        names: vec![RUN_PLACEHOLDER.into()],
-    };
-    let is_known = |name: &str| {
-        let is_valid =
-            TextTemplate::parse_in_scope(&format!("${{{name}}}"), PlaceholderEncoding::Raw, &scope)
-                .is_ok();
-        // These are only valid in events, faults and logins.
-        let is_misplaced = ["position", "api_key", "target"]
-            .iter()
-            .any(|other| name.trim().split('|').next() == Some(other));
-        name.starts_with(RESPONSE_VARIABLE_PREFIX) || is_valid && !is_misplaced
-    };
+    let is_known =
+        |name: &str| name.starts_with(RESPONSE_VARIABLE_PREFIX) || is_request_placeholder(name);
     let mut parts = text.split("${");
     let start = parts.next().unwrap_or_default().to_string();
     parts.fold(start, |out, part| match part.split_once('}') {
@@ -403,8 +388,8 @@ fn escape_unintended_placeholders(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::compile_protocol;
     use super::*;
+    use fwit_plan::protocol::compile_protocol;
     use proptest::prelude::*;
 
     #[test]
@@ -456,7 +441,7 @@ mod tests {
         let text =
             "curl -H 'X-Vault-Token: s3cret' 'http://a:1/x?api_key=s3cret&key=k&q={\"a\":\"b c\"}'";
         let imported = import_protocol(text).unwrap();
-        let json = crate::json::to_compact_string(&imported.file);
+        let json = fwit_plan::json::to_compact_string(&imported.file);
         assert!(!json.contains("s3cret"), "{json}");
         let path = &imported.file.operations[0].request.path;
         assert_eq!(path, "/x?api_key=&key=k&q=%7B%22a%22:%22b%20c%22%7D");
@@ -469,7 +454,7 @@ mod tests {
         let imported = import_protocol(text).unwrap();
         let auth = imported.file.auth.clone().unwrap();
         assert_eq!((auth.header.as_str(), auth.prefix.as_str()), ("Authorization", "Bearer "));
-        let json = crate::json::to_compact_string(&imported.file);
+        let json = fwit_plan::json::to_compact_string(&imported.file);
         assert!(!json.contains("s3cret") && !json.contains("u:p"), "{json}");
         assert!(imported.notes[0].contains("API key"), "{:?}", imported.notes);
     }

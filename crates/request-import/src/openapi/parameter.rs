@@ -6,7 +6,7 @@ use super::super::VALUE_MARKER;
 use super::super::urls::is_key_container_name;
 use super::refs::resolve_ref;
 use super::schema;
-use crate::protocol::encode_query_value;
+use fwit_plan::protocol::encode_query_value;
 
 pub(super) fn has_location(parameter: &Value, location: &str) -> bool {
     parameter.get("in").and_then(Value::as_str) == Some(location)
@@ -49,7 +49,7 @@ fn example_value(document: &Value, parameter: &Value) -> Value {
         let schema = media.get("schema").unwrap_or(&Value::Null);
         let example = schema::first_example(document, media)
             .unwrap_or_else(|| schema::generate_sample(document, schema));
-        return Value::String(crate::json::to_compact_string(&replace_markers_with_literal(
+        return Value::String(fwit_plan::json::to_compact_string(&replace_markers_with_literal(
             example,
         )));
     }
@@ -77,7 +77,7 @@ fn replace_markers_with_literal(value: Value) -> Value {
 pub(super) fn json_to_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
-        other => crate::json::to_compact_string(other),
+        other => fwit_plan::json::to_compact_string(other),
     }
 }
 
