@@ -158,8 +158,16 @@ impl YamlToJsonBuilder {
                     _ if tag.is_some_and(|tag| tag.suffix == "str") => {
                         Value::String(text.into_owned())
                     }
-                    ScalarStyle::Plain if is_strict => {
-                        text.parse().map_or_else(|_| parse_plain_scalar(&text), Value::Number)
+                    ScalarStyle::Plain if is_strict && text.parse::<Number>().is_ok() => {
+                        let is_in_body = self.open.iter().rev().skip(1).any(|(outer, _)| {
+                            matches!(outer, UnclosedYamlCollection::Map(_, Some(key)) if key == "body")
+                        });
+                        let json = if is_in_body {
+                            crate::json::keep_digits_of_body(&text)
+                        } else {
+                            (*text).into()
+                        };
+                        crate::json::parse_json(json.as_bytes()).unwrap_or_default()
                     }
                     ScalarStyle::Plain => parse_plain_scalar(&text),
                     _ => Value::String(text.into_owned()),

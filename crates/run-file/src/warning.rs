@@ -54,6 +54,8 @@ pub enum WarningKind {
     NotReadBack,
     /// Updates or deletes were not sent, because their records may have existed before.
     RequestsWithheld,
+    /// A cell of a data file was sent as a string, although its placeholder has `typed`.
+    UnclearNumber,
     /// A warning of an older file, which has only its text, or a kind of a newer release.
     #[serde(other)]
     Unknown,

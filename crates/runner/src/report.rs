@@ -134,6 +134,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         for text in shared.describe_withheld_requests() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::RequestsWithheld, &text);
         }
+        for text in shared.session.input_warnings() {
+            file.health.add_warning(WarningLevel::Limit, WarningKind::UnclearNumber, &text);
+        }
         file.checks = checks::evaluate_checks(&file);
         file
     }

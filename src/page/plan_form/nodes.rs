@@ -254,6 +254,9 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
         let protocol = form.draft.with(PlanDraft::resolve_protocol);
         match protocol.as_ref().and_then(|protocol| protocol.login()).map(Login::credentials) {
             Some(LoginCredentials::UserAndPassword) => ("Credentials", "user:password"),
+            Some(LoginCredentials::UserPasswordAndSecret) => {
+                ("Credentials", "user:password:client_secret")
+            }
             Some(LoginCredentials::Key) => ("Credentials", "the login's secret"),
             Some(LoginCredentials::None) => ("Credentials", "the login needs none"),
             None if protocol.as_deref().is_some_and(Protocol::signs_requests) => {

@@ -171,6 +171,11 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
                 Some("credentials in the form user:password")
             }
+            kind @ LoginCredentials::UserPasswordAndSecret
+                if key.and_then(|key| kind.split(key)).is_none() =>
+            {
+                Some("credentials in the form user:password:client_secret")
+            }
             _ => None,
         };
         if let Some(needed) = needed {
@@ -311,10 +316,11 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
             .or(node.map(|node| &node.url))
             .map(ToString::to_string)
             .unwrap_or_default();
-        let values =
+        let key = self.session.api_key.as_deref().unwrap_or_default();
+        let mut values =
             RequestValues::new(self.plan, self.session, self.rng, self.clock.unix_time_ms(), None);
-        let request =
-            login.build_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
+        values.credentials = login.credentials().split(key).unwrap_or_default();
+        let request = login.build_request(key, &values);
         let call = TransportRequest::with_text(0, &base_url, &request);
         let sent = self.clock.now();
         state.record_attempt(sent);

@@ -5,10 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use fwit_plan::plan::{Plan, RowOrder};
-use fwit_plan::protocol::{
-    DataCell, DynamicValues, GeneratedValue, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER,
-    USER_PLACEHOLDER,
-};
+use fwit_plan::protocol::{DataCell, DynamicValues, GeneratedValue, RUN_PLACEHOLDER};
 use fwit_plan::secret::SecretMask;
 use fwit_stats::random::RandomStream;
 
@@ -30,6 +27,8 @@ pub(crate) struct RequestValues<'a> {
     rng: &'a RefCell<RandomStream>,
     unix_time_ms: i64,
     pub item: Option<SharedPoolItem>,
+    /// For a login, the names and values of the key's parts.
+    pub credentials: Vec<(&'static str, &'a str)>,
     /// The data files that the request has used, and their rows.
     pub rows: RefCell<Vec<(String, usize)>>,
     /// The UUIDs and long random texts that it has generated.
@@ -60,6 +59,7 @@ impl<'a> RequestValues<'a> {
             plan,
             session,
             rng,
+            credentials: Vec::new(),
             unix_time_ms,
             item,
             rows,
@@ -160,15 +160,14 @@ impl DynamicValues for RequestValues<'_> {
     }
 
     fn named_value(&self, name: &str) -> Option<String> {
-        let credentials = || self.session.api_key.as_deref()?.split_once(':');
+        if let Some((_, part)) = self.credentials.iter().find(|(other, _)| *other == name) {
+            return Some((*part).into());
+        }
         let find = |values: &[(String, String)]| {
             values.iter().rev().find(|(other, _)| other == name).map(|(_, value)| value.clone())
         };
         match name {
             RUN_PLACEHOLDER => Some(self.session.id.clone()),
-            // The protocol's compiler allows these two only in the login.
-            USER_PLACEHOLDER => credentials().map(|(user, _)| user.into()),
-            PASSWORD_PLACEHOLDER => credentials().map(|(_, password)| password.into()),
             _ => self
                 .item
                 .as_ref()

@@ -101,6 +101,10 @@ impl WorkloadSession {
         });
     }
 
+    pub fn input_warnings(&self) -> Vec<String> {
+        self.inputs.warnings()
+    }
+
     pub fn login_result(&self) -> LoginResult {
         self.token.result.borrow().clone()
     }

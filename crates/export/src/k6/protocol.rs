@@ -18,6 +18,17 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         if file.version >= 3 && operation.request.has_untyped_json(&file.headers) {
             operation.request.content_type = Some("application/json".into());
         }
+        if file.version >= 3
+            && let Some(Value::String(text)) = &mut operation.request.body
+            && text.trim_start().starts_with(['{', '['])
+            && operation
+                .request
+                .content_type
+                .as_ref()
+                .is_some_and(|kind| kind.contains("json") || kind == FORM_CONTENT_TYPE)
+        {
+            *text = fwit_plan::protocol::with_json_encoders(text);
+        }
         normalize_request(
             &mut operation.request,
             file.version >= 2 && operation.kind != OperationKind::Publish,
@@ -59,6 +70,9 @@ fn json_template(body: &Value) -> String {
             format!("{{{}}}", join(members.iter().map(member).collect()))
         }
         Value::String(text) => {
+            if let Some(digits) = json::digits_of_placeholder(text) {
+                return digits.into();
+            }
             let only = text
                 .strip_prefix("${")
                 .and_then(|text| text.strip_suffix('}'))

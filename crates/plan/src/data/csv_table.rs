@@ -6,7 +6,6 @@ use std::io::Read;
 use csv::{Reader, ReaderBuilder, StringRecord};
 
 use super::table::DataTable;
-use crate::protocol::DataCell;
 
 const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// The delimiter of a file with one column, in which commas are text.
@@ -70,7 +69,7 @@ pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String>
             let missing =
                 || format!("has no cell for “{}” in line {line}", table.columns[index].name);
             let text = row.get(*position).ok_or_else(missing)?;
-            table.push_cell(DataCell { text, is_json: false }, line)?;
+            table.push_cell(text, false, line)?;
         }
     }
     Ok(())

@@ -3,12 +3,11 @@
 use serde_json::Value;
 
 use super::table::DataTable;
-use crate::protocol::DataCell;
 
 /// A column is a member of the object, or a path of members: `address.city`.
 pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String> {
     for (line, row) in (1..).zip(text.split('\n')).filter(|(_, row)| !row.trim().is_empty()) {
-        let Ok(Value::Object(members)) = crate::json::parse_json(row.as_bytes()) else {
+        let Some(Value::Object(members)) = crate::json::parse_keeping_digits(row) else {
             return Err(format!(
                 "has no valid JSON object in line {line}: write one object per line"
             ));
@@ -21,13 +20,10 @@ pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String>
                 steps.try_fold(first, |value, step| value.get(step))
             };
             match members.get(&column.name).or_else(nested) {
-                Some(Value::String(text)) => {
-                    table.push_cell(DataCell { text, is_json: false }, line)?;
+                Some(value) => {
+                    let (text, is_json) = crate::json::text_of_value(value);
+                    table.push_cell(&text, is_json, line)?;
                 }
-                Some(other) => table.push_cell(
-                    DataCell { text: &crate::json::to_compact_string(other), is_json: true },
-                    line,
-                )?,
                 None => {
                     return Err(column.missing_message(
                         &format!(" in line {line}"),

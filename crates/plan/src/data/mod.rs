@@ -2,6 +2,7 @@
 //! consent to a login at another origin.
 
 mod csv_table;
+pub(crate) mod decimal_comma;
 mod json_lines;
 mod table;
 
@@ -154,6 +155,20 @@ impl RunInputs {
 
     pub fn file(&self, name: &str) -> Option<&DataFile> {
         self.files.get(name)
+    }
+
+    /// Warnings about cells that are not sent as their requests intend. They quote no cell.
+    pub fn warnings(&self) -> Vec<String> {
+        let tables =
+            self.files.iter().filter_map(|(name, file)| Some((name, file.table.as_ref()?)));
+        let warnings = tables.flat_map(|(name, table)| {
+            table.unclear_numbers().map(move |(column, line)| {
+                format!(
+                    "In line {line} of the data file “{name}”, “{column}” is empty or not clearly a number, so “typed” sends a string. Write numbers like 1250.75, and null for no value."
+                )
+            })
+        });
+        warnings.collect()
     }
 
     pub fn is_confirmed(&self, origin: &BaseUrl) -> bool {

@@ -1,5 +1,6 @@
 //! The columns of a data file that requests use, stored in one string.
 
+use super::decimal_comma::NumberNotation;
 use crate::protocol::{DataCell, DataFileUse, is_unsafe_path_segment};
 
 /// Maximum number of columns that an error lists.
@@ -13,6 +14,8 @@ pub(super) struct UsedColumn {
     pub place: String,
     is_in_path: bool,
     total_bytes: u64,
+    /// `None` unless a request sends it with `typed`.
+    notation: Option<NumberNotation>,
 }
 
 #[allow(missing_debug_implementations, reason = "rows may contain secrets")]
@@ -30,13 +33,18 @@ impl DataTable {
         let mut columns: Vec<UsedColumn> = Vec::new();
         for found in uses {
             let Some(name) = found.column else { continue };
+            let notation = found.is_typed.then(NumberNotation::default);
             match columns.iter_mut().find(|column| column.name == name) {
-                Some(column) => column.is_in_path |= found.is_in_path,
+                Some(column) => {
+                    column.is_in_path |= found.is_in_path;
+                    column.notation = column.notation.take().or(notation);
+                }
                 None => columns.push(UsedColumn {
                     name: name.into(),
                     place: found.place.clone(),
                     is_in_path: found.is_in_path,
                     total_bytes: 0,
+                    notation,
                 }),
             }
         }
@@ -44,19 +52,23 @@ impl DataTable {
     }
 
     /// Appends the next cell of the current row. `line` is for the error.
-    pub(super) fn push_cell(&mut self, cell: DataCell<'_>, line: u64) -> Result<(), String> {
+    pub(super) fn push_cell(&mut self, text: &str, is_json: bool, line: u64) -> Result<(), String> {
         let index = self.cells.len() % self.columns.len();
         let column = &mut self.columns[index];
-        column.total_bytes += cell.text.len() as u64;
-        if column.is_in_path && is_unsafe_path_segment(cell.text) {
+        column.total_bytes += text.len() as u64;
+        if let Some(notation) = &mut column.notation {
+            // A JSON value has a known notation.
+            notation.record(if is_json { "0" } else { text }, line);
+        }
+        if column.is_in_path && is_unsafe_path_segment(text) {
             return Err(format!(
                 "has “{}” as “{}” in line {line}. In a path, that would address another resource: fill the cell, or remove the row",
-                cell.text, column.name
+                text, column.name
             ));
         }
-        self.text.push_str(cell.text);
+        self.text.push_str(text);
         let end = u32::try_from(self.text.len()).map_err(|_| "is too large: use a part of it")?;
-        self.cells.push((end, cell.is_json));
+        self.cells.push((end, is_json));
         Ok(())
     }
 
@@ -73,11 +85,24 @@ impl DataTable {
     }
 
     pub fn cell(&self, row: usize, column: &str) -> Option<DataCell<'_>> {
-        let index = row * self.columns.len()
-            + self.columns.iter().position(|other| other.name == column)?;
+        let position = self.columns.iter().position(|other| other.name == column)?;
+        let index = row * self.columns.len() + position;
         let (end, is_json) = *self.cells.get(index)?;
         let start = index.checked_sub(1).map_or(0, |before| self.cells[before].0);
-        Some(DataCell { text: self.text.get(start as usize..end as usize)?, is_json })
+        let notation = self.columns[position].notation.as_ref();
+        let has_decimal_comma = !is_json && notation.is_some_and(NumberNotation::is_decimal_comma);
+        Some(DataCell {
+            text: self.text.get(start as usize..end as usize)?,
+            is_json,
+            has_decimal_comma,
+        })
+    }
+
+    /// The columns with `typed` in which a number is sent as a string, each with such a line.
+    pub(super) fn unclear_numbers(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.columns.iter().filter_map(|column| {
+            Some((column.name.as_str(), column.notation.as_ref()?.first_line_sent_as_string()?))
+        })
     }
 }
 

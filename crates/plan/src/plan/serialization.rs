@@ -18,6 +18,7 @@ use crate::protocol::CUSTOM_PROTOCOL;
 /// # Errors
 /// All problems, each with the field's path in the file.
 pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
+    let json = &*crate::json::keep_digits_in_bodies(json);
     let problem = |field: &str, message: String| vec![ValidationProblem::new(field, message)];
     let head: FormatHeader = crate::json::parse_object(json.as_bytes())
         .map_err(|e| problem("", format!("This is not JSON: {e}.")))?;

@@ -60,8 +60,9 @@ fn top_level_yaml_keys(head: &[u8]) -> Vec<&[u8]> {
 /// # Errors
 /// The text is invalid YAML. The message has the line.
 pub fn to_plain_json(text: &[u8]) -> Result<Vec<u8>, String> {
-    as_plain_json(text).map_or_else(
-        || yaml::to_json_text(&String::from_utf8_lossy(text)).map(String::into_bytes),
-        Ok,
-    )
+    match as_plain_json(text).map(String::from_utf8) {
+        Some(Ok(plain)) => Ok(json::keep_digits_in_bodies(&plain).as_bytes().to_vec()),
+        Some(Err(invalid)) => Ok(invalid.into_bytes()),
+        None => yaml::to_json_text(&String::from_utf8_lossy(text)).map(String::into_bytes),
+    }
 }

@@ -1,11 +1,10 @@
 //! Takes keys, tokens and other values from responses.
 
-use serde_json::Value;
-
 use super::edit::is_literal_id;
 use super::encoding::{is_unsafe_path_segment, percent_decode};
 use super::file::CaptureSpec;
 use super::response_rules::{JsonPointer, ResponseBody};
+use crate::json::{parse_keeping_digits, text_of_value};
 
 /// Maximum length of a key from a response, bytes.
 const MAX_KEY_BYTES: usize = 1_024;
@@ -88,10 +87,18 @@ impl<'a> CaptureSource<'a> {
             }
             CaptureSpec::Pointer(pointer) => pointer,
         };
+        let (text, steps) = (self.body.text()?, JsonPointer::parse(pointer).ok()?);
         let json = self.body.json()?;
-        let to_text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), Into::into);
-        let found: Vec<String> =
-            JsonPointer::parse(pointer).ok()?.find_all(json).into_iter().map(to_text).collect();
+        let mut values = steps.find_all(json);
+        // A number beyond 64 bits has lost digits. This is rare, so it is worth a second pass.
+        let exact =
+            values.iter().any(|value| value.is_f64() || value.is_array() || value.is_object());
+        let exact = exact.then(|| parse_keeping_digits(text)).flatten();
+        if let Some(exact) = &exact {
+            values = steps.find_all(exact);
+        }
+        let found =
+            Vec::from_iter(values.into_iter().map(|value| text_of_value(value).0.into_owned()));
         let list = pointer.split_once("/*").and_then(|(list, _)| json.pointer(list)?.as_array());
         (!found.is_empty() || list.is_some_and(Vec::is_empty)).then_some(found)
     }

@@ -32,6 +32,7 @@ const MAX_NAME_CHARS: usize = 60;
 /// # Errors
 /// All problems, each as a field path and a message.
 pub fn parse_protocol(name: &str, json: &str) -> Result<Protocol, Vec<(String, String)>> {
+    let json = crate::json::keep_digits_in_bodies(json);
     let file = crate::json::parse_object::<ProtocolFile>(json.as_bytes())
         .map_err(|error| vec![(String::new(), format!("The protocol is invalid: {error}."))])?;
     compile_protocol(name, file)

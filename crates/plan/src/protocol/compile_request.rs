@@ -8,6 +8,7 @@ use super::compile::ProtocolCompiler;
 use super::encoding::{PlaceholderEncoding, encode_query_value, is_url_safe_char};
 use super::file::{CaptureSpec, MultipartSpec, RequestSpec};
 use super::headers::{header_problems, is_forbidden_header};
+use super::json_text::with_json_encoders;
 use super::placeholder::{Placeholder, TemplateVariable};
 use super::request::RequestTemplate;
 use super::template::TextTemplate;
@@ -179,7 +180,17 @@ impl ProtocolCompiler {
         }
         let body = if spec.multipart.is_empty() {
             let encoder = self.text_body_encoder(spec, &headers);
-            self.compile_body(&format!("{field_path}.body"), spec.body.as_ref(), encoder)
+            // curl sends JSON as a form, unless it is told otherwise.
+            let is_json = |text: &&str| {
+                self.version >= 3
+                    && self.escapes_text_bodies
+                    && text.trim_start().starts_with(['{', '['])
+                    && matches!(encoder, PlaceholderEncoding::Json | PlaceholderEncoding::Form)
+            };
+            let json_text = spec.body.as_ref().and_then(Value::as_str).filter(is_json);
+            let json_text = json_text.map(|text| Value::String(with_json_encoders(text)));
+            let body = json_text.as_ref().or(spec.body.as_ref());
+            self.compile_body(&format!("{field_path}.body"), body, encoder)
         } else {
             headers.retain(|name, _| !name.eq_ignore_ascii_case("content-type"));
             headers.insert(
@@ -269,6 +280,8 @@ impl ProtocolCompiler {
                     .iter()
                     .map(|kind| format!("\r\nContent-Type: {}", with_url_encoder(kind))),
             );
+            let is_json = content_type.as_ref().is_some_and(|kind| kind.contains("json"));
+            let value = if is_json { with_json_encoders(value) } else { value.clone() };
             text += &format!("\r\n\r\n{value}\r\n");
         }
         let body = Value::String(format!("{text}--{MULTIPART_BOUNDARY}--\r\n"));

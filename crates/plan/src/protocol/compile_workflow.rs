@@ -14,8 +14,8 @@ use super::file::{
 use super::login::Login;
 use super::operation::{CleanupRule, Operation};
 use super::placeholder::{
-    PASSWORD_PLACEHOLDER, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, TemplateVariable,
-    USER_PLACEHOLDER, is_identifier, is_reserved_name,
+    CLIENT_SECRET_PLACEHOLDER, PASSWORD_PLACEHOLDER, Placeholder, PlaceholderScope,
+    RUN_PLACEHOLDER, TemplateVariable, USER_PLACEHOLDER, is_identifier, is_reserved_name,
 };
 use super::request::RequestTemplate;
 use super::response_rules::{JsonPointer, ResponseRule};
@@ -243,7 +243,9 @@ impl ProtocolCompiler {
         }
         self.check_capture_place("login.token", &spec.token);
         let names =
-            [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER].map(String::from).to_vec();
+            [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, CLIENT_SECRET_PLACEHOLDER, RUN_PLACEHOLDER]
+                .map(String::from)
+                .to_vec();
         (self.scope, self.escapes_text_bodies) = (
             PlaceholderScope { is_dynamic: true, has_repetitions: self.version >= 2, names },
             true,
@@ -257,13 +259,13 @@ impl ProtocolCompiler {
         self.leave_scope();
         let request = request?;
         self.reject_key_placeholders("login.request", &request);
-        let is_password = |(found, _): &(&Placeholder, _)| matches!(found, Placeholder::Named(name) if name == PASSWORD_PLACEHOLDER);
+        let is_password = |(found, _): &(&Placeholder, _)| matches!(found, Placeholder::Named(name) if name == PASSWORD_PLACEHOLDER || name == CLIENT_SECRET_PLACEHOLDER);
         if request.path.placeholders().iter().any(is_password) {
             self.add_problem("login.request.path", "a password is not allowed in a URL, because servers log it: send it in the body or a header");
         }
         if let Some(name) = find_literal_secret(spec) {
             let text = format!(
-                "“{name}” would be saved with the plan: write ${{password}} or ${{api_key}} in its place, and pass the secret in the Credentials field or with --key-env"
+                "“{name}” would be saved with the plan: write ${{password}}, ${{client_secret}} or ${{api_key}} in its place, and pass the secret in the Credentials field or with --key-env"
             );
             self.add_problem("login.request", text);
         }

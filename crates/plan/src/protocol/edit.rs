@@ -10,6 +10,7 @@ use super::file::{
 };
 use super::placeholder::is_identifier;
 use super::types::{HttpMethod, OperationKind};
+use crate::json::digits_of_placeholder;
 use crate::secret::{fields, is_credential_name};
 
 /// The fields of a login that name the user, the most specific first. They are in lower case,
@@ -120,7 +121,12 @@ pub fn link_item_operations(file: &mut ProtocolFile, provider: usize) {
         let id = id.to_string();
         spec.request.path.replace_range(start..start + id.len(), "${key}");
         match spec.request.body.as_mut().and_then(|body| body.get_mut("id")) {
-            Some(value) if value.is_number() => *value = "${key|typed}".into(),
+            Some(value)
+                if value.is_number()
+                    || value.as_str().and_then(digits_of_placeholder).is_some() =>
+            {
+                *value = "${key|typed}".into();
+            }
             // Another example ID would address another record.
             Some(value) if value.is_string() => *value = "${key}".into(),
             _ => {}
@@ -190,13 +196,26 @@ pub fn set_login(
     let secrets = || names.iter().filter(|name| is_credential_name(name) && Some(*name) != user);
     let secret =
         secrets().find(|name| normalize(name).contains("pass")).or_else(|| secrets().next());
-    let secret = secret.filter(|_| !has_key_in_header);
+    // A client's credentials in a header may come with those of a user in the body.
+    let has_password =
+        user.is_some() && secret.is_some_and(|name| normalize(name).contains("pass"));
+    let secret = secret.filter(|_| !has_key_in_header || has_password);
     let user = user.filter(|_| secret.is_some());
+    let second = secrets()
+        .find(|name| Some(*name) != secret)
+        .filter(|_| user.is_some() && !has_key_in_header);
+    for value in request.headers.values_mut().filter(|_| has_password) {
+        *value = value
+            .replace("${api_key|base64}", "${client_secret}")
+            .replace("${api_key}", "${client_secret}");
+    }
     let mut emptied = Vec::new();
     edit_body_fields(&mut request, &mut |name, value| {
         let is = |field: Option<&String>| field.is_some_and(|field| field == name);
         if is(secret) {
             *value = if user.is_some() { "${password}" } else { "${api_key}" }.into();
+        } else if is(second) {
+            *value = "${client_secret}".into();
         } else if is(user) {
             *value = "${user}".into();
         } else if is_credential_name(name) || value.contains("${key") || value.contains("${value") {

@@ -51,6 +51,8 @@ pub struct DataFileUse<'a> {
     pub column: Option<&'a str>,
     /// Whether the cell is in the path, before the query.
     pub is_in_path: bool,
+    /// Whether it has the encoder `typed`, in a protocol that reads decimal commas.
+    pub is_typed: bool,
     /// For messages: `the body of “create”`.
     pub place: String,
 }
@@ -88,7 +90,7 @@ impl Protocol {
             for (part, template) in
                 headers.chain([("the path", &request.path), ("the body", &request.body)])
             {
-                for (placeholder, _) in template.placeholders() {
+                for (placeholder, encoder) in template.placeholders() {
                     let (file, column) = match placeholder {
                         Placeholder::Column { file, column } => (file, Some(column.as_str())),
                         Placeholder::File(file) => (file, None),
@@ -100,6 +102,8 @@ impl Protocol {
                         file,
                         column,
                         is_in_path,
+                        is_typed: encoder == super::encoding::PlaceholderEncoding::Typed
+                            && self.source_file().version >= 3,
                         place: format!("{part} of “{name}”"),
                     });
                 }

@@ -8,7 +8,8 @@ use serde_json::Value;
 use super::capture::CaptureSource;
 use super::file::{CaptureSpec, LoginSpec};
 use super::placeholder::{
-    DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, TemplateVariable, USER_PLACEHOLDER,
+    CLIENT_SECRET_PLACEHOLDER, DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, TemplateVariable,
+    USER_PLACEHOLDER,
 };
 use super::request::RequestTemplate;
 use super::response_rules::{ResponseBody, ResponseRule};
@@ -34,6 +35,25 @@ pub enum LoginCredentials {
     Key,
     /// `user:password`.
     UserAndPassword,
+    /// `user:password:secret`. Only the password may contain colons.
+    UserPasswordAndSecret,
+}
+
+impl LoginCredentials {
+    /// The values of the login's placeholders. `None` if the key has too few parts.
+    pub fn split(self, key: &str) -> Option<Vec<(&'static str, &str)>> {
+        let (pair, secret) = match self {
+            LoginCredentials::None | LoginCredentials::Key => return Some(Vec::new()),
+            LoginCredentials::UserAndPassword => (key, ""),
+            LoginCredentials::UserPasswordAndSecret => key.rsplit_once(':')?,
+        };
+        let (user, password) = pair.split_once(':')?;
+        Some(vec![
+            (USER_PLACEHOLDER, user),
+            (PASSWORD_PLACEHOLDER, password),
+            (CLIENT_SECRET_PLACEHOLDER, secret),
+        ])
+    }
 }
 
 impl Login {
@@ -63,7 +83,10 @@ impl Login {
 
     pub fn credentials(&self) -> LoginCredentials {
         let is_part = |found: &Placeholder| matches!(found, Placeholder::Named(name) if name == USER_PLACEHOLDER || name == PASSWORD_PLACEHOLDER);
-        if self.request.placeholders().any(|(found, _)| is_part(found)) {
+        let is_secret = |found: &Placeholder| matches!(found, Placeholder::Named(name) if name == CLIENT_SECRET_PLACEHOLDER);
+        if self.request.placeholders().any(|(found, _)| is_secret(found)) {
+            LoginCredentials::UserPasswordAndSecret
+        } else if self.request.placeholders().any(|(found, _)| is_part(found)) {
             LoginCredentials::UserAndPassword
         } else if self.request.uses_variable(TemplateVariable::ApiKey) {
             LoginCredentials::Key

@@ -21,6 +21,7 @@ pub mod file;
 mod generated;
 mod headers;
 mod json_lookup;
+mod json_text;
 mod login;
 mod operation;
 mod placeholder;
@@ -52,6 +53,7 @@ pub use features::{DataFileUse, ProtocolFeature};
 use file::{AuthSpec, ProtocolFile};
 pub use generated::GeneratedValue;
 pub use headers::{header_problems, is_forbidden_header};
+pub use json_text::with_json_encoders;
 pub use login::{Login, LoginCredentials};
 pub use operation::{CleanupRule, Operation};
 pub use placeholder::{

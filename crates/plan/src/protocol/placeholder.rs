@@ -10,6 +10,8 @@ pub const RUN_PLACEHOLDER: &str = "run";
 /// The placeholders of a login for the parts of a key `user:password`.
 pub const USER_PLACEHOLDER: &str = "user";
 pub const PASSWORD_PLACEHOLDER: &str = "password";
+/// A login that has it takes a key `user:password:secret`.
+pub const CLIENT_SECRET_PLACEHOLDER: &str = "client_secret";
 
 /// A value that the caller of a template provides as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +62,8 @@ pub struct DataCell<'a> {
     pub text: &'a str,
     /// The text is a JSON value other than a string, from a JSON Lines file.
     pub is_json: bool,
+    /// The numbers of its column are written like `1.234,5`.
+    pub has_decimal_comma: bool,
 }
 
 /// The source of one request's generated values, rows and captured values.

@@ -67,6 +67,7 @@ fn source_of(template: &str) -> ValueSource {
             Some(Ok(found)) if is_supplied(&found) => ValueSource::Supplied,
             _ if encoder.trim() == "number" => ValueSource::Supplied,
             _ if ["$", "value", "version"].contains(&name.trim()) => ValueSource::Literal,
+            _ if name.starts_with("number(") => ValueSource::Literal,
             _ => ValueSource::Own,
         }
     });

@@ -13,6 +13,7 @@ use super::encoding::{PlaceholderEncoding, append_encoded, parse_encoding};
 use super::placeholder::{
     DynamicValues, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, TemplateVariable,
 };
+use crate::data::decimal_comma::convert_decimal_comma;
 
 /// The member that turns a JSON object into an array: `{"$repeat": 3, "item": …}`.
 pub(super) const REPEAT_MEMBER: &str = "$repeat";
@@ -116,7 +117,10 @@ impl TextTemplate {
 
     fn push_json(&mut self, json: &Value, scope: &PlaceholderScope) -> Result<(), String> {
         match json {
-            Value::String(text) => self.push_json_string(text, scope, true)?,
+            Value::String(text) => match crate::json::digits_of_placeholder(text) {
+                Some(digits) => self.push_text(digits),
+                None => self.push_json_string(text, scope, true)?,
+            },
             Value::Array(items) => {
                 self.push_text("[");
                 for (i, item) in items.iter().enumerate() {
@@ -404,7 +408,11 @@ fn append_placeholder(
         (_, None) => None,
         (Placeholder::Generated(value), Some(dynamic)) => Some(dynamic.generate(value).into()),
         (Placeholder::Column { file, column }, Some(dynamic)) => {
-            dynamic.cell(file, column).map(|cell| cell.text.into())
+            dynamic.cell(file, column).map(|cell| {
+                let is_converted = cell.has_decimal_comma && encoder == PlaceholderEncoding::Typed;
+                let number = is_converted.then(|| convert_decimal_comma(cell.text)).flatten();
+                number.map_or(cell.text.into(), Cow::Owned)
+            })
         }
         (Placeholder::Named(name), Some(dynamic)) => dynamic.named_value(name).map(Cow::Owned),
         (Placeholder::File(name), Some(dynamic)) => match dynamic.file_content(name) {

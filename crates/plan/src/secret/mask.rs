@@ -56,8 +56,11 @@ impl SecretMask {
     pub fn for_api_key(key: Option<&str>) -> SecretMask {
         let parts =
             key.and_then(|key| key.split_once(':')).into_iter().flat_map(|(user, password)| {
-                // A key for signatures continues with `SECRET:REGION:SESSION_TOKEN`.
-                [user, password].into_iter().chain(password.splitn(3, ':').step_by(2))
+                // A key for signatures continues with `SECRET:REGION:SESSION_TOKEN`, and that of a
+                // login may end with a client secret.
+                let of_signature = password.splitn(3, ':').step_by(2);
+                let of_login = password.rsplit_once(':').into_iter().flat_map(<[&str; 2]>::from);
+                [user, password].into_iter().chain(of_signature).chain(of_login)
             });
         SecretMask::new(parts.filter(|part| part.len() >= MIN_KEY_PART_BYTES).chain(key))
     }

@@ -159,3 +159,87 @@ fn oversized_inputs_are_refused_before_the_run() {
         assert!(error.contains(expected) && !error.contains("s3cret"), "{error}");
     }
 }
+
+fn first_body(scenario: &Scenario) -> String {
+    String::from_utf8(posted(scenario).remove(0).body).unwrap()
+}
+
+#[test]
+fn numbers_keep_their_digits_in_plans_files_and_ids() {
+    let numbers = "[19.90,25000000000000000001,1e3]";
+    let mut scenario =
+        post("/a", &json!({ "body": { "own": "OWN", "cell": "${rows.list}", "n": "${rows.n}" } }));
+    scenario.add_file("rows", format!(r#"{{"list":{numbers},"n":5.00}}"#).as_bytes());
+    let plan =
+        serialization::parse_plan(&scenario.plan.to_string().replace("\"OWN\"", numbers)).unwrap();
+    scenario.plan = serde_json::from_str(&serialization::plan_to_json(&plan)).unwrap();
+    assert_eq!(first_body(&scenario), format!(r#"{{"own":{numbers},"cell":{numbers},"n":5.00}}"#));
+
+    let (api, mut id) = (RestApi::with_tokens_for(10.0), 10_u128.pow(22));
+    api.respond_instead(move |request, _| {
+        id += 1;
+        (request.path == "/items").then(|| (201, json!(format!(r#"{{"id":{id}}}"#))))
+    });
+    Scenario::from_curl().run(&api).unwrap();
+    let server = api.state();
+    let reads = server.requests_to("GET", "/items/");
+    assert!(
+        !reads.is_empty()
+            && reads
+                .iter()
+                .all(|read| read.path[7..].parse::<u128>().is_ok_and(|id| id > 10_u128.pow(22)))
+    );
+}
+
+#[test]
+fn values_in_json_text_are_escaped_inside_strings_only() {
+    let text = r#"{"t": "${rows.text}", "list": ${rows.list}, "whole": ${rows.text}, "b": "${rows.text|base64}"}"#;
+    let part = json!([{ "name": "m", "value": text, "type": "application/json" }]);
+    for more in [json!({ "multipart": part }), json!({ "body": text, "type": "application/json" })]
+    {
+        let mut scenario = post("/a", &more);
+        scenario.protocol()["version"] = json!(3);
+        scenario.add_file("rows", br#"{"text":"a\"b","list":["x"]}"#);
+        let body = first_body(&scenario);
+        assert!(
+            body.contains(r#"{"t": "a\"b", "list": ["x"], "whole": "a\"b", "b": "YSJi"}"#),
+            "{body}"
+        );
+    }
+}
+
+#[test]
+fn typed_reads_a_decimal_comma_only_where_it_is_unambiguous() {
+    for (version, cells, sent, warned_line) in [
+        (3, "12,5\n1.250", "[12.5]", None),
+        (3, "1.250\n0,125", "[1250]", None),
+        (3, "1,250\n7", r#"["1,250"]"#, Some(2)),
+        (3, "1.5\n12,5", "[1.5]", Some(3)),
+        (3, "1,250.75", r#"["1,250.75"]"#, Some(2)),
+        (3, "1,5\n", "[1.5]", Some(3)),
+        (2, "12,5", r#"["12,5"]"#, None),
+    ] {
+        let mut scenario = post("/a", &json!({ "body": ["${rows.n|typed}"] }));
+        scenario.protocol()["version"] = json!(version);
+        scenario.add_file("rows", format!("id;n\na;{}", cells.replace('\n', "\nb;")).as_bytes());
+        assert_eq!(first_body(&scenario), sent);
+        let warnings = json!(scenario.run(&RestApi::default()).unwrap().health).to_string();
+        let line =
+            warnings.split_once("In line ").and_then(|(_, rest)| rest[..1].parse::<u32>().ok());
+        assert_eq!(line, warned_line, "{cells}");
+    }
+}
+
+#[test]
+fn graphql_errors_are_failures() {
+    let command = r#"curl http://a:1/api --json '{"query":"query { books { title } }"}'"#;
+    let scenario = Scenario::with_protocol(&json!(import_protocol(command).unwrap().file));
+    for (response, has_failed) in [
+        (json!({ "errors": [{ "message": "no" }] }), true),
+        (json!({ "errors": [], "data": {} }), false),
+    ] {
+        let api = RestApi::default();
+        api.respond_instead(move |_, _| Some((200, response.clone())));
+        assert_eq!(scenario.run(&api).unwrap().totals["post_api"].ok == 0, has_failed);
+    }
+}

@@ -184,3 +184,20 @@ fn the_load_waits_for_a_first_login_that_is_postponed() {
     Scenario::from_curl().run(&api).unwrap();
     assert_eq!(count_unauthorized(&api), 0);
 }
+
+#[test]
+fn a_second_secret_is_sent_and_masked() {
+    let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+    scenario.protocol()["login"]["request"]["body"]["client_secret"] = json!("${client_secret}");
+    assert!(scenario.run(&api).unwrap_err().to_string().contains("user:password:client_secret"));
+    scenario.key = Some("alice:correct:horse:battery-staple");
+    let error = scenario.run(&api).unwrap_err().to_string();
+    let sent = json!({ "username": "alice", "password": "correct:horse", "client_secret": "battery-staple" });
+    assert_eq!(api.state().requests_to("POST", "/login")[0].json(), sent);
+    assert!(
+        error.contains("wrong credentials")
+            && !error.contains("horse")
+            && !error.contains("staple"),
+        "{error}"
+    );
+}
