@@ -136,6 +136,7 @@ pub fn install_test_programs_in_ci() -> Result<()> {
         ("webdis", "webdis"),
         ("nginx", "nginx-light"),
         ("caddy", "caddy"),
+        ("curl", "curl"),
         ("npm", "npm"),
         ("shellcheck", "shellcheck"),
     ];

@@ -12,6 +12,8 @@ mod broken_server;
 mod checks;
 mod client_certificates;
 mod contract;
+#[cfg(unix)]
+mod curl;
 mod faults;
 #[cfg(unix)]
 mod insi;

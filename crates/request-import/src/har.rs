@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
+use super::har_responses::{ResponseValues, connect_responses, list_response_values};
 use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::urls::split_origin_and_path;
 use super::{
@@ -50,7 +51,7 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is not a list.")?;
     let (mut requests, mut notes) = (Vec::new(), Vec::new());
-    let mut pages: Vec<String> = Vec::new();
+    let (mut pages, mut responses) = (Vec::<String>::new(), Vec::new());
     for (i, entry) in entries.iter().enumerate() {
         let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str);
         let (Some(method), Some(url)) = (get_str("/request/method"), get_str("/request/url"))
@@ -100,7 +101,8 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
         let kind = kind
             .or(get_str("/request/postData/mimeType").map(escape_unintended_placeholders))
             .unwrap_or_default();
-        let (body, kind) = body_and_content_type(entry, kind);
+        let (body, kind) =
+            if method.has_body() { body_and_content_type(entry, kind) } else { Default::default() };
         headers.retain(|header| !is_type(header));
         headers.push(("Content-Type".into(), kind));
         requests.push(ImportedRequest {
@@ -109,10 +111,34 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             path: escape_unintended_placeholders(&path),
             headers,
             body,
+            is_recorded: true,
             ..ImportedRequest::default()
         });
+        responses.push(if method == HttpMethod::Post {
+            response_values(entry)
+        } else {
+            Vec::new()
+        });
     }
-    Ok((service_filter::keep_page_service_requests(requests, &pages, &mut notes), notes))
+    // The login may be at another service.
+    let login = connect_responses(&mut requests, &responses);
+    let requests = service_filter::keep_page_service_requests(requests, &pages, &mut notes);
+    Ok((login.into_iter().chain(requests).collect(), notes))
+}
+
+fn response_values(entry: &Value) -> ResponseValues {
+    let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str).unwrap_or_default();
+    let text = get_str("/response/content/text");
+    let decoded =
+        STANDARD.decode(text).ok().filter(|_| get_str("/response/content/encoding") == "base64");
+    let headers =
+        entry.pointer("/response/headers").and_then(Value::as_array).into_iter().flatten();
+    let headers =
+        headers.filter_map(|header| Some((header["name"].as_str()?, header["value"].as_str()?)));
+    list_response_values(
+        &String::from_utf8_lossy(decoded.as_deref().unwrap_or(text.as_bytes())),
+        &Vec::from_iter(headers),
+    )
 }
 
 /// The value of a request's header. `name` is in lower case.

@@ -6,7 +6,9 @@
 mod auth;
 mod curl;
 mod existing_records;
+mod graphql;
 mod har;
+mod har_responses;
 mod login;
 mod multipart;
 mod openapi;
@@ -31,6 +33,7 @@ use fwit_plan::protocol::file::{
 };
 use fwit_plan::protocol::is_request_placeholder;
 use fwit_plan::protocol::{HttpMethod, OperationKind};
+use fwit_plan::secret::is_secret_name;
 use fwit_plan::yaml;
 pub use openapi::OperationChoice;
 pub use plain_urls::{TypedUrl, is_url, protocol_for_paths};
@@ -98,8 +101,10 @@ struct ImportedRequest {
     outputs: Vec<ResponseVariable>,
     /// For a login, where its response has the token.
     token: Option<CaptureSpec>,
-    /// For a create, where an API description has the new ID in its response.
-    id_pointer: Option<String>,
+    /// For a create, where the source shows the new ID in its response.
+    id_place: Option<CaptureSpec>,
+    /// Whether a browser has recorded it.
+    is_recorded: bool,
     /// Whether fwit has chosen its values, from an API description.
     is_generated: bool,
     /// The indices of the notes about it, while the commands are read.
@@ -240,14 +245,14 @@ fn build_protocol(
     let login =
         requests.iter().position(|raw| raw.token.is_some()).map(|index| requests.remove(index));
     if requests.is_empty() {
-        let error = notes.first().cloned().unwrap_or_default();
+        let error = notes.join(" ").chars().take(400).collect::<String>();
         return Err(format!("It contains no request that a page can send. {error}").trim().into());
     }
     let mut nodes = Vec::new();
     let mut keys = auth::AuthHeaderCounts::default();
     let (mut names, mut seen) = (BTreeSet::new(), BTreeSet::new());
     let mut operations: Vec<OperationSpec> = Vec::new();
-    let (mut outputs, mut id_pointers) = (Vec::new(), BTreeMap::new());
+    let (mut outputs, mut id_places) = (Vec::new(), BTreeMap::new());
     let is_generated = requests.iter().any(|raw| raw.is_generated);
     let all_headers = Vec::from_iter(requests.iter().flat_map(|raw| raw.headers.clone()));
     for raw in requests {
@@ -270,8 +275,14 @@ fn build_protocol(
             None => HttpMethod::Get,
         };
         // Recordings often have the same request several times.
-        if !seen.insert((method.name(), raw.path.clone(), raw.body.clone()))
-            && raw.outputs.is_empty()
+        let headers =
+            raw.headers.iter().filter(|(name, _)| !raw.is_recorded && !is_secret_name(name));
+        if !seen.insert((
+            method.name(),
+            raw.path.clone(),
+            raw.body.clone(),
+            Vec::from_iter(headers.cloned()),
+        )) && raw.outputs.is_empty()
         {
             continue;
         }
@@ -296,8 +307,10 @@ fn build_protocol(
         let kind = if reads { OperationKind::Read } else { OperationKind::Write };
         let pool = if uses("${key") { VALUES_POOL } else { NO_POOL };
         let name = unique_operation_name(&raw.name, &request, &mut names);
-        id_pointers.extend(raw.id_pointer.map(|pointer| (name.clone(), pointer)));
-        operations.push(OperationSpec::new(name, kind, key, pool, request));
+        id_places.extend(raw.id_place.map(|place| (name.clone(), place)));
+        let mut operation = OperationSpec::new(name, kind, key, pool, request);
+        graphql::adapt_operation(&mut operation, &mut notes);
+        operations.push(operation);
         outputs.push(raw.outputs);
     }
     let auth = keys.into_most_common(&mut notes);
@@ -308,9 +321,9 @@ fn build_protocol(
     if !is_generated {
         existing_records::replace_client_chosen_ids(&mut file, &mut notes);
     }
-    let id_pointer =
-        |name: &str| if is_generated { id_pointers.get(name).cloned() } else { Some("/id".into()) };
-    response_variables::connect_collections(&mut file, &id_pointer, &mut notes);
+    let guess = (!is_generated).then(|| CaptureSpec::Pointer("/id".into()));
+    let id_place = |name: &str| id_places.get(name).or(guess.as_ref()).cloned();
+    response_variables::connect_collections(&mut file, &id_place, &mut notes);
     if let Some(key) = find_hard_coded_item_key(&file.operations) {
         let text = format!(
             "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
@@ -330,6 +343,7 @@ fn build_protocol(
     };
     response_variables::replace_unresolved_markers(&mut file, &variables, &mut notes);
     existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
+    request::merge_header_notes(&mut notes);
     let mut seen = BTreeSet::new();
     notes.retain(|note| seen.insert(note.clone()));
     Ok(ImportedProtocol { file, nodes, notes, credentials: credentials.filter(|_| !is_generated) })
@@ -445,7 +459,7 @@ mod tests {
         assert!(!json.contains("s3cret"), "{json}");
         let path = &imported.file.operations[0].request.path;
         assert_eq!(path, "/x?api_key=&key=k&q=%7B%22a%22:%22b%20c%22%7D");
-        assert!(compile_protocol("custom", imported.file).is_ok() && imported.notes.len() == 2);
+        assert!(compile_protocol("custom", imported.file).is_ok() && imported.notes.len() == 3);
     }
 
     #[test]

@@ -86,12 +86,15 @@ pub(super) fn add_login(
         raw.method.unwrap_or(if raw.body.is_some() { HttpMethod::Post } else { HttpMethod::Get });
     let redacted =
         ImportedRequest { path: urls::encode_and_redact_path(&raw.path, notes), ..raw.clone() };
+    let mut own_notes = Vec::new();
     let mut request = request::to_redacted_request_spec(
         method,
         &redacted,
         &mut AuthHeaderCounts::default(),
-        &mut Vec::new(),
+        &mut own_notes,
     );
+    // Placeholders take the place of its secrets.
+    notes.extend(own_notes.into_iter().filter(|note| !note.starts_with("The value of")));
     let secret_header = raw.headers.iter().find(|(name, _)| is_secret_name(name));
     let secret_header = secret_header.map(|(name, value)| auth_spec_from_header(name, value));
     if let Some(auth) = &secret_header {
@@ -106,7 +109,15 @@ pub(super) fn add_login(
         vec![format!("{} is the login, and its token is expected at {token}.", request.label())];
     let emptied = set_login(file, request, token).into_iter();
     let Some(login) = &mut file.login else { return };
-    if login.request.contains("${password}") || secret_header.is_some_and(|auth| auth.basic) {
+    if login.request.contains("${client_secret") {
+        let hint = if secret_header.as_ref().is_some_and(|auth| auth.basic) {
+            " The client secret is the Base64 of the client's ID:SECRET."
+        } else {
+            ""
+        };
+        added.push(format!("Its credentials were removed. Pass user:password:client_secret in the Credentials field, or with --key-env.{hint}"));
+    } else if login.request.contains("${password}") || secret_header.is_some_and(|auth| auth.basic)
+    {
         added.push(
             "Its credentials were removed. Pass user:password in the Credentials field, or with --key-env."
                 .into(),
@@ -131,7 +142,9 @@ pub(super) fn find_credentials(
     file: &ProtocolFile,
     raw: &ImportedRequest,
 ) -> Option<ImportedCredentials> {
-    if let Some((name, value)) = raw.headers.iter().find(|(name, _)| is_secret_name(name)) {
+    let header = raw.headers.iter().find(|(name, _)| is_secret_name(name));
+    let has_second_secret = file.login.as_ref()?.request.contains("${client_secret");
+    if let Some((name, value)) = header.filter(|_| !has_second_secret) {
         return ImportedCredentials::from_headers(
             &raw.headers,
             &auth_spec_from_header(name, value),
@@ -166,5 +179,14 @@ pub(super) fn find_credentials(
     let pair = value_of("${user}")
         .zip(value_of("${password}"))
         .map(|(user, password)| format!("{user}:{password}"));
+    if has_second_secret {
+        let in_header =
+            header.and_then(|(_, value)| value.split_whitespace().last()).map(String::from);
+        return ImportedCredentials::new(&format!(
+            "{}:{}",
+            pair?,
+            in_header.or_else(|| value_of("${client_secret}"))?
+        ));
+    }
     ImportedCredentials::new(&pair.or_else(|| value_of("${api_key}"))?)
 }

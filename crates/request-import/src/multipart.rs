@@ -1,5 +1,10 @@
 //! Builds `multipart/form-data` bodies.
 
+use fwit_plan::protocol::with_json_encoders;
+
+use crate::{VALUE_MARKER, escape_unknown_placeholders};
+
+const UNKNOWN_TYPE: &str = "application/octet-stream";
 /// The boundary between parts.
 pub(super) const MULTIPART_BOUNDARY: &str = "fwit-form-part";
 
@@ -14,15 +19,32 @@ pub(super) struct MultipartField {
 }
 
 pub(super) fn build_multipart_body(parts: &[MultipartField], boundary: &str) -> String {
+    build_parts(parts, boundary, "form-data")
+}
+
+pub(super) fn build_parts(parts: &[MultipartField], boundary: &str, disposition: &str) -> String {
+    let escape = |name: &str| name.replace('"', "%22").replace('\r', "%0D").replace('\n', "%0A");
     let mut out = String::new();
     for MultipartField { name, text, file_name: file, content_type: kind } in parts {
-        out += &format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{name}\"");
+        out += &format!(
+            "--{boundary}\r\nContent-Disposition: {disposition}; name=\"{}\"",
+            escape(name)
+        );
         if let Some(file) = file {
-            out += &format!("; filename=\"{file}\"");
+            out += &format!("; filename=\"{}\"", escape(file));
         }
-        if let Some(kind) = kind.as_deref().or(file.as_deref().map(guess_content_type)) {
+        let is_file = text == VALUE_MARKER;
+        let guess =
+            file.as_deref().map(guess_content_type).filter(|kind| is_file || *kind != UNKNOWN_TYPE);
+        if let Some(kind) = kind.as_deref().or(guess) {
             out += &format!("\r\nContent-Type: {kind}");
         }
+        let text = match kind {
+            Some(kind) if kind.contains("json") => {
+                with_json_encoders(&escape_unknown_placeholders(text))
+            }
+            _ => text.clone(),
+        };
         out += &format!("\r\n\r\n{text}\r\n");
     }
     out + &format!("--{boundary}--\r\n")
@@ -44,6 +66,6 @@ fn guess_content_type(file_name: &str) -> &'static str {
         "htm" | "html" => "text/html",
         "pdf" => "application/pdf",
         "xml" => "application/xml",
-        _ => "application/octet-stream",
+        _ => UNKNOWN_TYPE,
     }
 }

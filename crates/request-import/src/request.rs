@@ -1,8 +1,9 @@
 //! Converts an imported request to a protocol's request: decides which headers stay, and whether
 //! the body is JSON.
 
+use fwit_plan::json::keep_digits_of_body;
 use fwit_plan::protocol::edit::edit_body_fields;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -13,8 +14,8 @@ use fwit_plan::protocol::file::RequestSpec;
 use fwit_plan::protocol::is_forbidden_header;
 use fwit_plan::secret::{is_literal_secret, is_secret_name};
 
-/// Headers that a browser sends itself. Conditional headers are included, because their responses
-/// have no content.
+/// Headers that a browser adds by itself, so they are left out of its recordings. Conditional
+/// headers are included, because their responses have no content.
 const BROWSER_MANAGED_HEADERS: [&str; 8] = [
     "accept-language",
     "cache-control",
@@ -33,7 +34,12 @@ pub(super) fn to_redacted_request_spec(
     auth_headers: &mut AuthHeaderCounts,
     notes: &mut Vec<String>,
 ) -> RequestSpec {
-    let (mut headers, mut content_type) = (BTreeMap::new(), None);
+    let (mut headers, mut content_type) = (BTreeMap::<String, String>::new(), None);
+    let is_from_browser = raw.is_recorded
+        || raw.headers.iter().any(|(name, _)| {
+            name.to_ascii_lowercase().starts_with("sec-fetch-")
+                || name.eq_ignore_ascii_case("sec-ch-ua")
+        });
     let mut secrets: Vec<_> = raw.auth.iter().cloned().collect();
     for (name, value) in &raw.headers {
         let (name, value) = (name.trim(), value.trim());
@@ -41,7 +47,10 @@ pub(super) fn to_redacted_request_spec(
         if lower == "content-type" {
             content_type = Some(value.to_string()).filter(|kind| !kind.is_empty());
         } else if lower == "cookie" {
-            notes.push("A page can't set cookies: they were left out.".into());
+            notes.push(
+                "A page can't set cookies: they were left out. With --native, pass them with -H."
+                    .into(),
+            );
         } else if lower.contains("csrf") || lower.contains("xsrf") {
             notes.push(format!(
                 "{name} was left out: it belongs to a cookie, and a page can't set cookies."
@@ -53,33 +62,50 @@ pub(super) fn to_redacted_request_spec(
                 "A page can't set the header Host: {value}. The requests go to the site {}.",
                 raw.origin
             ));
-        } else if !is_browser_managed_header(&lower, value) {
-            if lower == "idempotency-key" {
+        } else if ["host", "content-length"].contains(&lower.as_str())
+            || (&*lower, value) == ("accept", "*/*")
+        {
+            // fwit sends the same.
+        } else if is_forbidden_header(&lower)
+            || is_from_browser && BROWSER_MANAGED_HEADERS.contains(&lower.as_str()) && value != "*"
+        {
+            notes.push(format!("{LEFT_OUT_HEADER}{lower}"));
+        } else {
+            if lower == "idempotency-key" && !value.contains("${") {
                 notes.push(format!(
                     "{name} is the same in all requests: the server may do only the first."
                 ));
             }
-            headers.insert(name.to_string(), value.to_string());
+            match headers.iter_mut().find(|(other, _)| other.eq_ignore_ascii_case(name)) {
+                Some((_, list)) => list.extend([", ", value]),
+                None => drop(headers.insert(name.to_string(), value.to_string())),
+            }
         }
     }
     auth_headers.add_request_headers(&secrets, notes);
-    let body = raw.body.as_ref().filter(|body| !body.is_empty() && method.has_body());
-    if raw.body.as_ref().is_some_and(|b| !b.is_empty()) && body.is_none() {
+    let body = raw.body.as_ref().filter(|body| !body.is_empty());
+    if body.is_some() && !method.has_body() {
         notes.push(format!(
-            "A browser sends no body with {method}, so the body was left out of {method} {}. If the \
-             server takes the same request with POST, choose POST and add the body.",
+            "A browser sends no body with {method}, so {method} {} needs --native. If the server \
+             takes the same request with POST, choose POST.",
             raw.path,
             method = method.name()
         ));
     }
-    // JSON is easier to edit as a value. Plain text stays a string.
-    let body =
-        body.map(|text| parse_lenient_json(text).unwrap_or_else(|| Value::String(text.clone())));
-
-    // Some servers refuse a POST without a type, even if it has no body.
-    let without_body = content_type.take_if(|kind| {
-        body.is_none() && method.has_body() && !kind.starts_with("application/x-www-form")
+    // JSON is easier to edit as a value. It stays text where its line breaks matter.
+    let is_text = content_type.as_ref().is_some_and(|kind| {
+        ["ndjson", "jsonl", "octet-stream"].iter().any(|name| kind.contains(name))
     });
+    let body = body.map(|text| {
+        let json = parse_lenient_json(text).filter(|_| !is_text && !text.contains("\"$repeat\""));
+        if json.is_some() && text.contains('“') && parse_json_object_or_array(text).is_none() {
+            notes.push("The typographic quotes in a body became plain ones.".into());
+        }
+        json.unwrap_or_else(|| Value::String(text.clone()))
+    });
+
+    // Some servers refuse a request without a type, even if it has no body.
+    let without_body = content_type.take_if(|_| body.is_none());
     headers.extend(without_body.map(|kind| ("Content-Type".to_string(), kind)));
     let mut request = RequestSpec {
         content_type: content_type.filter(|_| body.is_some()),
@@ -108,11 +134,26 @@ fn redact_body_secrets(request: &mut RequestSpec, notes: &mut Vec<String>) {
     });
 }
 
-/// Whether a browser sends this header itself, or does not let pages set it. `name` is in lower
-/// case.
-fn is_browser_managed_header(name: &str, value: &str) -> bool {
-    let any = name == "accept" && (value.is_empty() || value.contains("*/*"));
-    any || BROWSER_MANAGED_HEADERS.contains(&name) || is_forbidden_header(name)
+/// Begins the note about one header, until [`merge_header_notes`] joins them.
+const LEFT_OUT_HEADER: &str = "\u{e000}";
+
+pub(super) fn merge_header_notes(notes: &mut Vec<String>) {
+    let own = notes.extract_if(.., |note| note.starts_with(LEFT_OUT_HEADER));
+    let names = BTreeSet::from_iter(own.map(|note| note.replace(LEFT_OUT_HEADER, "")));
+    if !names.is_empty() {
+        notes.push(format!(
+            "Headers that a browser sets by itself were left out: {}. With --native, you can add them.",
+            Vec::from_iter(names).join(", ")
+        ));
+    }
+}
+
+fn parse_json_object_or_array(text: &str) -> Option<Value> {
+    let json = fwit_plan::json::parse_json(keep_digits_of_body(text).as_bytes()).ok();
+    json.filter(|json: &Value| {
+        (json.is_object() || json.is_array())
+            && count_object_members(json) == count_colons_outside_strings(text)
+    })
 }
 
 /// Parses a text as a JSON array or object. Typographic quotes are read as plain ones, and unquoted
@@ -122,13 +163,7 @@ pub(super) fn parse_lenient_json(text: &str) -> Option<Value> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
     }
-    let read = |text: &str| {
-        let json: Option<Value> = fwit_plan::json::parse_json(text.as_bytes()).ok();
-        json.filter(|json| {
-            (json.is_object() || json.is_array())
-                && count_object_members(json) == count_colons_outside_strings(text)
-        })
-    };
+    let read = parse_json_object_or_array;
     let plain = |text: &str| text.replace(['“', '”', '„'], "\"");
     read(text)
         .or_else(|| read(&quote_bare_placeholders(text)).filter(|_| text.contains("${")))

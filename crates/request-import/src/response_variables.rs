@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use super::shell::OutputAssignment;
-use super::urls::is_id_or_key_name;
+use super::urls::{is_id_or_key_name, looks_like_url, split_before_path};
 use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
 use fwit_plan::protocol::edit::{
-    item_id_in_path, link_item_operations, make_key_provider, use_pool,
+    item_id_in_path, link_item_operations, make_key_provider, strip_query, use_pool,
 };
 use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
 use fwit_plan::protocol::{HttpMethod, OperationKind};
@@ -24,13 +24,15 @@ pub(super) struct ResponseVariable {
     /// is assigned twice.
     pub marker: String,
     /// `None` if the command's filter is not understood.
-    pub pointer: Option<String>,
+    pub place: Option<CaptureSpec>,
 }
 
 /// The current marker of each variable, while the commands are read in order.
 #[derive(Debug, Default)]
 pub(super) struct ResponseVariables {
     markers: BTreeMap<String, String>,
+    /// For the variables that have a `Location`, the origin and the path of its collection.
+    collections: BTreeMap<String, [String; 2]>,
     count: usize,
 }
 
@@ -42,9 +44,22 @@ impl ResponseVariables {
         parts.fold(start, |out, part| {
             let known = part
                 .split_once(VARIABLE_MARKERS[1])
-                .and_then(|(name, rest)| Some((self.markers.get(name)?, rest)));
+                .and_then(|(name, rest)| Some((name, self.markers.get(name)?, rest)));
             match known {
-                Some((marker, rest)) => out + marker + "}" + rest,
+                Some((name, marker, rest)) => {
+                    let is_whole_path =
+                        out.ends_with('/') && split_before_path(&out).1 == "/" && rest.is_empty();
+                    let collection =
+                        match self.collections.get(name).filter(|_| !out.ends_with('/')) {
+                            Some([origin, path]) if out.is_empty() => format!("{origin}{path}/"),
+                            Some([_, path]) if looks_like_url(&out) => format!("{path}/"),
+                            _ => String::new(),
+                        };
+                    // A whole path, such as `projects/1/items/2`, keeps its slashes.
+                    let encoder =
+                        if is_whole_path && !is_id_or_key_name(name) { "|raw" } else { "" };
+                    format!("{out}{collection}{marker}{encoder}}}{rest}")
+                }
                 None => format!("{out}{}{part}", VARIABLE_MARKERS[0]),
             }
         })
@@ -56,7 +71,9 @@ impl ResponseVariables {
         assignment: Option<OutputAssignment>,
         requests: &mut [ImportedRequest],
     ) {
-        let Some(OutputAssignment { variable: name, pointer, source }) = assignment else { return };
+        let Some(OutputAssignment { variable: name, pointer, header, source }) = assignment else {
+            return;
+        };
         let has_response = |request: &&mut ImportedRequest| {
             source
                 .as_ref()
@@ -66,7 +83,13 @@ impl ResponseVariables {
             self.count += 1;
             let marker = format!("${{{0}{1}{0}", RESPONSE_VARIABLE_PREFIX, self.count);
             self.markers.insert(name.clone(), marker.clone());
-            request.outputs.push(ResponseVariable { name, marker, pointer });
+            self.collections.remove(&name);
+            if header.as_deref() == Some("location") {
+                let path = strip_query(&request.path).trim_end_matches('/');
+                self.collections.insert(name.clone(), [request.origin.clone(), path.into()]);
+            }
+            let place = header.map(CaptureSpec::Header).or(pointer.map(CaptureSpec::Pointer));
+            request.outputs.push(ResponseVariable { name, marker, place });
         }
     }
 }
@@ -74,14 +97,14 @@ impl ResponseVariables {
 impl ResponseVariable {
     /// Its place in the response. If the filter is not understood, it is guessed from the name.
     pub fn place(&self, notes: &mut Vec<String>) -> CaptureSpec {
-        CaptureSpec::Pointer(self.pointer.clone().unwrap_or_else(|| {
+        self.place.clone().unwrap_or_else(|| {
             let guess = format!("/{}", self.name.to_ascii_lowercase());
             notes.push(format!(
                 "The filter that sets {} is not understood: fwit looks at {guess} in the response.",
                 self.name
             ));
-            guess
-        }))
+            CaptureSpec::Pointer(guess)
+        })
     }
 
     fn capture_name(&self) -> String {
@@ -140,7 +163,19 @@ pub(super) fn connect_operations(
         let label = file.operations[provider].request.label();
         if let Some(key) = key {
             let place = key.place(notes);
-            notes.push(format!("{} comes from {place} in the response to {label}.", key.name));
+            let advice = match &place {
+                CaptureSpec::Header(name) if name == "location" => {
+                    " fwit takes the ID from it, and expects the item below the same path."
+                }
+                CaptureSpec::Pointer(_) if !is_id_or_key_name(&key.name) => {
+                    " If it has slashes, write ${key|raw} to keep them."
+                }
+                _ => "",
+            };
+            notes.push(format!(
+                "{} comes from {place} in the response to {label}.{advice}",
+                key.name
+            ));
             let pool = make_key_provider(file, provider, place).unwrap_or_default();
             users.into_iter().for_each(|op| use_pool(&mut file.operations[op], &pool));
         } else {
@@ -215,10 +250,10 @@ fn replace_in_request(spec: &mut OperationSpec, from: &str, to: &str) {
 }
 
 /// Where a POST creates items of a collection and other requests address one, takes the item's ID
-/// from the response. `id_pointer` returns its place for an operation's name.
+/// from the response. `id_place` returns its place for an operation's name.
 pub(super) fn connect_collections(
     file: &mut ProtocolFile,
-    id_pointer: &dyn Fn(&str) -> Option<String>,
+    id_place: &dyn Fn(&str) -> Option<CaptureSpec>,
     notes: &mut Vec<String>,
 ) {
     let mut candidates: Vec<usize> = (0..file.operations.len()).collect();
@@ -234,13 +269,13 @@ pub(super) fn connect_collections(
             && !last_path_segment(&spec.request.path).starts_with('_');
         if creates
             && file.operations.iter().any(|other| item_id_in_path(spec, other).is_some())
-            && let Some(pointer) = id_pointer(&spec.name)
+            && let Some(place) = id_place(&spec.name)
         {
             notes.push(format!(
-                "Requests for one item use the ID that {} returns. fwit expects it at {pointer}: change “key_from” if it is elsewhere.",
+                "Requests for one item use the ID that {} returns. fwit expects it at {place}: change “key_from” if it is elsewhere.",
                 spec.request.label()
             ));
-            make_key_provider(file, provider, CaptureSpec::Pointer(pointer));
+            make_key_provider(file, provider, place);
             link_item_operations(file, provider);
         }
     }

@@ -39,6 +39,21 @@ pub(super) fn split_before_path(url: &str) -> (&str, &str) {
     url.split_at(end)
 }
 
+/// Resolves `.` and `..` in a path, as curl and browsers do.
+pub(super) fn remove_dot_segments(path: &str) -> String {
+    let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
+    let mut kept = Vec::new();
+    for segment in path.split('/').skip(1) {
+        match segment {
+            "." => {}
+            ".." => drop(kept.pop()),
+            name => kept.push(name),
+        }
+    }
+    kept.extend((path.ends_with("/.") || path.ends_with("/..")).then_some(""));
+    format!("/{}{query}", kept.join("/"))
+}
+
 /// Removes `user:password@` from a URL. Returns whether there was one.
 pub(super) fn strip_credentials(url: &str) -> (String, bool) {
     let (host, path) = split_before_path(url);
@@ -185,11 +200,21 @@ pub(super) fn percent_encode_url(text: &str) -> String {
 /// Expands `{a,b}`, `{1..3}` and `[1-3]` as curl and shells do. Another tool's placeholder, such as
 /// `{}`, `{id}` or `<id>`, becomes a named variable marker. A list that is too long becomes an
 /// unnamed one.
-pub(super) fn expand_globs_and_mark_placeholders(url: &str) -> Vec<String> {
+pub(super) fn expand_globs_and_mark_placeholders(
+    url: &str,
+    notes: &mut Vec<String>,
+) -> Vec<String> {
     let mut urls = vec![String::new()];
     let mut rest = url;
-    while let Some(at) = rest.find(['{', '[', '<']) {
+    while let Some(at) = rest.find(['{', '[', '<', '\\']) {
         let (before, from) = rest.split_at(at);
+        if let Some(escaped) = from.strip_prefix('\\') {
+            let length = usize::from(escaped.starts_with(['{', '}', '[', ']']));
+            let literal = if length == 0 { "\\" } else { &escaped[..1] };
+            urls.iter_mut().for_each(|start| start.extend([before, literal]));
+            rest = &escaped[length..];
+            continue;
+        }
         let close = match from.chars().next() {
             Some('{') => '}',
             Some('[') => ']',
@@ -200,6 +225,11 @@ pub(super) fn expand_globs_and_mark_placeholders(url: &str) -> Vec<String> {
         // `${key}` is already a placeholder.
         let inside = inside.filter(|_| !before.ends_with('$'));
         let choices = inside.and_then(|inside| glob_alternatives(inside, close));
+        if choices.is_none() && close == '}' && !before.ends_with('$') {
+            notes.push(
+                "The braces in an address are sent as they are. curl needs -g for that.".into(),
+            );
+        }
         let (choices, length) = match (choices, inside) {
             (Some(choices), Some(inside)) => (choices, inside.len() + 2),
             _ => (vec![from.get(..1).unwrap_or_default().to_string()], 1),

@@ -141,3 +141,111 @@ fn openapi_operations_are_chosen_and_dangerous_ones_need_their_name() {
     paths["/one-more"] = json!({ "get": {} });
     assert!(chosen(&paths, &[]).unwrap_err().contains("--only"));
 }
+
+#[test]
+fn random_values_and_times_of_the_shell_become_generators() {
+    let protocol = import(
+        r#"REQUEST=$(uuidgen | tr A-Z a-z)
+        curl a.test/pay -H "Idempotency-Key: $REQUEST" --json "{\"at\":$(date +%s),\"n\":$RANDOM,\"s\":\"$RANDOM\"}" "#,
+    );
+    let request = &protocol["operations"][0]["request"];
+    assert_eq!(request["headers"]["Idempotency-Key"], "${uuid}");
+    assert_eq!(
+        request["body"],
+        json!({ "at": "${now_s|typed}", "n": "${int(0,32767)|typed}", "s": "${int(0,32767)|json}" })
+    );
+    let shared = import("ID=$(uuidgen)\ncurl -X PUT a.test/items/$ID -d x\ncurl a.test/items/$ID");
+    assert_eq!(shared["operations"][1]["request"]["path"], "/items/${key}");
+    let form = import("curl a.test/find --data-urlencode 'q=a ${value}'");
+    assert_eq!(form["operations"][0]["request"]["body"], "q=a+${value}");
+}
+
+#[test]
+fn a_filtered_location_is_the_key() {
+    let protocol = import(
+        "URL=$(curl -si http://a:1/items -d x | grep -i '^location:' | cut -d' ' -f2)\n\
+         curl http://a:1$URL\ncurl -X DELETE \"$URL\"",
+    );
+    assert_eq!(protocol["operations"][0]["key_from"], json!({ "header": "location" }));
+    assert_eq!(
+        operations(&protocol)[1..],
+        ["get_items known items /items/${key}", "delete_items forget items /items/${key}"]
+    );
+}
+
+#[test]
+fn a_recording_shows_the_token_and_the_id() {
+    let entry = |method: &str, path: &str, body: &str, token: &str, response: Value| {
+        json!({
+            "request": {
+                "method": method, "url": format!("http://a:1{path}"), "postData": { "text": body },
+                "headers": Vec::from_iter((!token.is_empty()).then(|| json!({ "name": "Authorization", "value": token }))),
+            },
+            "response": { "content": { "text": response.to_string() } },
+        })
+    };
+    for id in [json!(4711), json!("ord_x7")] {
+        let (item, bearer) =
+            (format!("/items/{}", id.to_string().trim_matches('"')), "Bearer tok-0123456789");
+        let entries = [
+            entry(
+                "POST",
+                "/enter",
+                r#"{"user":"kim","password":"pw"}"#,
+                "",
+                json!({ "data": { "jwt": "tok-0123456789" } }),
+            ),
+            entry("POST", "/items", r#"{"text":"a"}"#, bearer, json!({ "id": 1, "itemNo": id })),
+            entry("DELETE", &item, "", bearer, json!({})),
+        ];
+        let protocol = import(&json!({ "log": { "entries": entries } }).to_string());
+        assert_eq!(protocol["login"]["token"]["pointer"], "/data/jwt");
+        assert_eq!(
+            operations(&protocol),
+            ["post_items fresh items /items /itemNo", "delete_items forget items /items/${key}"]
+        );
+    }
+}
+
+#[test]
+fn an_api_description_shows_the_token() {
+    let content = |properties: Value| json!({ "content": { "application/json": { "schema": { "type": "object", "required": ["email", "password"], "properties": properties } } } });
+    let text = json!({ "type": "string" });
+    let login = json!({ "security": [], "requestBody": content(json!({ "email": text, "password": text })), "responses": { "200": content(json!({ "accessToken": text })) } });
+    let document = json!({
+        "openapi": "3.0.0", "components": { "securitySchemes": { "jwt": { "type": "http", "scheme": "bearer" } } },
+        "paths": { "/auth/login": { "post": login }, "/books": { "get": {} } },
+    });
+    let protocol = import(&document.to_string());
+    assert_eq!(protocol["login"]["token"]["pointer"], "/accessToken");
+    assert_eq!(
+        protocol["login"]["request"]["body"],
+        json!({ "email": "${user}", "password": "${password}" })
+    );
+}
+
+#[test]
+fn a_login_keeps_its_settings_and_may_have_a_second_secret() {
+    for (options, credentials) in [
+        (
+            "-d 'AuthFlow=PASSWORD&username=kim&password=p:w&client_id=app&client_secret=hunter2'",
+            "kim:p:w:hunter2",
+        ),
+        (
+            "-u app:hunter2 -d 'AuthFlow=PASSWORD&username=kim&password=pw'",
+            "kim:pw:YXBwOmh1bnRlcjI=",
+        ),
+    ] {
+        let text = format!(
+            "T=$(curl a.test/token {options} | jq -r .t)\ncurl a.test/x -H \"Authorization: Bearer $T\""
+        );
+        let login = import(&text)["login"].to_string();
+        assert!(
+            ["${client_secret}", "${password}", "AuthFlow=PASSWORD"]
+                .iter()
+                .all(|part| login.contains(part)),
+            "{login}"
+        );
+        assert_eq!(import_protocol(&text).unwrap().credentials.unwrap().0, credentials);
+    }
+}

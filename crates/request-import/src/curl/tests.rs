@@ -23,7 +23,7 @@ fn commands_are_read_as_a_shell_reads_them() {
         [
             json!(["POST", "/v3/kv/put", { "key": "Zm9v" }]),
             json!(["DELETE", "/items/a%20b", null]),
-            json!(["GET", "/find?q=a%20b", null]),
+            json!(["GET", "/find?q=a+b", null]),
             json!(["POST", "/j", [1]]),
             json!(["GET", "/x", null]),
         ]
@@ -469,7 +469,7 @@ fn notes_report_options_a_browser_cannot_send() {
     let imported = import_protocol(text).unwrap();
     let [search, run] = imported.file.operations.as_slice() else { panic!("{:?}", imported.notes) };
     assert_eq!((search.request.method.name(), search.kind), ("POST", OperationKind::Read));
-    assert_eq!(search.request.headers.get("If-None-Match"), None);
+    assert_eq!(search.request.headers["If-None-Match"], "\"v1\"");
     assert_eq!(run.request.headers["Content-Type"], "application/json");
     assert!(fwit_plan::protocol::compile_protocol("custom", imported.file).is_ok());
 }

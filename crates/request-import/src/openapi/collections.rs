@@ -42,9 +42,8 @@ pub(super) fn find_collections<'a>(
     collections.collect()
 }
 
-/// The field that fits the name of the items' parameter. `id` is not assumed for a parameter such
-/// as `index`, where it would address another item.
-fn find_id_pointer(document: &Value, create: &Value, parameter: &str) -> Option<String> {
+/// The pointers of the fields in an operation's successful response.
+fn response_fields(document: &Value, create: &Value) -> Vec<String> {
     let responses = ["201", "200", "202", "2XX"]
         .iter()
         .filter_map(|status| create.get("responses")?.get(status));
@@ -61,9 +60,24 @@ fn find_id_pointer(document: &Value, create: &Value, parameter: &str) -> Option<
                 .extend(properties(document, schema).map(|(inner, _)| format!("/{name}/{inner}")));
         }
     }
-    let normalize = |name: &str| {
-        name.rsplit('/').next().unwrap_or_default().to_ascii_lowercase().replace(['_', '-'], "")
-    };
+    pointers
+}
+
+fn normalize(pointer: &str) -> String {
+    pointer.rsplit('/').next().unwrap_or_default().to_ascii_lowercase().replace(['_', '-'], "")
+}
+
+pub(super) fn find_token_pointer(document: &Value, login: &Value) -> Option<String> {
+    let pointers = response_fields(document, login);
+    ["accesstoken", "token", "jwt", "authtoken", "idtoken"]
+        .iter()
+        .find_map(|name| pointers.iter().find(|pointer| normalize(pointer) == *name).cloned())
+}
+
+/// The field that fits the name of the items' parameter. `id` is not assumed for a parameter such
+/// as `index`, where it would address another item.
+fn find_id_pointer(document: &Value, create: &Value, parameter: &str) -> Option<String> {
+    let pointers = response_fields(document, create);
     let wanted = normalize(parameter);
     let fits = |field: &str| {
         field.len() > 1 && wanted.ends_with(field)

@@ -11,12 +11,16 @@ mod security;
 mod selection;
 mod server;
 
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::file::CaptureSpec;
+use fwit_plan::secret::is_secret_name;
 use serde_json::Value;
 
 use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
-    escape_unintended_placeholders, service_filter,
+    escape_unintended_placeholders, last_path_segment, service_filter,
 };
+use crate::service_filter::LOGIN_ENDPOINTS;
 use parameter::{KeyParameter, has_location, is_required, parameter_name};
 pub use selection::OperationChoice;
 use selection::{DocumentedOperation, find_operations, select_operations};
@@ -76,6 +80,12 @@ pub(super) fn collect_openapi_requests(
                 .filter(|(name, _)| !ignored(name))
                 .map(|(name, text)| (name.to_string(), escape_unintended_placeholders(&text))),
         );
+        let is_login =
+            method == HttpMethod::Post && LOGIN_ENDPOINTS.contains(&last_path_segment(path));
+        let login_token = is_login
+            .then(|| collections::find_token_pointer(document, operation))
+            .flatten()
+            .map(CaptureSpec::Pointer);
         let name = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
         requests.push(ImportedRequest {
             method: Some(method),
@@ -85,13 +95,25 @@ pub(super) fn collect_openapi_requests(
                 parameter::fill_path_and_query(document, path, &parameters, key, &mut examples)
             ),
             headers,
-            body: text,
             auth: security::operation_auth(document, operation, &mut notes),
             name: name.to_string(),
-            id_pointer: created.map(|collection| collection.id_pointer.clone()),
+            id_place: created.map(|collection| CaptureSpec::Pointer(collection.id_pointer.clone())),
+            token: login_token.filter(|_| text.as_deref().is_some_and(has_credentials)),
+            body: text,
             is_generated: true,
             ..ImportedRequest::default()
         });
+    }
+    // Without requests that need its token, a login is an operation like any other.
+    let needs_token = |request: &ImportedRequest| {
+        request.token.is_none() && request.auth.as_ref().is_some_and(|auth| !auth.basic)
+    };
+    let login = requests
+        .iter()
+        .position(|request| request.token.is_some())
+        .filter(|_| requests.iter().any(needs_token));
+    for (_, request) in requests.iter_mut().enumerate().filter(|(index, _)| Some(*index) != login) {
+        request.token = None;
     }
     examples.sort_unstable();
     examples.dedup();
@@ -102,6 +124,10 @@ pub(super) fn collect_openapi_requests(
         ));
     }
     Ok((service_filter::keep_main_service_requests(requests, &mut notes), notes))
+}
+
+fn has_credentials(body: &str) -> bool {
+    body.split(|c: char| !c.is_alphanumeric() && c != '_').any(is_secret_name)
 }
 
 #[cfg(test)]

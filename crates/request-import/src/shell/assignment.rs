@@ -15,6 +15,8 @@ pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCo
         Some(filter) => jq_filter_to_pointer(filter),
         None => (curl == Some(pipeline.len().saturating_sub(1))).then(String::new),
     };
+    let header =
+        curl.filter(|_| jq.is_none()).and_then(|curl| find_filtered_header(&pipeline[curl..]));
     let source = pipeline.first().filter(|_| curl.is_none() && jq.is_some()).and_then(|first| {
         let input = first.stdin.as_ref().or(first.args.last())?.trim();
         Some(
@@ -24,8 +26,34 @@ pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCo
     if let Some(command) =
         pipeline.get_mut(curl.unwrap_or(0)).filter(|_| curl.is_some() || source.is_some())
     {
-        command.assignment = Some(OutputAssignment { variable: variable.into(), pointer, source });
+        command.assignment =
+            Some(OutputAssignment { variable: variable.into(), pointer, header, source });
     }
+}
+
+/// `location` for `curl -i … | grep -i '^location:'`, or for `curl -w '%header{location}'`.
+fn find_filtered_header(pipeline: &[ShellCommand]) -> Option<String> {
+    let (curl, filters) = pipeline.split_first()?;
+    let written = curl.args.iter().find_map(|arg| match arg.as_str() {
+        "%{redirect_url}" => Some("location"),
+        _ => arg.strip_prefix("%header{")?.strip_suffix('}'),
+    });
+    let prints_headers = curl.args.iter().any(|arg| match arg.strip_prefix("--") {
+        Some(name) => ["include", "head", "dump-header", "show-headers"].contains(&name),
+        None => arg.starts_with('-') && arg.len() < 7 && arg.contains(['i', 'I', 'D']),
+    });
+    let searched = || {
+        let filter = filters
+            .iter()
+            .find(|filter| ["grep", "awk", "sed"].contains(&filter.args[0].as_str()))?;
+        let pattern =
+            filter.args.iter().skip(1).find(|arg| !arg.starts_with('-') && arg.len() > 3)?;
+        let mut words = pattern.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+        let name = words.find(|word| word.len() > 3 && *word != "tolower")?;
+        // `[Ll]ocation`
+        Some(if name == "ocation" { "location" } else { name })
+    };
+    written.or_else(|| searched().filter(|_| prints_headers)).map(str::to_ascii_lowercase)
 }
 
 /// `/items/0/id` for `.items[0].id`. `None` for a filter that computes something.

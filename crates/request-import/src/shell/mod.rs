@@ -5,10 +5,12 @@
 //! variable markers. The tests of `curl` also cover this module.
 
 mod assignment;
+mod generators;
 mod posix;
 mod windows;
 
 use super::VARIABLE_MARKERS;
+pub(super) use generators::{explain_generators, is_generator};
 
 /// Maximum depth of nested commands.
 const MAX_NESTING_DEPTH: u32 = 6;
@@ -32,6 +34,8 @@ pub(super) struct OutputAssignment {
     pub variable: String,
     /// The JSON pointer that equals the filter: empty without a filter, `None` if it is unknown.
     pub pointer: Option<String>,
+    /// The header of the response that it filters, if any.
+    pub header: Option<String>,
     /// The variable that has the response, if the command is not curl.
     pub source: Option<String>,
 }
@@ -64,6 +68,18 @@ pub(super) fn parse_shell_commands(text: &str) -> Result<Vec<ShellCommand>, Stri
     let mut all = Vec::new();
     flatten_nested_commands(found, 0, &mut all);
     Ok(all)
+}
+
+/// A note if the text is not read as that of a POSIX shell.
+pub(super) fn describe_unusual_shell(text: &str) -> Option<&'static str> {
+    match detect_shell(text) {
+        ShellKind::Posix => None,
+        ShellKind::Cmd => Some(
+            "The commands were read as those of cmd. In that format, browsers change backslashes, \
+             line breaks and non-ASCII text: prefer “Copy as cURL (bash)”.",
+        ),
+        ShellKind::PowerShell => Some("The commands were read as those of PowerShell."),
+    }
 }
 
 /// Appends commands to a list, each after its substitutions. An argument or a here-document may

@@ -3,6 +3,7 @@
 use std::iter::Peekable;
 use std::str::Chars;
 
+use super::generators::{RANDOM_PLACEHOLDER, generator_for_command};
 use super::{
     COMMAND_OUTPUT_NAME, MAX_NESTING_DEPTH, ShellCommand, VARIABLE_MARKERS, is_curl_program,
     push_variable_marker, unclosed_quote_message,
@@ -23,6 +24,8 @@ struct PosixParser<'t> {
     chars: Peekable<Chars<'t>>,
     commands: Vec<ShellCommand>,
     word: Option<String>,
+    /// Whether a part of `word` is quoted or escaped, so that it is no prose.
+    word_has_quotes: bool,
     /// The index of the word “curl” in the last command.
     curl_index: Option<usize>,
     /// The next word is a here-string.
@@ -43,6 +46,7 @@ pub(super) fn parse_posix_commands(text: &str, depth: u32) -> Result<Vec<ShellCo
 fn predict_command_output(command: &ShellCommand) -> Option<String> {
     let args: Vec<&str> = command.args.iter().map(String::as_str).collect();
     match args.as_slice() {
+        _ if let Some(placeholder) = generator_for_command(&args) => Some(placeholder.into()),
         ["cat"] | ["cat", "-"] => command.stdin.clone(),
         ["echo", "-n", rest @ ..] => Some(rest.join(" ")),
         ["echo", "-e", rest @ ..] | ["echo", rest @ ..] => Some(rest.join(" ") + "\n"),
@@ -59,6 +63,7 @@ impl<'t> PosixParser<'t> {
             chars,
             commands: vec![ShellCommand::default()],
             word: None,
+            word_has_quotes: false,
             curl_index: None,
             is_here_string_next: false,
             pending_heredocs: Vec::new(),
@@ -84,7 +89,15 @@ impl<'t> PosixParser<'t> {
         self.word.get_or_insert_default().push(c);
     }
 
+    fn push_variable(&mut self, name: &str) {
+        match name {
+            "RANDOM" => self.word.get_or_insert_default().push_str(RANDOM_PLACEHOLDER),
+            _ => push_variable_marker(&mut self.word, name),
+        }
+    }
+
     fn end_word(&mut self) {
+        self.word_has_quotes = false;
         if let (Some(word), Some(command)) = (self.word.take(), self.commands.last_mut()) {
             if std::mem::take(&mut self.is_here_string_next) {
                 command.stdin = Some(word + "\n");
@@ -170,6 +183,8 @@ impl<'t> PosixParser<'t> {
                 c if c.is_whitespace() => self.end_word(),
                 c => self.push_char(c),
             }
+            self.word_has_quotes |=
+                self.is_in_curl_command() && self.word.is_some() && "\\'\"$".contains(c);
         }
         Ok(())
     }
@@ -190,7 +205,12 @@ impl<'t> PosixParser<'t> {
     fn is_opening_quote(&self, quote: char) -> bool {
         let word = self.word.as_deref().unwrap_or_default();
         let next = self.chars.clone().next().is_some_and(char::is_alphabetic);
-        if quote == '\'' && next && !word.is_empty() && word.chars().all(char::is_alphabetic) {
+        if quote == '\''
+            && next
+            && !self.word_has_quotes
+            && !word.is_empty()
+            && word.chars().all(char::is_alphabetic)
+        {
             return false;
         }
         if self.is_in_curl_command() {
@@ -325,7 +345,7 @@ impl<'t> PosixParser<'t> {
                 Some('\\') => match self.chars.next() {
                     Some('\n') | None => {}
                     Some(c) => {
-                        if !['"', '\\', '$', '`', '!'].contains(&c) {
+                        if !['"', '\\', '$', '`'].contains(&c) {
                             self.push_char('\\');
                         }
                         self.push_char(c);
@@ -361,7 +381,7 @@ impl<'t> PosixParser<'t> {
                         self.word.get_or_insert_default().push_str(&format!("${{{name}}}"));
                     }
                     Some(text) => self.word.get_or_insert_default().push_str(text),
-                    None => push_variable_marker(&mut self.word, variable),
+                    None => self.push_variable(variable),
                 }
             }
             Some('(') => {
@@ -377,7 +397,7 @@ impl<'t> PosixParser<'t> {
             Some(c) if c.is_ascii_alphabetic() || c == '_' => {
                 let is_name = |c: &char| c.is_ascii_alphanumeric() || *c == '_';
                 let name: String = std::iter::from_fn(|| self.chars.next_if(is_name)).collect();
-                push_variable_marker(&mut self.word, &name);
+                self.push_variable(&name);
             }
             Some(c) if c.is_ascii_digit() || c == '@' || c == '*' => {
                 self.chars.next();
@@ -421,7 +441,10 @@ impl<'t> PosixParser<'t> {
     /// Records the commands of a substitution. Returns their output, if it is known.
     fn record_substitution(&mut self, mut inner: Vec<ShellCommand>) -> Option<String> {
         inner.retain(|command| !command.args.is_empty());
-        let text = inner.last().and_then(predict_command_output).filter(|_| inner.len() == 1);
+        // `uuidgen | tr A-Z a-z` only changes the case.
+        let is_simple = inner.len() == 1
+            || matches!(&inner[..], [a, b] if a.args[0] == "uuidgen" && b.args[0] == "tr");
+        let text = inner.first().and_then(predict_command_output).filter(|_| is_simple);
         super::assignment::mark_assignment(self.word.as_deref(), &mut inner);
         inner.retain(|command| {
             command.assignment.is_some()

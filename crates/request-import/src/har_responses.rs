@@ -1,0 +1,121 @@
+//! Finds the token and the IDs that the later requests of a recording took from its responses.
+
+use fwit_plan::json::{parse_keeping_digits, text_of_value};
+use fwit_plan::protocol::edit::{is_literal_id, strip_query};
+use fwit_plan::protocol::file::CaptureSpec;
+use fwit_plan::protocol::{HttpMethod, percent_decode};
+use fwit_plan::secret::is_secret_name;
+use serde_json::Value;
+
+use crate::ImportedRequest;
+use crate::auth::auth_spec_from_header;
+use crate::urls::is_id_or_key_name;
+
+/// Maximum depth of the objects in a response that are searched.
+const MAX_DEPTH: usize = 3;
+/// A shorter value may be in a response by chance.
+const MIN_TOKEN_BYTES: usize = 8;
+/// Bounds the time for a long recording: the requests that are searched after each response.
+const MAX_LATER_REQUESTS: usize = 500;
+
+/// The values in a recorded response, with their places. The outer ones come first.
+pub(super) type ResponseValues = Vec<(CaptureSpec, String)>;
+
+pub(super) fn list_response_values(text: &str, headers: &[(&str, &str)]) -> ResponseValues {
+    let json = parse_keeping_digits(text).unwrap_or_default();
+    let (mut values, mut level) = (Vec::new(), vec![(String::new(), &json)]);
+    for _ in 0..MAX_DEPTH {
+        let objects =
+            level.iter().filter_map(|(pointer, value)| Some((pointer, value.as_object()?)));
+        let members = objects.flat_map(|(pointer, members)| {
+            members.iter().map(move |(name, value)| {
+                (format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1")), value)
+            })
+        });
+        level = members.collect();
+        let scalars =
+            level.iter().filter(|(_, value)| matches!(value, Value::String(_) | Value::Number(_)));
+        values.extend(scalars.map(|(pointer, value)| {
+            (CaptureSpec::Pointer(pointer.clone()), text_of_value(value).0.into())
+        }));
+    }
+    for (name, value) in headers {
+        let is_location = name.eq_ignore_ascii_case("location");
+        let separator = if is_location { '/' } else { ' ' };
+        let last =
+            strip_query(value).trim_end_matches('/').rsplit(separator).next().unwrap_or_default();
+        if is_location || is_secret_name(name) {
+            values.push((CaptureSpec::Header((*name).into()), last.into()));
+        }
+    }
+    values
+}
+
+/// `responses` has one entry per request. Returns the login, which is removed from the requests.
+pub(super) fn connect_responses(
+    requests: &mut Vec<ImportedRequest>,
+    responses: &[ResponseValues],
+) -> Option<ImportedRequest> {
+    let mut login = None;
+    for (index, values) in responses.iter().enumerate() {
+        let Some((request, later)) = requests[index..].split_first_mut() else { continue };
+        let later = later.split_at_mut(later.len().min(MAX_LATER_REQUESTS)).0;
+        if request.method != Some(HttpMethod::Post) {
+            continue;
+        }
+        // A request that has a token itself renews it.
+        if login.is_none() && !request.headers.iter().any(|(_, value)| value.starts_with("Bearer "))
+        {
+            login = find_token(values, later)
+                .map(|token| ImportedRequest { token: Some(token), ..request.clone() });
+        }
+        request.id_place = link_items(request, values, later);
+    }
+    if let Some(login) = &login {
+        requests.retain(|request| (&request.origin, &request.path) != (&login.origin, &login.path));
+    }
+    login
+}
+
+fn find_token(values: &ResponseValues, later: &[ImportedRequest]) -> Option<CaptureSpec> {
+    let headers = later.iter().flat_map(|request| &request.headers);
+    headers
+        .filter(|(name, _)| is_secret_name(name) && !name.to_ascii_lowercase().contains("srf"))
+        .find_map(|(name, value)| {
+            let token = value.strip_prefix(&auth_spec_from_header(name, value).prefix)?;
+            let found =
+                values.iter().find(|(_, value)| value == token && token.len() >= MIN_TOKEN_BYTES);
+            found.map(|(place, _)| place.clone())
+        })
+}
+
+/// Where a create's response has the ID by which later requests address its item.
+fn link_items(
+    create: &ImportedRequest,
+    values: &ResponseValues,
+    later: &mut [ImportedRequest],
+) -> Option<CaptureSpec> {
+    let collection = format!("{}/", strip_query(&create.path).trim_end_matches('/'));
+    let names_id = |place: &CaptureSpec| matches!(place, CaptureSpec::Pointer(pointer) if pointer.rsplit('/').next().is_some_and(is_id_or_key_name));
+    let mut found = None;
+    for request in later {
+        let Some(id) =
+            request.path.strip_prefix(&collection).and_then(|rest| rest.split(['/', '?']).next())
+        else {
+            continue;
+        };
+        let decoded = percent_decode(id);
+        // A name that the client has chosen is no returned ID.
+        let is_own =
+            create.body.as_ref().is_some_and(|body| body.contains(&format!("\"{decoded}\"")));
+        let places = values
+            .iter()
+            .filter(|(_, value)| !is_own && !id.is_empty() && (value == id || *value == decoded));
+        let Some((place, _)) = places.min_by_key(|(place, _)| !names_id(place)) else { continue };
+        found.get_or_insert(place.clone());
+        if !is_literal_id(id) {
+            request.path.replace_range(collection.len()..collection.len() + id.len(), "${key}");
+        }
+    }
+    found
+}
