@@ -353,6 +353,7 @@ impl CurlOptions {
     }
 
     fn complete_headers(&mut self, notes: &mut Vec<String>) {
+        let has_range = self.range.is_some();
         let authorization = self.authorization.take().filter(|_| self.signed.is_none());
         let implied = [
             ("Authorization", authorization),
@@ -369,6 +370,11 @@ impl CurlOptions {
             notes.push("The header Accept can't be removed: fwit sends */*.".into());
         }
         let has_body = self.raw.body.as_ref().is_some_and(|body| !body.is_empty());
+        if self.raw.body.is_some() && has_range {
+            notes.push(
+                "With a body, curl sends --range as Content-Range. fwit sends it as Range.".into(),
+            );
+        }
         if has_body && self.header_mut("Content-Type").is_none() {
             notes.push(
                 "A body without a Content-Type is sent as text/plain, as browsers do.".into(),

@@ -184,7 +184,7 @@ impl<'t> PosixParser<'t> {
                 c => self.push_char(c),
             }
             self.word_has_quotes |=
-                self.is_in_curl_command() && self.word.is_some() && "\\'\"$".contains(c);
+                self.curl_index.is_some() && self.word.is_some() && "\\'\"$".contains(c);
         }
         Ok(())
     }
@@ -205,18 +205,18 @@ impl<'t> PosixParser<'t> {
     fn is_opening_quote(&self, quote: char) -> bool {
         let word = self.word.as_deref().unwrap_or_default();
         let next = self.chars.clone().next().is_some_and(char::is_alphabetic);
-        if quote == '\''
-            && next
-            && !self.word_has_quotes
-            && !word.is_empty()
-            && word.chars().all(char::is_alphabetic)
-        {
+        let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
+        let is_value =
+            self.curl_index.is_some() && args.last().is_some_and(|word| word.starts_with('-'));
+        let may_be_apostrophe =
+            quote == '\'' && !self.word_has_quotes && !is_value && !word.contains('=');
+        if may_be_apostrophe && next && !word.is_empty() && word.chars().all(char::is_alphabetic) {
             return false;
         }
         if self.is_in_curl_command() {
             return true;
         }
-        if quote == '\'' && word.ends_with(char::is_alphanumeric) {
+        if may_be_apostrophe && word.ends_with(char::is_alphanumeric) {
             return false;
         }
         let mut text = String::new();
@@ -228,7 +228,6 @@ impl<'t> PosixParser<'t> {
                 None => break false,
             }
         };
-        let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
         // `sh -c '…'` has commands of several lines in quotes.
         let is_script =
             args.last().is_some_and(|word| word.starts_with('-') && word.ends_with('c'));
