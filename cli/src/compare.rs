@@ -20,7 +20,7 @@ use fwit_view_model::comparison::groups::{GroupTable, Grouping, GroupingChoice, 
 use fwit_view_model::document::Document;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 
-use crate::file_groups::FileGroup;
+use crate::file_groups::{FileGroup, report_skipped_file};
 use crate::files::{self, LoadedRun};
 use crate::flags::CompareFlags;
 use crate::show;
@@ -33,7 +33,13 @@ use crate::terminal::{self, TerminalTextBuilder};
 pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     let mut runs = Vec::new();
     for group in FileGroup::from_paths(&flags.files)? {
-        for mut run in files::expect_runs(group.first_path(), group.open(&flags.read)?)? {
+        let opened =
+            group.open(&flags.read).and_then(|items| files::expect_runs(group.first_path(), items));
+        if let (Err(error), false) = (&opened, group.is_named_in(&flags.files)) {
+            report_skipped_file(error);
+            continue;
+        }
+        for mut run in opened? {
             run.source_name = entry_path(&group.first_path().to_string_lossy(), &run.source_name);
             runs.push(run);
         }

@@ -33,6 +33,14 @@ pub fn summary_line(view: &ExperimentView) -> String {
         }
         Some(c) => describe_comparison(c, view.is_benchmark),
     });
+    let warnings = view.comparisons.iter().flat_map(|comparison| &comparison.warnings);
+    parts.extend(
+        warnings
+            .filter(|text| {
+                text.starts_with(fwit_analysis::experiment::benchmark::ASSUMED_DIRECTION_WARNING)
+            })
+            .cloned(),
+    );
     parts.join(" ")
 }
 

@@ -31,6 +31,11 @@ impl FileGroup {
         Ok(group_files_by_run(&names).into_iter().map(group).collect())
     }
 
+    /// Whether the user has named it, and not only its folder.
+    pub fn is_named_in(&self, paths: &[PathBuf]) -> bool {
+        self.0.iter().any(|path| paths.contains(path))
+    }
+
     /// The first file, for messages.
     pub fn first_path(&self) -> &Path {
         self.0.first().map_or(Path::new(""), PathBuf::as_path)
@@ -60,6 +65,16 @@ impl FileGroup {
             &files::import_options(flags),
         )
     }
+}
+
+/// A folder may hold unrelated files.
+pub fn report_skipped_file(error: &anyhow::Error) {
+    // The list of the known formats is too long to repeat for each file.
+    let text = format!("{error:#}");
+    crate::terminal::print_stderr_line(&format!(
+        "Skipped {}",
+        text.split(". Known are").next().unwrap_or_default()
+    ));
 }
 
 pub fn expand_folders(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {

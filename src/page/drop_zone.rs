@@ -48,6 +48,7 @@ pub fn DropZone() -> impl IntoView {
         let files = files::collect_dropped_files(&transfer);
         leptos::task::spawn_local(async move { actions.import_and_show(files.await) });
     });
+    let pasted_runs = StoredValue::new(Vec::new());
     let paste = EventListener::on_window("paste", move |event| {
         // Text that is pasted into a field belongs to the field.
         let Some(data) = event.dyn_ref::<ClipboardEvent>().and_then(ClipboardEvent::clipboard_data)
@@ -57,14 +58,14 @@ pub fn DropZone() -> impl IntoView {
         if document::is_typing() {
             return;
         }
-        let mut files = InputFile::from_file_list(data.files());
+        let files = InputFile::from_file_list(data.files());
         let text = data.get_data("text").unwrap_or_default();
-        if files.is_empty() && !text.trim().is_empty() {
-            files.extend(InputFile::from_text("pasted text", &text));
-        }
         if !files.is_empty() {
             event.prevent_default();
             actions.import_and_show(files);
+        } else if !text.trim().is_empty() {
+            event.prevent_default();
+            actions.import_pasted_text(&text, pasted_runs);
         }
     });
     StoredValue::new_local([enter, over, leave, drop, paste]);

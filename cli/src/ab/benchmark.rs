@@ -133,16 +133,18 @@ fn register_metrics_and_get_values(
     );
     let mut values = vec![None; benchmark.metrics.len()];
     for found in &output.values {
-        let index = match benchmark.metrics.iter().position(|known| *known == found.number) {
-            Some(index) => index,
-            // Names that change from period to period, as in a log, must not end the comparison.
-            None if values.len() >= MAX_BENCHMARK_METRICS => continue,
-            None => {
-                benchmark.metrics.push(found.number.clone());
-                values.push(None);
-                values.len() - 1
-            }
-        };
+        let index =
+            match benchmark.metrics.iter().position(|known| known.is_same_metric(&found.number)) {
+                Some(index) => index,
+                // Names that change from period to period, as in a log, must not end the
+                // comparison.
+                None if values.len() >= MAX_BENCHMARK_METRICS => continue,
+                None => {
+                    benchmark.metrics.push(found.number.clone());
+                    values.push(None);
+                    values.len() - 1
+                }
+            };
         values[index] = Some(found.value);
         match found.comma {
             CommaUse::Decimal => drop(commas.decimal_comma_metrics.insert(index)),

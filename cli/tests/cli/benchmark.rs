@@ -10,6 +10,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::fwit_command;
+use crate::shell::run_fwit;
 
 /// Compares two running clusters. In `load`, `$n` is the number of the period, from 1. Returns the
 /// exit code, the JSON and standard error.
@@ -75,8 +76,9 @@ fn load_command_per_build(a: &str, b: &str) -> String {
 
 #[test]
 fn exit_code_follows_relevant_benchmark_metrics() {
-    let fixture =
-        |name| format!("cat {}/tests/fixtures/benchmarks/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+    let fixture = |name| {
+        format!("cat {}/../crates/import/tests/benchmarks/{name}.txt", env!("CARGO_MANIFEST_DIR"))
+    };
     let pgbench =
         |tps| format!("{} | sed \"s/^tps = [0-9.]*/tps = {tps}/\"", fixture("pgbench-ok"));
     let both = "echo put: $v ops/s; echo get: $v ops/s";
@@ -93,6 +95,19 @@ fn exit_code_follows_relevant_benchmark_metrics() {
         ("echo errors: 5$v/s", "echo errors: $v/s", 0, "errors"),
         (both, &format!("{both}; echo timeouts: $v"), 99, "timeouts"),
         (&format!("{both}; echo timeouts: $v"), both, 0, "timeouts"),
+        ("echo HTTP 5xx: $v/s", "echo HTTP 5xx: 15$v/s", 99, "5xx"),
+        (
+            "echo evictions: $v/s",
+            "echo evictions: 5$v/s",
+            0,
+            "Assumed to be better: a higher “evictions”. --better",
+        ),
+        (
+            &format!("{}; echo lag: $v ms", fixture("redis-quiet")),
+            &format!("{}; echo lag: 5$v ms", fixture("redis-quiet")),
+            99,
+            "lag",
+        ),
         (idle, idle, 4, "zero"),
         ("echo duration: 10 s", "echo duration: 10 s", 4, "--number"),
     ];
@@ -169,4 +184,24 @@ fn final_scrape_matches_saved_run() {
         scraped.contains("fwit_requests_total")
             && scraped.lines().filter(is_sample).eq(without_times)
     );
+}
+
+#[test]
+fn folders_of_terminal_output_are_compared_by_test_despite_other_files() {
+    let folder = TempDir::new().unwrap();
+    for (build, rate) in [("new", 500), ("old", 1000)] {
+        fs::create_dir(folder.path().join(build)).unwrap();
+        fs::write(folder.path().join(build).join("README.md"), "# Results of 2 builds").unwrap();
+        for repeat in 1..=3 {
+            let line = |test, rate| {
+                format!("{test}: {}.00 requests per second, p50=0.255 msec\n", rate + repeat)
+            };
+            let path = folder.path().join(format!("{build}/{repeat}.txt"));
+            fs::write(path, line("SET", rate) + &line("GET", 2000)).unwrap();
+        }
+    }
+    let (code, out, log) = run_fwit(folder.path(), &["compare", "new", "old", "--markdown"]);
+    assert!(code == Some(0) && log.contains("Skipped README.md"), "{log}");
+    assert!(out.contains("new is slower than old at SET: throughput −50"), "{out}");
+    assert_eq!(run_fwit(folder.path(), &["compare", "new", "old/README.md"]).0, Some(1));
 }

@@ -10,6 +10,7 @@
 //!
 //! The integration tests in `tests/` use fixtures that the real tools produced.
 
+pub mod benchmark;
 mod csv_cells;
 mod csv_normalization;
 pub mod csv_rows;

@@ -118,6 +118,8 @@ fn strip_one_prefix(text: &str) -> Option<&str> {
     if let Some((name, rest)) = text.split_once(':')
         && is_container_or_step_name(name.trim_start())
         && rest.starts_with([' ', '\t'])
+        // redis-benchmark begins its lines with the test's name.
+        && (rest.contains(':') || !rest.contains(" requests per second"))
     {
         return rest.get(1..);
     }

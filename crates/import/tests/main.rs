@@ -7,6 +7,7 @@
     reason = "a test fails by panicking"
 )]
 
+mod benchmark_output;
 mod common;
 mod fixtures;
 mod fwit_t;

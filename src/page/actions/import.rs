@@ -25,9 +25,12 @@ use fwit_run_file::relabel::{
 use fwit_view_model::comparison::compared_runs::{MAX_COMPARED_RUNS, RunSource};
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::edit::LibraryEdit;
+use fwit_view_model::number_format::format_count_with_noun;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_worker_protocol::{OpenedItem, OpenedRun};
 
+/// Begins the error of a file that no importer recognizes.
+const UNKNOWN_FORMAT: &str = "fwit does not know this kind of file";
 /// Maximum number of files whose errors are shown individually.
 const MAX_ERRORS_SHOWN: usize = 5;
 /// The outcome of importing files.
@@ -41,6 +44,14 @@ pub struct ImportOutcome {
     pub cancelled: bool,
     /// The folder of each imported run, by its route.
     folders: BTreeMap<String, String>,
+}
+
+fn run_ids_of(route: &Route) -> Vec<String> {
+    match route {
+        Route::Result(id) => vec![id.clone()],
+        Route::Compare(runs) => runs.ids(),
+        _ => Vec::new(),
+    }
 }
 
 fn has_alternative_interpretations(run: &OpenedRun) -> bool {
@@ -75,6 +86,29 @@ impl PageActions {
                     document::navigate_to_hash(&state.apply_to_fragment(&route.to_string()));
                 }
                 None => navigate_to(&route),
+            }
+        });
+    }
+
+    /// Imports pasted text. If the runs of earlier texts, whose IDs are in `pasted`, are still
+    /// shown, it is compared with them.
+    pub fn import_pasted_text(self, text: &str, pasted: StoredValue<Vec<String>>) {
+        let shown = run_ids_of(&self.route.get_untracked());
+        let earlier = if shown == pasted.get_value() { shown } else { Vec::new() };
+        let name = if earlier.is_empty() {
+            "pasted text".into()
+        } else {
+            format!("pasted text ({})", earlier.len() + 1)
+        };
+        let files = Vec::from_iter(InputFile::from_text(&name, text));
+        leptos::task::spawn_local(async move {
+            let mut opened = self.import_files(files, &[], &[]).await;
+            if matches!(opened.routes[..], [Route::Result(_), ..]) {
+                opened.routes.splice(..0, earlier.into_iter().map(Route::Result));
+            }
+            if let Some(route) = self.report_import_outcome(opened) {
+                pasted.set_value(run_ids_of(&route));
+                navigate_to(&route);
             }
         });
     }
@@ -268,6 +302,15 @@ impl PageActions {
         if cancelled {
             self.notices
                 .show_success("The opening was cancelled. What was opened until then is in Runs.");
+        }
+        // A folder may hold unrelated files.
+        let (unknown, errors): (Vec<_>, Vec<_>) = errors
+            .into_iter()
+            .partition(|(_, error)| routes.len() > 1 && error.starts_with(UNKNOWN_FORMAT));
+        if let Some((name, _)) = unknown.first() {
+            let count = format_count_with_noun(unknown.len() as u64, "file");
+            self.notices
+                .show_success(format!("Skipped {count} without results, such as “{name}”."));
         }
         for (name, error) in errors.iter().take(MAX_ERRORS_SHOWN) {
             self.notices.show_error(format!("“{name}” was not opened. {error}"));

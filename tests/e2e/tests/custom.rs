@@ -226,3 +226,37 @@ fn redirects_and_404s_are_counted_as_the_server_logs_them() {
         fwit_analysis::run::read_run_with_view(saved.as_str().unwrap().as_bytes()).unwrap();
     redirecting_api::assert_matches_log(&file, &api, false);
 }
+
+#[test]
+fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
+    let (api, page) = (RestApi::default(), PageServer::serve().unwrap());
+    api.respond_instead(|request, _| {
+        Some((if request.path == "/health?a=1&b=2" { 200 } else { 404 }, json!({})))
+    });
+    let (url, browser) = (api.serve(), Browser::from_pool().unwrap());
+    browser.open(&page.url(&format!("#/?nodes=n1={url}"))).unwrap();
+    click_button(&browser, "Start");
+    browser
+        .wait_for("document.body.innerText.includes('Starting anyway sends')", RUN_TIMEOUT)
+        .unwrap();
+    assert!(api.state().requests.iter().all(|request| request.method == "GET"));
+
+    browser.open(&page.url(&format!("?again#/?nodes=n1={url}"))).unwrap();
+    choose_http_api(&browser);
+    fill_field(
+        &browser,
+        "f-custom-import",
+        &format!("{}/health?a=1&b=2", url.replace("//", "//me:hunter2@")),
+    );
+    click_button(&browser, "Create operations");
+    browser
+        .wait_for("document.body.innerText.includes('is now in the field below')", RUN_TIMEOUT)
+        .unwrap();
+    fill_field(&browser, "f-load-duration_s", "1");
+    assert!(!run_from_form(&browser).contains("hunter2"));
+    let server = api.state();
+    assert_eq!(
+        server.requests_to("GET", "/health?a=1&b=2")[0].headers["authorization"],
+        "Basic bWU6aHVudGVyMg=="
+    );
+}

@@ -252,3 +252,26 @@ fn large_import_keeps_page_responsive_and_can_be_cancelled() {
     wait_for_run_names(&browser, 3);
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
+
+#[test]
+fn pasting_two_terminal_outputs_compares_their_groups() {
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
+    browser.open(&page.url("#/runs")).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
+    let output = std::fs::read_to_string(fixture_path("../benchmarks/pgbench-count.txt")).unwrap();
+    for (heading, rate, expected) in
+        [("before", 79, "3 runs"), ("after", 39, "after is slower than before: throughput −5")]
+    {
+        let repeats = (1..=3).map(|n| output.replace("tps = 7969", &format!("tps = {rate}{n}0")));
+        let script = "const data = new DataTransfer();
+            data.setData('text/plain', args[0]);
+            window.dispatchEvent(new ClipboardEvent('paste', { clipboardData: data }));";
+        browser
+            .eval(script, &[json!(format!("# {heading}\n{}", String::from_iter(repeats)))])
+            .unwrap();
+        browser
+            .wait_for(&format!("document.body.innerText.includes('{expected}')"), WAIT_TIMEOUT)
+            .unwrap();
+    }
+}

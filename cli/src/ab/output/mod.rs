@@ -1,96 +1,39 @@
-//! Parses the metrics in a benchmark's output.
-//!
-//! This module decides the order in which the parsers are tried, and how failed requests are
-//! treated.
-//!
-//! Invariant: values are finite and not negative, and times are in µs.
-//!
-//! `tests.rs` uses output of the real tools, from tests/fixtures/benchmarks.
+//! Chooses the numbers of a benchmark's output that are compared: by the flags, by the program that
+//! wrote it, and by how many requests failed.
 
-mod lines;
 #[cfg(test)]
 mod tests;
-mod tools;
-mod units;
 
 use std::io::Cursor;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
-use fwit_analysis::experiment::view::MetricUnit;
 use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::view::{Measure, RunView};
-use fwit_stats::verdict::ComparedMetric;
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
+pub use fwit_import::benchmark::CommaUse;
+use fwit_import::benchmark::{
+    ClassifiedOutput, MEDIAN_QUANTILE, MetricLineParser, MetricValue, ParsedLines, ToolNumbers,
+    classify_output, strip_terminal_codes,
+};
 use fwit_view_model::number_format::format_percent;
 use regex_lite::Regex;
 
-use self::lines::MetricLineParser;
-pub use self::units::CommaUse;
 use crate::files::{self, OpenedItem};
 use crate::terminal;
-use fwit_analysis::run::view::Percentile;
 
 /// If a larger fraction of requests fails, a period's metrics say nothing about the build's speed.
 const MAX_FAILED_SHARE: f64 = 0.05;
 /// Limits on how many ignored lines are shown, and on the length of each.
 const MAX_IGNORED_LINES: usize = 12;
 const MAX_LINE_CHARS: usize = 100;
-/// The percentile that sets the margin of times and rates that are not percentiles.
-const MEDIAN_QUANTILE: f64 = 0.5;
-
-/// The value of one metric in one period.
-#[derive(Clone, Debug)]
-pub struct MetricValue {
-    pub number: BenchmarkMetric,
-    pub value: f64,
-    pub comma: CommaUse,
-}
-
-impl MetricValue {
-    fn new(name: impl Into<String>, unit: MetricUnit, value: f64) -> MetricValue {
-        let number = BenchmarkMetric {
-            name: name.into(),
-            unit,
-            higher_is_better: unit == MetricUnit::PerSecond,
-            margin: ComparedMetric::throughput().margin,
-            kind: BenchmarkMetricKind::Standard,
-        };
-        MetricValue { number, value, comma: CommaUse::None }
-    }
-
-    fn rate(name: impl Into<String>, per_second: f64) -> MetricValue {
-        MetricValue::new(name, MetricUnit::PerSecond, per_second)
-    }
-
-    /// A latency that a known tool reports. `percentile` sets the margin.
-    fn latency(name: impl Into<String>, us: f64, percentile: f64) -> MetricValue {
-        let mut value = MetricValue::new(name, MetricUnit::Micros, us);
-        value.number.margin = ComparedMetric::latency("", percentile).margin;
-        value.number.kind = BenchmarkMetricKind::Rounded;
-        value
-    }
-
-    fn into_failure_metric(mut self) -> MetricValue {
-        (self.number.kind, self.number.higher_is_better) = (BenchmarkMetricKind::Failures, false);
-        self
-    }
-
-    /// Converts a fraction of failures (0 to 1) to a metric in percent.
-    fn failure_percentage(name: &str, share: f64) -> MetricValue {
-        MetricValue::new(format!("{name} (%)"), MetricUnit::Plain, 100.0 * share)
-            .into_failure_metric()
-    }
-}
 
 /// The parsed output of one period.
 #[derive(Debug, Default)]
 pub struct ParsedBenchmarkOutput {
     pub values: Vec<MetricValue>,
-    /// The tool that wrote the output, if it was recognized.
-    tool: Option<String>,
-    /// The fraction of failed requests that the tool reports, 0 to 1.
-    failed_share: Option<f64>,
-    /// Lines of unrecognized output that contain a digit but are not compared.
+    /// The programs that were recognized.
+    tools: Vec<String>,
+    /// Lines that contain a digit, and are neither compared nor settings.
     ignored_lines: Vec<String>,
     warnings: Vec<String>,
 }
@@ -98,13 +41,14 @@ pub struct ParsedBenchmarkOutput {
 impl ParsedBenchmarkOutput {
     /// Lists the metrics that are compared, which direction is better, and the ignored lines.
     pub fn describe_compared_metrics(&self, numbers: &[BenchmarkMetric]) -> String {
-        let mut lines = vec![match &self.tool {
-            Some(tool) => format!("Comparing these numbers of {tool} (--number selects others):"),
-            None => "Comparing these numbers:".into(),
+        let mut lines = vec![match self.tools.join(" and ").as_str() {
+            "" => "Comparing these numbers:".into(),
+            tools => format!("Comparing these numbers of {tools} (--number selects others):"),
         }];
         lines.extend(numbers.iter().map(|number| {
             let direction = if number.higher_is_better { "higher" } else { "lower" };
-            format!("  {} ({direction} is better)", number.name)
+            let verb = if number.direction_assumed { "assumed to be" } else { "is" };
+            format!("  {} ({direction} {verb} better)", number.name)
         }));
         if !self.ignored_lines.is_empty() {
             lines.push("Ignoring these lines (--number and --better select a number):".into());
@@ -125,6 +69,20 @@ impl ParsedBenchmarkOutput {
             .join("\n")
     }
 
+    /// If the name is taken, that of the source is put before it.
+    fn add_value(&mut self, source: &str, mut value: MetricValue) {
+        if self.values.iter().any(|known| known.number.name == value.number.name) {
+            value.number.name = format!("{source}: {}", value.number.name);
+        }
+        self.values.push(value);
+    }
+
+    fn add_lines(&mut self, lines: ParsedLines) {
+        lines.values.into_iter().for_each(|value| self.add_value("script", value));
+        self.ignored_lines.extend(lines.ignored_lines);
+        self.warnings.extend(lines.warnings);
+    }
+
     fn with_failure_metric(mut self, share: Option<f64>) -> ParsedBenchmarkOutput {
         self.values.extend(share.map(|share| MetricValue::failure_percentage("failed", share)));
         self
@@ -136,7 +94,6 @@ pub struct BenchmarkOutputParser {
     /// the part after the name.
     selected: Vec<(String, [Regex; 2])>,
     line_parser: MetricLineParser,
-    ansi_escapes: Regex,
 }
 
 impl BenchmarkOutputParser {
@@ -165,19 +122,20 @@ impl BenchmarkOutputParser {
             line_parser: MetricLineParser::new(
                 better.iter().map(direction).collect::<Result<_>>()?,
             )?,
-            ansi_escapes: Regex::new(r"\x1b\[[0-9;?]*[A-Za-z]")?,
         })
     }
 
     /// Parses the metrics of one period. `outputs` are the command's streams, the preferred one
     /// first.
     pub fn parse_command_output(&self, outputs: &[&[u8]]) -> Result<ParsedBenchmarkOutput> {
-        let texts: Vec<String> =
-            outputs.iter().map(|output| self.strip_terminal_codes(output)).collect();
-        let mut known =
-            outputs.iter().zip(&texts).map(|(bytes, text)| parse_known_format(bytes, text));
-        let known = known.find_map(Result::transpose).transpose()?;
-        let failed_share = known.as_ref().and_then(|output| output.failed_share);
+        let texts = Vec::from_iter(
+            outputs.iter().map(|output| strip_terminal_codes(&String::from_utf8_lossy(output))),
+        );
+        let streams = outputs.iter().zip(&texts).map(|(bytes, text)| classify_stream(bytes, text));
+        let mut streams = streams.collect::<Result<Vec<_>>>()?;
+        let main = streams.iter().position(|stream| !stream.tools.is_empty());
+        let tools = main.map(|main| std::mem::take(&mut streams[main].tools)).unwrap_or_default();
+        let failed_share = tools.iter().filter_map(|tool| tool.failed_share).reduce(f64::max);
         if !self.selected.is_empty() {
             // The user may expect failures, so they are compared, and do not fail the period.
             let values =
@@ -188,39 +146,85 @@ impl BenchmarkOutputParser {
             };
             return Ok(output.with_failure_metric(failed_share));
         }
-        if let Some(mut output) = known {
-            let share = failed_share.unwrap_or_default();
-            ensure!(share <= MAX_FAILED_SHARE, "{} of its requests failed", format_percent(share));
-            let tool = output.tool.as_deref().unwrap_or_default();
-            ensure!(!output.values.is_empty(), "the output of {tool} has no results");
-            output
-                .values
-                .iter_mut()
-                .for_each(|value| self.line_parser.apply_better_direction(value));
-            return Ok(output.with_failure_metric(failed_share));
-        }
-        let outputs: Vec<ParsedBenchmarkOutput> =
-            texts.iter().map(|text| self.line_parser.parse_lines(text)).collect();
+        let share = failed_share.unwrap_or_default();
+        ensure!(share <= MAX_FAILED_SHARE, "{} of its requests failed", format_percent(share));
+        let mut output = self.add_tool_numbers(tools)?;
+        let parsed = Vec::from_iter(
+            streams
+                .iter()
+                .map(|stream| self.line_parser.parse_lines(&stream.other_lines.join("\n"))),
+        );
         // Standard error may have the results while standard output has only a count of errors.
-        let rank = |output: &ParsedBenchmarkOutput| {
-            output.values.iter().map(|v| v.number.kind != BenchmarkMetricKind::Failures).max()
+        let rank = |index: &usize| {
+            parsed[*index]
+                .values
+                .iter()
+                .map(|v| v.number.kind != BenchmarkMetricKind::Failures)
+                .max()
         };
-        outputs
-            .into_iter()
-            .rev()
-            .max_by_key(rank)
-            .filter(|output| !output.values.is_empty())
-            .context(
-                "it printed no time or rate. Print lines such as `p99: 4.2 ms`, or use --number",
-            )
+        let compared =
+            if main.is_some() { Some(0) } else { (0..parsed.len()).rev().max_by_key(rank) };
+        for (index, (lines, stream)) in parsed.into_iter().zip(&streams).enumerate() {
+            if Some(index) == compared {
+                output.add_lines(lines);
+            } else {
+                self.add_directed_lines(&stream.other_lines, &mut output);
+            }
+        }
+        streams.iter().for_each(|stream| self.add_directed_lines(&stream.details, &mut output));
+        ensure!(
+            !output.values.is_empty(),
+            "it printed no time or rate. Print lines such as `p99: 4.2 ms`, or use --number"
+        );
+        let mut output = output.with_failure_metric(failed_share);
+        for name in self.line_parser.directed_names() {
+            if !output.values.iter().any(|value| value.number.name.ends_with(name)) {
+                output
+                    .warnings
+                    .push(format!("--better names “{name}”, which is not among the numbers."));
+            }
+        }
+        Ok(output)
     }
 
-    /// The text as a terminal shows it: without colours, and without progress that was overwritten.
-    fn strip_terminal_codes(&self, output: &[u8]) -> String {
-        let text = String::from_utf8_lossy(output);
-        let text = self.ansi_escapes.replace_all(&text, "");
-        let visible = text.lines().map(|line| line.rsplit('\r').find(|p| !p.trim().is_empty()));
-        visible.map(Option::unwrap_or_default).collect::<Vec<_>>().join("\n")
+    fn add_tool_numbers(&self, tools: Vec<ToolNumbers>) -> Result<ParsedBenchmarkOutput> {
+        let mut output = ParsedBenchmarkOutput::default();
+        for ToolNumbers { tool, values, undirected, is_repeated, .. } in tools {
+            ensure!(!values.is_empty(), "the output of {tool} has no results");
+            let (directed, ignored): (Vec<_>, Vec<_>) = undirected.into_iter().partition(|value| {
+                self.line_parser.directed_names().any(|name| name == value.number.name)
+            });
+            output.ignored_lines.extend(
+                ignored.iter().map(|found| format!("{}: {}", found.number.name, found.value)),
+            );
+            for mut value in values.into_iter().chain(directed) {
+                self.line_parser.apply_better_direction(&mut value);
+                output.add_value(&tool, value);
+            }
+            output.warnings.extend(
+                is_repeated.then(|| {
+                    format!("{tool} ran several times. Only its last results are compared.")
+                }),
+            );
+            output.tools.push(tool);
+        }
+        Ok(output)
+    }
+
+    /// Compares only the lines that `--better` names, and lists the others as ignored.
+    fn add_directed_lines(&self, lines: &[String], output: &mut ParsedBenchmarkOutput) {
+        let is_directed = |line: &&String| {
+            let name = line.split(':').next().unwrap_or_default().trim_end_matches(['.', ' ']);
+            self.line_parser.directed_names().any(|known| known == name)
+                && output.values.iter().all(|value| value.number.name != name)
+        };
+        let (directed, ignored): (Vec<_>, Vec<_>) = lines.iter().partition(is_directed);
+        output.add_lines(
+            self.line_parser
+                .parse_lines(&String::from_iter(directed.iter().map(|line| format!("{line}\n")))),
+        );
+        let has_digit = |line: &&String| line.contains(|c: char| c.is_ascii_digit());
+        output.ignored_lines.extend(ignored.into_iter().filter(has_digit).cloned());
     }
 
     /// The last match of a `--number`, in the first text that has one.
@@ -235,25 +239,34 @@ impl BenchmarkOutputParser {
         });
         let (value, rest) = match found {
             Some(found) => found,
-            None if self.line_parser.is_failure_name_or_unit(name) => ("0", ""),
+            None if MetricLineParser::counts_failures(name) => ("0", ""),
             None => bail!("its output has no match for --number {name}"),
         };
-        self.line_parser.parse_metric_value(name, value, rest)
+        self.line_parser.parse_metric_value(name, value, rest).map_err(|error| anyhow!(error))
     }
 }
 
-/// Parses the output of a known tool. Returns `None` for any other output.
-fn parse_known_format(bytes: &[u8], text: &str) -> Result<Option<ParsedBenchmarkOutput>> {
+fn classify_stream(bytes: &[u8], text: &str) -> Result<ClassifiedOutput> {
+    let mut output = classify_output(text).map_err(|error| anyhow!(error))?;
     if let Ok(mut items) = files::import_items("output", Cursor::new(bytes), &Default::default())
         && let Some(OpenedItem::Run(run)) = items.pop()
     {
-        return Ok(Some(metrics_from_run(&run.view)));
+        let source = run.file.source.as_ref();
+        if source.is_none_or(|source| source.form != "output" || source.tool == "wrk") {
+            output.tools.retain(|known| source.is_none_or(|source| source.tool != known.tool));
+            output.tools.insert(0, metrics_from_run(&run.view));
+            // The lines of JSON, CSV and XML belong to the imported file.
+            output.other_lines.retain(|line| {
+                source.is_some_and(|source| source.tool == "wrk")
+                    || line.contains(": ") && !line.contains(['"', '<', ','])
+            });
+        }
     }
-    tools::parse_known_tool_output(text)
+    Ok(output)
 }
 
 /// Throughput, the median or else the mean, and the highest of p99 and p95 that a tool reports.
-fn metrics_from_run(run: &RunView) -> ParsedBenchmarkOutput {
+fn metrics_from_run(run: &RunView) -> ToolNumbers {
     let value = |column: StatColumn| {
         column.comparison_value(&run.total, Measure::Cluster).filter(|v| *v > 0.0)
     };
@@ -268,10 +281,10 @@ fn metrics_from_run(run: &RunView) -> ParsedBenchmarkOutput {
         latency(StatColumn::Percentile(Percentile::P99), 0.99)
             .or_else(|| latency(StatColumn::Percentile(Percentile::P95), 0.95)),
     ];
-    ParsedBenchmarkOutput {
+    ToolNumbers {
         values: values.into_iter().flatten().collect(),
-        tool: Some(run.file.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone())),
+        tool: run.file.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone()),
         failed_share: (run.total.issued > 0).then(|| run.total.error_share()),
-        ..ParsedBenchmarkOutput::default()
+        ..ToolNumbers::default()
     }
 }

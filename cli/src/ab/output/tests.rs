@@ -25,7 +25,7 @@ fn parse_and_format_metrics(number: &[&str], better_flags: &[&str], output: &str
 }
 
 fn read_fixture(name: &str) -> String {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/benchmarks");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/import/tests/benchmarks");
     std::fs::read_to_string(format!("{folder}/{name}.txt")).unwrap()
 }
 
@@ -47,6 +47,20 @@ fn parses_results_but_not_settings_of_known_tools() {
         (
             "k6-ok",
             "http_reqs 404.802+, iterations 404.802+, http_req_duration med 3900, http_req_duration p(95) 8780, failed checks (%) 0, failed (%) 0",
+        ),
+        ("oha-ok", "Requests/sec 505.679+, Average 3848.3, 95% 6934, failed (%) 0"),
+        (
+            "k6-trend-stats",
+            "http_reqs 575.027+, iterations 575.027+, http_req_duration avg 3370, http_req_duration p(99) 8000, failed (%) 0",
+        ),
+        ("pgbench-scripts", "tps 4911.44+, latency average 395, failed (%) 0"),
+        (
+            "go-logs-one-cpu",
+            "BenchmarkLogs 0.08176, BenchmarkGet/size-16 0.06085, BenchmarkGet/size-65536 22.099",
+        ),
+        (
+            "go-cpus",
+            "BenchmarkGet/size-16 0.05475, BenchmarkGet/size-16-2 0.04325, BenchmarkGet/size-65536 16.732, BenchmarkGet/size-65536-2 70.991",
         ),
         ("locust-ok", "req/s 211.96+, Avg 8000, 95% 15000, failed (%) 0"),
         (
@@ -77,6 +91,10 @@ fn failures_reported_by_known_tools_fail_the_period() {
         ("k6-legacy-half-500", "50.0"),
         ("locust-half-500", "50.0"),
         ("pgbench-failures", "69.7"),
+        ("pgbench-skipped", "94.1"),
+        ("k6-full-one-scenario-fails", "49.7"),
+        ("oha-half-500", "50.0"),
+        ("oha-refused", "100"),
     ] {
         assert_eq!(
             parse_and_format_metrics(&[], &[], &read_fixture(name)),
@@ -123,6 +141,10 @@ fn recognizes_times_rates_and_failures_by_name_and_unit() {
         (
             "errors: 5/s\nfailed requests: 3\nnumTimeouts: 0\nerror_rate: 0.5%",
             "errors 5, failed requests 3, numTimeouts 0, error_rate 0.5",
+        ),
+        (
+            "HTTP 5xx: 2/s\ndropped: 3/s\nrejected: 4 ops/s\nretries: 5 per second\nHTTP 503: 6/s\nHTTP 200: 7/s",
+            "HTTP 5xx 2, dropped 3, rejected 4, retries 5, HTTP 503 6, HTTP 200 7+",
         ),
         (
             "put: 0 ops/s\nfailover: 2 s\nfailovers: 3\nerror: 404 not found\n12:00 s",
@@ -201,4 +223,70 @@ fn arbitrary_output_gives_valid_metrics_or_an_error() {
             readers[round % 3 % 2].parse_command_output(&[text.as_bytes()]).unwrap_or_default();
         assert!(output.values.iter().all(|found| (0.0..1e100).contains(&found.value)), "{text}");
     }
+}
+
+#[test]
+fn own_lines_and_directions_count_beside_a_known_program() {
+    let wrk = include_str!("../../../../crates/import/tests/fixtures/wrk/latency.txt");
+    for output in ["redis-quiet", "sysbench-oltp", "k6-ok", "go", "hey-ok"]
+        .map(read_fixture)
+        .into_iter()
+        .chain([wrk.into()])
+    {
+        let plain = parse_and_format_metrics(&[], &[], &output);
+        let extended =
+            parse_and_format_metrics(&[], &[], &format!("lag: 5 ms\n{output}\nscan: 7 ops/s"));
+        assert_eq!(extended.replace(", lag 5000, scan 7+", ""), plain);
+        assert_ne!(extended, plain);
+    }
+    for (name, better, added) in [
+        ("sysbench-oltp", "max=lower", "max 50.19"),
+        ("ab-ok", "Transfer rate=higher", "Transfer rate "),
+        ("go-cpus", "BenchmarkGet/size-16 hit-ratio=higher", "hit-ratio 0.9+"),
+    ] {
+        let metrics = parse_and_format_metrics(&[], &[better], &read_fixture(name));
+        assert!(metrics.contains(added), "{metrics}");
+    }
+    let both =
+        parse_and_format_metrics(&[], &[], &(read_fixture("hey-ok") + &read_fixture("ab-ok")));
+    assert!(both.contains("Requests/sec 392") && both.contains("ApacheBench: 95% 9000"), "{both}");
+}
+
+#[test]
+fn other_results_are_listed_as_ignored_and_settings_are_not() {
+    for (name, result, setting) in [
+        ("pgbench-scripts", "latency stddev = 0.694 ms", "number of clients"),
+        ("sysbench-fileio", "read, MiB/s: 381.15", "Block size"),
+        ("hey-few", "Slowest: 0.0079 secs", "Total:"),
+        ("ab-no-table", "Transfer rate: 42.84 [Kbytes/sec] received", "Concurrency"),
+        ("k6-full", "orders.", "looping VUs"),
+        ("go-cpus", "BenchmarkGet/size-16 hit-ratio: 0.9", "goarch"),
+    ] {
+        let output = parse_output_with_flags(&[], &[], &read_fixture(name)).unwrap();
+        let ignored = output.ignored_lines.join("\n");
+        assert!(
+            ignored.contains(result) && !ignored.contains(setting) && output.warnings.is_empty(),
+            "{name}: {output:?}"
+        );
+    }
+    let full = parse_and_format_metrics(&[], &[], &read_fixture("k6-full"));
+    assert!(
+        ["queue_time med 7000", "reads: http_req_duration med", "writes: http_req_duration p(95)"]
+            .iter()
+            .all(|name| full.contains(name)),
+        "{full}"
+    );
+}
+
+#[test]
+fn the_direction_of_an_unfamiliar_rate_is_marked_as_assumed() {
+    let assumed = |better: &[&str]| {
+        let text = "SET: 9 ops/s\nrequests: 9/s\nevictions: 3/s\ncache misses: 5 ops/s\ndropped: 1/s\np99: 1 ms";
+        let values = parse_output_with_flags(&[], better, text).unwrap().values.into_iter();
+        Vec::from_iter(
+            values.filter(|value| value.number.direction_assumed).map(|value| value.number.name),
+        )
+    };
+    assert_eq!(assumed(&[]), ["evictions", "cache misses"]);
+    assert_eq!(assumed(&["evictions=lower"]), ["cache misses"]);
 }

@@ -205,6 +205,22 @@ fn metrics_vary_check(family: &[PairedBenchmarkMetric]) -> Check {
     }
 }
 
+/// Begins the warning that belongs to every verdict on such numbers.
+pub const ASSUMED_DIRECTION_WARNING: &str = "Assumed to be better:";
+
+fn describe_assumed_directions(metrics: &[BenchmarkMetric]) -> Option<String> {
+    const MAX_NAMED: usize = 3;
+    let assumed = Vec::from_iter(metrics.iter().filter(|metric| metric.direction_assumed));
+    let mut names = Vec::from_iter(assumed.iter().take(MAX_NAMED).map(|metric| {
+        format!("a {} “{}”", if metric.higher_is_better { "higher" } else { "lower" }, metric.name)
+    }));
+    names
+        .extend((assumed.len() > MAX_NAMED).then(|| format!("{} more", assumed.len() - MAX_NAMED)));
+    (!names.is_empty()).then(|| {
+        format!("{ASSUMED_DIRECTION_WARNING} {}. --better sets the direction.", names.join(", "))
+    })
+}
+
 fn compare_benchmark_variants(
     file: &ExperimentFile,
     benchmark: &BenchmarkResults,
@@ -296,6 +312,7 @@ fn compare_benchmark_variants(
         }
         _ => summary,
     };
+    warnings.splice(..0, describe_assumed_directions(&benchmark.metrics));
     checks.extend(numbers);
     let comparison = VariantComparison {
         a: variants.a.into(),

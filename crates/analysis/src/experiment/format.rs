@@ -453,6 +453,15 @@ pub struct BenchmarkMetric {
     pub margin: f64,
     #[serde(default)]
     pub kind: BenchmarkMetricKind,
+    /// Whether `higher_is_better` only follows from its unit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub direction_assumed: bool,
+}
+
+impl BenchmarkMetric {
+    pub fn is_same_metric(&self, other: &BenchmarkMetric) -> bool {
+        *self == BenchmarkMetric { direction_assumed: self.direction_assumed, ..other.clone() }
+    }
 }
 
 /// How to interpret a metric that is zero or absent.

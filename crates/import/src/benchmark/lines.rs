@@ -2,16 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, Result, ensure};
 use fwit_analysis::experiment::format::BenchmarkMetricKind;
 use fwit_analysis::experiment::view::MetricUnit;
 use regex_lite::Regex;
 
+use super::metric::MetricValue;
 use super::units::{
     parse_clock_duration_us, parse_duration_us, parse_number, per_second_factor, split_first_word,
     time_unit_us, unit_prefix_factor,
 };
-use super::{MetricValue, ParsedBenchmarkOutput};
 
 /// Longer lines are not headings.
 const MAX_HEADING_CHARS: usize = 60;
@@ -23,35 +22,74 @@ const COUNT_WORDS: [&str; 10] =
 /// The headings above a line: the last banner (`== SET ==`), and the last plain one after it.
 type SectionHeadings<'a> = [&'a str; 2];
 
-pub(super) struct MetricLineParser {
+/// The numbers of lines such as `p99: 4.2 ms`.
+#[derive(Debug, Default)]
+pub struct ParsedLines {
+    pub values: Vec<MetricValue>,
+    /// Lines that contain a digit but are not compared.
+    pub ignored_lines: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+/// The words of a name, in lower case. One may also end at an underscore or a capital letter.
+fn has_word(text: &str, is_match: impl Fn(&str) -> bool) -> bool {
+    let (mut spaced, mut before) = (String::new(), ' ');
+    for c in text.chars() {
+        spaced.extend((c.is_uppercase() && before.is_lowercase()).then_some(' '));
+        spaced.extend(c.to_lowercase());
+        before = c;
+    }
+    let words = Vec::from_iter(spaced.split(|c: char| !c.is_alphanumeric()));
+    words.iter().any(|word| is_match(word)) || words.windows(2).any(|pair| is_match(&pair.concat()))
+}
+
+/// Whether a name or a unit is about requests that went wrong.
+pub(super) fn is_failure_term(text: &str) -> bool {
+    const TERMS: &str = "err errs error errors errored fail fails failed failure failures timeout timeouts timedout \
+        non2xx 4xx 5xx drop drops dropped reject rejects rejected rejections retry retries retried abort aborts \
+        aborted refused denied lost skipped throttled deadlock deadlocks exception exceptions unsuccessful";
+    let is_status = |word: &str| {
+        word.strip_prefix("http")
+            .or(word.strip_prefix("status"))
+            .is_some_and(|code| code.len() == 3 && code.starts_with(['4', '5']))
+    };
+    has_word(text, |word| is_status(word) || TERMS.split(' ').any(|term| term == word))
+}
+
+/// Whether a rate's name or unit says that it counts work that was done.
+pub(super) fn is_throughput_term(text: &str) -> bool {
+    const TERMS: &str = "throughput rps qps tps iops op ops operations req reqs requests transactions tx txn txns \
+        queries iterations reads writes gets puts sets inserts updates commits rows msgs messages successful bandwidth";
+    has_word(text, |word| TERMS.split(' ').any(|term| term == word))
+}
+
+#[derive(Debug)]
+pub struct MetricLineParser {
     /// The `--better` flags: each metric's name, and whether higher is better.
     directions: Vec<(String, bool)>,
     line_pattern: Regex,
-    failure_pattern: Regex,
     elapsed_pattern: Regex,
 }
 
 impl MetricLineParser {
-    pub(super) fn new(directions: Vec<(String, bool)>) -> Result<MetricLineParser> {
-        // A word of a name may also end at an underscore or a capital letter.
-        let failure_terms =
-            r"err(?:or)?s?|fail(?:s|ed|ures?)?|time[-_ ]?outs?|timed[-_ ]?out|non-2xx";
-        let camel_case = "[a-z](?:Errors?|Failed|Failures?|Timeouts?)";
+    pub fn new(directions: Vec<(String, bool)>) -> Result<MetricLineParser, regex_lite::Error> {
         Ok(MetricLineParser {
             directions,
             line_pattern: Regex::new(
                 r"^\s*([^:]{1,60}?)\.*\s*:\s*(\d+(?:[.,]\d+)*(?:[eE][-+]?\d+)?)(.*)",
             )?,
-            failure_pattern: Regex::new(&format!(
-                "(?:(?:^|[^a-zA-Z])(?i:{failure_terms})|{camel_case})(?:$|[^a-z])"
-            ))?,
             elapsed_pattern: Regex::new("(?i)elapsed|took|duration")?,
         })
     }
 
-    /// Whether a name or a unit is about errors, failures or timeouts.
-    pub(super) fn is_failure_name_or_unit(&self, text: &str) -> bool {
-        self.failure_pattern.is_match(text)
+    /// Whether a number of this name counts failures, so that an absent one is zero.
+    pub fn counts_failures(name: &str) -> bool {
+        is_failure_term(name)
+    }
+
+    /// The names that have a direction.
+    pub fn directed_names(&self) -> impl Iterator<Item = &str> {
+        self.directions.iter().map(|(name, _)| name.as_str())
     }
 
     fn configured_higher_is_better(&self, name: &str) -> Option<bool> {
@@ -59,17 +97,18 @@ impl MetricLineParser {
     }
 
     /// Sets the direction that `--better` gives for this number, if any.
-    pub(super) fn apply_better_direction(&self, value: &mut MetricValue) {
+    pub fn apply_better_direction(&self, value: &mut MetricValue) {
         let number = &mut value.number;
         number.higher_is_better =
             self.configured_higher_is_better(&number.name).unwrap_or(number.higher_is_better);
+        number.direction_assumed &= self.configured_higher_is_better(&number.name).is_none();
         if number.higher_is_better && number.kind == BenchmarkMetricKind::Failures {
             number.kind = BenchmarkMetricKind::Standard;
         }
     }
 
-    pub(super) fn parse_lines(&self, text: &str) -> ParsedBenchmarkOutput {
-        let mut output = ParsedBenchmarkOutput::default();
+    pub fn parse_lines(&self, text: &str) -> ParsedLines {
+        let mut output = ParsedLines::default();
         let (mut section, mut found) = (SectionHeadings::default(), Vec::new());
         for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
             let parts = self.line_pattern.captures(line);
@@ -113,7 +152,7 @@ impl MetricLineParser {
     fn add_last_value_per_metric(
         &self,
         found: Vec<(SectionHeadings<'_>, MetricValue)>,
-        output: &mut ParsedBenchmarkOutput,
+        output: &mut ParsedLines,
     ) {
         let mut by_name: BTreeMap<String, Vec<(usize, SectionHeadings, MetricValue)>> =
             BTreeMap::new();
@@ -161,14 +200,14 @@ impl MetricLineParser {
     ///
     /// # Errors
     /// When the value is no number, or it is not known which direction is better.
-    pub(super) fn parse_metric_value(
+    pub fn parse_metric_value(
         &self,
         name: &str,
         value: &str,
         rest: &str,
-    ) -> Result<MetricValue> {
+    ) -> Result<MetricValue, String> {
         let (value, comma) =
-            parse_number(value).with_context(|| format!("{name} is “{value}”, not a number"))?;
+            parse_number(value).ok_or_else(|| format!("{name} is “{value}”, not a number"))?;
         let (rest, lower_name) = (rest.to_lowercase(), name.to_lowercase());
         let unit = rest.split(|c: char| c.is_ascii_digit() || ",;".contains(c)).next();
         let unit = unit.unwrap_or_default();
@@ -189,17 +228,20 @@ impl MetricLineParser {
             (None, Some(factor)) => MetricValue::rate(name, scaled * factor),
             (None, None) => MetricValue::new(name, MetricUnit::Plain, scaled),
         };
-        if time.is_none()
-            && (self.is_failure_name_or_unit(name)
-                || self.is_failure_name_or_unit(split_first_word(unit).0))
-        {
+        if time.is_none() && (is_failure_term(name) || is_failure_term(split_first_word(unit).0)) {
             found = found.into_failure_metric();
-        } else {
-            ensure!(
-                found.number.unit != MetricUnit::Plain
-                    || self.configured_higher_is_better(name).is_some(),
+        } else if found.number.unit == MetricUnit::Plain
+            && self.configured_higher_is_better(name).is_none()
+        {
+            return Err(format!(
                 "{name} is neither a time nor a rate: add --better '{name}=lower' or '{name}=higher'"
-            );
+            ));
+        } else {
+            // `misses: 5 ops/s` has the unit of a throughput, but `SET: 5 ops/s` is one.
+            let is_throughput = is_throughput_term(name)
+                || is_throughput_term(unit) && !name.contains(' ') && !name.ends_with('s');
+            found.number.direction_assumed =
+                found.number.unit == MetricUnit::PerSecond && !is_throughput;
         }
         self.apply_better_direction(&mut found);
         Ok(MetricValue { comma, ..found })

@@ -75,7 +75,7 @@ pub(super) fn json_parse_error(format: &str, error: &serde_json::Error) -> Impor
 
 /// The path of a URL, for use as an operation name. The query is removed because it may contain
 /// secrets, or differ between requests.
-pub(super) fn op_name_from_url(url: &str) -> &str {
+pub(crate) fn op_name_from_url(url: &str) -> &str {
     let after = url.find("://").map_or(0, |at| at + 3);
     let rest = url.get(after..).unwrap_or_default();
     let rest = rest.split(['?', '#']).next().unwrap_or_default();
@@ -121,7 +121,7 @@ pub(super) fn parse_rate(value: &Value) -> Option<f64> {
 
 /// Latencies for which the tool reports only mean, maximum and percentiles.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ReportedLatency {
+pub(crate) struct ReportedLatency {
     /// Number of requests that they were measured for.
     pub count: u64,
     pub mean_us: Option<f64>,
@@ -224,7 +224,7 @@ pub(super) fn add_status_counts(
 }
 
 /// Counts `n` requests with this status.
-pub(super) fn add_status_count(
+pub(crate) fn add_status_count(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,
     status: u16,
@@ -245,7 +245,7 @@ pub(super) fn add_status_count(
 }
 
 /// Counts `n` requests that failed without a valid response.
-pub(super) fn add_transport_failures(
+pub(crate) fn add_transport_failures(
     draft: &mut RunDraft,
     op_node: OpNodeIndex,
     error_message: &str,

@@ -12,10 +12,10 @@ use crate::units::millis_to_micros;
 pub(super) const MAX_COUNT: f64 = 9_007_199_254_740_992.0;
 
 /// All metrics of a summary, by name, including the tags.
-pub(super) type K6MetricMap = BTreeMap<String, K6Metric>;
+pub(crate) type K6MetricMap = BTreeMap<String, K6Metric>;
 
 /// A metric's values and thresholds.
-pub(super) struct K6Metric {
+pub(crate) struct K6Metric {
     pub values: BTreeMap<String, f64>,
     /// The expression, and whether the threshold was met.
     pub thresholds: Vec<(String, Option<bool>)>,

@@ -118,6 +118,40 @@ fn parse_k6_summary(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
             }
         }
     }
+    let (mut draft, total) = new_summary_draft("summary", &metrics)?;
+    draft.duration_s = run_duration_s(document.state, document.config, &metrics);
+    if let Some(metadata) = document.metadata {
+        draft.version = metadata.version;
+        let end = metadata.generated_at.as_deref().and_then(parse_rfc3339_to_epoch_us);
+        let length_us = (draft.duration_s.unwrap_or_default().clamp(0.0, 1e9) * 1e6) as i64;
+        draft.started_us = end.map(|end| end.saturating_sub(length_us));
+    }
+    match document.fwit {
+        Some(data) => k6_script::add_script_summary(&mut draft, &metrics, data),
+        None => add_request_metrics(&mut draft, &metrics, total),
+    }
+    add_thresholds(&mut draft, &metrics);
+    add_checks_summary(&mut draft, &metrics, &checks);
+    Ok(vec![draft])
+}
+
+/// The run of these metrics, which come from the summary that k6 prints.
+pub(crate) fn draft_from_metrics(
+    format: &'static str,
+    metrics: &K6MetricMap,
+) -> Result<RunDraft, ImportError> {
+    let (mut draft, total) = new_summary_draft(format, metrics)?;
+    draft.duration_s = run_duration_s(None, None, metrics);
+    add_request_metrics(&mut draft, metrics, total);
+    add_thresholds(&mut draft, metrics);
+    Ok(draft)
+}
+
+/// Also returns the number of requests.
+fn new_summary_draft(
+    format: &'static str,
+    metrics: &K6MetricMap,
+) -> Result<(RunDraft, u64), ImportError> {
     let Some(total) = metrics.get("http_reqs").and_then(|m| m.first_count_named(&["count"])) else {
         return Err(ImportError::no_requests(
             FORMAT_NAME,
@@ -126,34 +160,21 @@ fn parse_k6_summary(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
     };
     let mut draft = RunDraft::new(SourceInfo {
         tool: "k6",
-        format: "summary",
+        format,
         unit: "ms",
         carries: LatencyDetail::Percentiles,
         corrected: OmissionCorrection::Uncorrected,
         latency: "http_req_duration: sending, waiting and receiving, without connecting; failed \
                   requests too, 0 where none was sent",
     });
-    draft.duration_s = run_duration_s(document.state, document.config, &metrics);
-    if let Some(metadata) = document.metadata {
-        draft.version = metadata.version;
-        let end = metadata.generated_at.as_deref().and_then(parse_rfc3339_to_epoch_us);
-        let length_us = (draft.duration_s.unwrap_or_default().clamp(0.0, 1e9) * 1e6) as i64;
-        draft.started_us = end.map(|end| end.saturating_sub(length_us));
-    }
     let users = metrics.get("vus_max").and_then(|m| m.first_value_named(&["max", "value"]));
     draft.clients_planned = users.filter(|n| (0.0..=1e9).contains(n)).map(|n| n as u32);
-    match document.fwit {
-        Some(data) => k6_script::add_script_summary(&mut draft, &metrics, data),
-        None => add_request_metrics(&mut draft, &metrics, total),
-    }
-    add_thresholds(&mut draft, &metrics);
-    add_checks_summary(&mut draft, &metrics, &checks);
     let dropped = metrics.get("dropped_iterations").and_then(|m| m.first_value_named(&["count"]));
     k6_points::warn_about_dropped_iterations(
         &mut draft,
         dropped.filter(|n| *n < MAX_COUNT).unwrap_or_default(),
     );
-    Ok(vec![draft])
+    Ok((draft, total))
 }
 
 /// The run's duration, s: from the file, or computed from the number and the rate of requests.

@@ -23,11 +23,11 @@ mod jmeter_sample;
 mod jmeter_sub_samples;
 mod jmeter_transactions;
 mod jmeter_xml;
-mod json_summary;
-mod k6_metric;
+pub(crate) mod json_summary;
+pub(crate) mod k6_metric;
 mod k6_points;
 mod k6_script;
-mod k6_summary;
+pub(crate) mod k6_summary;
 mod locust;
 mod locust_csv;
 mod locust_failures;
@@ -48,6 +48,7 @@ pub use unsupported_formats::unsupported_format_error;
 
 use fwit_plan::protocol::OperationKind;
 
+use crate::benchmark::TEXT_IMPORTERS;
 use crate::csv_cells::is_same_column_name;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
@@ -136,6 +137,13 @@ pub const ALL_IMPORTERS: &[&Importer] = &[
     &gatling_binary::BINARY_LOG_IMPORTER,
     &gatling::UNSUPPORTED_IMPORTER,
     &hyperfoil::ALL_JSON_IMPORTER,
+    &TEXT_IMPORTERS[0],
+    &TEXT_IMPORTERS[1],
+    &TEXT_IMPORTERS[2],
+    &TEXT_IMPORTERS[3],
+    &TEXT_IMPORTERS[4],
+    &TEXT_IMPORTERS[5],
+    &TEXT_IMPORTERS[6],
 ];
 
 /// An importer may stop after this many runs. It is one more than are imported, so that the excess

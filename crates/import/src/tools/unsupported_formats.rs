@@ -21,16 +21,7 @@ const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
         &["Requests      [total"],
         "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",
     ),
-    (
-        &["Summary:", "Success rate:", "Slowest:"],
-        "This is what oha prints. Run it with --output-format json.",
-    ),
-    (&["Summary:", "Total:", "Slowest:"], "This is what hey prints. Run it with -o csv."),
     (&["Running ", " test @ ", "│"], "This is what autocannon prints. Run it with -j."),
-    (
-        &["http_req_duration", "iterations", "vus"],
-        "This is what k6 prints. Run it with --summary-export FILE or --out json=FILE.",
-    ),
     (
         &["# Samples", "Error %", "Throughput"],
         "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.",
@@ -40,19 +31,12 @@ const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
         "This is a report of JMeter, with sums only. Open the .jtl file that it was made of.",
     ),
     (
-        &["This is ApacheBench"],
-        "This is what ab prints, which fwit does not read. hey and oha take the same options -n \
-         and -c, and their files are read.",
-    ),
-    (
         &["Percentage served,Time in ms"],
-        "This is what ab -e writes, which fwit does not read. hey and oha take the same options -n \
-         and -c, and their files are read.",
+        "This is what ab -e writes, which fwit does not read. Open what ab prints instead.",
     ),
     (
         &["starttime\tseconds\tctime\tdtime\tttime\twait"],
-        "This is what ab -g writes, which fwit does not read. hey and oha take the same options -n \
-         and -c, and their files are read.",
+        "This is what ab -g writes, which fwit does not read. Open what ab prints instead.",
     ),
     (&["\"transaction_rate\"", "\"longest_transaction\""], SIEGE_ADVICE),
     (&["Transactions:", "Availability:", "Longest transaction:"], SIEGE_ADVICE),
@@ -88,13 +72,13 @@ const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
         "This is what ghz prints, which fwit does not read: it reads results of HTTP requests.",
     ),
     (
+        &["Summary:", "Total:", "Slowest:"],
+        "This is a part of what hey or oha prints. Copy all of it.",
+    ),
+    (
         &["Scenarios launched:", "Requests completed:", "Response time (msec):"],
         "This is what Artillery 1 prints. fwit reads reports of Artillery 2: run it with --output \
          FILE.",
-    ),
-    (
-        &["execution: local", "scenarios: (", "max VUs"],
-        "This is what k6 prints. Run it with --summary-export FILE or --out json=FILE.",
     ),
     (
         &["Type     Name", "# reqs", "# fails"],
@@ -188,6 +172,7 @@ pub fn unsupported_format_error(head: &[u8]) -> ImportError {
         );
     }
     let mut tools: Vec<&str> = ALL_IMPORTERS.iter().map(|i| i.tool).collect();
+    tools.sort_unstable_by_key(|tool| tool.to_lowercase());
     tools.dedup();
     let start: String = text.chars().take(60).collect();
     ImportError::UnknownFormat(format!(
@@ -205,11 +190,7 @@ mod tests {
     fn terminal_output_error_suggests_export_option() {
         for (text, advice) in [
             ("Requests      [total, rate, throughput]         200, 20.10, 18.02", "-type=json"),
-            ("\nSummary:\n  Total:\t2.0312 secs\n  Slowest:\t0.0412 secs", "-o csv"),
-            (
-                "Summary:\n  Success rate: 100%\n  Total: 1 s\n  Slowest: 2 s",
-                "--output-format json",
-            ),
+            ("\nSummary:\n  Total:\t2.0312 secs\n  Slowest:\t0.0412 secs", "Copy all of it"),
             ("Label,# Samples,Average,Median,90% Line,Error %,Throughput", ".jtl"),
             ("second,time_utc,phase,scope,operation,answers", "Save JSON"),
         ] {

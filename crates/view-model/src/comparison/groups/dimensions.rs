@@ -224,7 +224,11 @@ fn find_dimensions_except(
         if stem.ends_with(&format!("-{}", run.file.id)) { "" } else { stem }.to_string()
     };
     let own_name = |run: &&RunView| match &run.file.source {
-        Some(source) => run.file.name.trim_start_matches(&format!("{}: ", source.tool)).to_string(),
+        Some(source) => {
+            let test = run.file.environment.get("test").map(|test| format!(" ({test})"));
+            let name = run.file.name.trim_start_matches(&format!("{}: ", source.tool));
+            test.and_then(|test| name.strip_suffix(&test)).unwrap_or(name).to_string()
+        }
         // A generated name only repeats the setting.
         None => run.file.name.replace(", not sticky", "").replace(", sticky", ""),
     };
@@ -420,12 +424,16 @@ fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
         run.file.source.as_ref().map(|_| urls.join(" "))
     };
     let mut dimensions = vec![stated_by(runs, DimensionKind::Setting, "url", &url)];
-    for name in ["threads", "pipelining", "workers"] {
+    for name in
+        ["test", "threads", "pipelining", "workers", "scale", "query mode", "payload", "keep-alive"]
+    {
         dimensions.push(
             stated_by(runs, DimensionKind::Setting, name, &|run| {
                 run.file.source.as_ref().and(run.file.environment.get(name).cloned())
             })
-            .with_phrases(|value| format!("{name} {value}")),
+            .with_phrases(|value| {
+                if name == "test" { value.into() } else { format!("{name} {value}") }
+            }),
         );
     }
     dimensions

@@ -1,0 +1,19 @@
+//! Reads what benchmark programs print: as runs, and as the numbers that `fwit ab --load` compares.
+//!
+//! Invariant: values are finite and not negative, and times are in µs.
+//!
+//! The fixtures in tests/benchmarks are the output of the real programs.
+
+mod lines;
+mod metric;
+mod runs;
+mod text;
+mod tools;
+mod units;
+
+pub use lines::{MetricLineParser, ParsedLines};
+pub use metric::{MEDIAN_QUANTILE, MetricValue};
+pub(crate) use runs::TEXT_IMPORTERS;
+pub use text::strip_terminal_codes;
+pub use tools::{ClassifiedOutput, ToolNumbers, classify_output};
+pub use units::CommaUse;

@@ -1,0 +1,175 @@
+//! The summary that k6 prints, in its compact, full and legacy mode. It becomes the metrics of a
+//! summary file, in which each scenario is a submetric.
+
+use std::collections::BTreeMap;
+
+use super::{Tool, ToolRun, US_PER_MS};
+use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
+use crate::benchmark::text::{Line, Lines, Pattern, parse_decimal};
+use crate::tools::k6_metric::{K6Metric, K6MetricMap};
+use crate::tools::k6_summary::draft_from_metrics;
+use crate::units::parse_go_duration_us;
+
+pub(in crate::benchmark) const K6: Tool = Tool {
+    name: "k6",
+    markers: &["iteration_duration..", "http_req_duration..", "execution: local"],
+    signature: r"\W*(iteration_duration|http_req_duration)\.+: \S+=",
+    starts: r"execution: local|█ (THRESHOLDS|TOTAL RESULTS)|\W*(checks|data_received)\.+: ",
+    settings: r"(execution|script|output|scenarios): |\* \S+: |running \(|\S+ (. )?\[.*\] |Init |Run |█ |↳ GROUP|\W*(vus|vus_max|checks_total|checks_succeeded)\.+: ",
+    details: r"\W*[^.]+\.{2,}: |\{.*\}|[✓✗↳] |time=",
+    has_several_tests: false,
+    read: |lines| Ok(read_k6(lines)),
+};
+
+/// The legacy summary, whose lines are indented by five, begins with the data. Later ones end with
+/// it.
+pub(super) fn is_after_results(line: &Line) -> bool {
+    line.text.starts_with("data_received.") && line.indent != 5
+}
+
+/// The values after a metric's name, under their names in a summary file. Times are in ms.
+fn parse_values(text: &str) -> BTreeMap<String, f64> {
+    let words = Vec::from_iter(text.split(' ').filter(|word| !["✓", "✗"].contains(word)));
+    let mut values = BTreeMap::from_iter(words.iter().filter_map(|word| {
+        let (name, value) = word.split_once('=')?;
+        let ms = parse_go_duration_us(value).filter(|us| *us > 0.0).map(|us| us / US_PER_MS);
+        // A trend without units is no time.
+        let is_count = name == "count" || !words[0].contains('=');
+        Some((name.to_string(), if is_count { parse_decimal(value)? } else { ms? }))
+    }));
+    let named: &[(&str, &str, f64)] = &match words[..] {
+        [percent, count, ..] if let Some(percent) = percent.strip_suffix('%') => {
+            [("rate", percent, 0.01), ("passes", count, 1.0)]
+        }
+        [count, rate] if let Some(rate) = rate.strip_suffix("/s") => {
+            [("count", count, 1.0), ("rate", rate, 1.0)]
+        }
+        _ => return values,
+    };
+    values.extend(
+        named.iter().filter_map(|(name, text, factor)| {
+            Some(((*name).into(), parse_decimal(text)? * factor))
+        }),
+    );
+    values
+}
+
+/// `tag` is added to each name.
+fn read_metrics<'a>(
+    lines: Lines<'a>,
+    tag: &str,
+    metrics: &mut K6MetricMap,
+    sources: &mut BTreeMap<String, &'a Line>,
+) {
+    let (pattern, mut parent) = (Pattern::new(r"(?:([✓✗]) )?(?:(\w+)|\{ (.*) \})\.+: (.*)"), "");
+    for (line, found) in lines.0.iter().filter_map(|line| Some((line, pattern.groups(line)?))) {
+        let [mark, name, own_tag, values] = found[..] else { continue };
+        parent = if name.is_empty() { parent } else { name };
+        let name = if name.is_empty() {
+            format!("{parent}{{{own_tag}}}{tag}")
+        } else {
+            format!("{name}{tag}")
+        };
+        let thresholds = Vec::from_iter(
+            (!mark.is_empty()).then(|| ("(its thresholds)".into(), Some(mark == "✓"))),
+        );
+        sources.insert(name.clone(), line);
+        metrics.insert(name, K6Metric { values: parse_values(values), thresholds });
+    }
+}
+
+fn read_thresholds(lines: Lines<'_>, metrics: &mut K6MetricMap) {
+    let (pattern, mut parent, mut tag) = (Pattern::new(r"(\w+)$|(\{.*\})$|([✓✗]) '(.*)'"), "", "");
+    for found in lines.0.iter().filter_map(|line| pattern.groups(line)) {
+        match found[..] {
+            [name, "", "", ""] => (parent, tag) = (name, ""),
+            ["", own_tag, "", ""] => tag = own_tag,
+            [.., mark, expression] => {
+                let empty = K6Metric { values: BTreeMap::new(), thresholds: Vec::new() };
+                let metric = metrics.entry(format!("{parent}{tag}")).or_insert(empty);
+                metric.thresholds.push((expression.into(), Some(mark == "✓")));
+            }
+            _ => {}
+        }
+    }
+}
+
+fn read_k6(lines: Lines<'_>) -> ToolRun {
+    let (mut metrics, mut sources, mut scenarios) =
+        (K6MetricMap::new(), BTreeMap::new(), Vec::new());
+    // The legacy summary has its groups first, and they have no metrics.
+    let has_sections = lines.find("█ (TOTAL RESULTS|SCENARIO:)").is_some();
+    let (totals, sections) = lines.sections(if has_sections { "█ |↳ GROUP:" } else { "" });
+    read_metrics(totals, "", &mut metrics, &mut sources);
+    for section in &sections {
+        match section.0[0].text.split_once("SCENARIO: ") {
+            Some((_, name)) => {
+                read_metrics(*section, &format!("{{scenario:{name}}}"), &mut metrics, &mut sources);
+                scenarios.push(name);
+            }
+            None if section.0[0].text.ends_with("TOTAL RESULTS") => {
+                read_metrics(*section, "", &mut metrics, &mut sources);
+            }
+            None => {}
+        }
+    }
+    if let Some(section) = sections.iter().find(|section| section.0[0].text.ends_with("THRESHOLDS"))
+    {
+        read_thresholds(*section, &mut metrics);
+    }
+    let take = |name: &str, statistic: &str| {
+        let value = metrics.get(name)?.first_value_named(&[statistic])?;
+        sources.get(name)?.is_used.set(true);
+        Some(value)
+    };
+    let mut values = Vec::from(
+        ["http_reqs", "iterations"].map(|name| Some(MetricValue::rate(name, take(name, "rate")?))),
+    );
+    // The phases of a request are parts of its duration, and an iteration includes the sleeps.
+    let has_requests = metrics.keys().any(|name| name.ends_with("_req_duration"));
+    let is_compared = |name: &&String| {
+        let is_part = name.starts_with("http_req_") && *name != "http_req_duration"
+            || *name == "iteration_duration" && has_requests;
+        !is_part && !name.contains('{')
+    };
+    let mut trends =
+        Vec::from_iter(metrics.keys().filter(is_compared).map(|name| (name.clone(), name.clone())));
+    let of_scenario = |name| {
+        (format!("http_req_duration{{scenario:{name}}}"), format!("{name}: http_req_duration"))
+    };
+    trends.extend(scenarios.iter().filter(|_| scenarios.len() > 1).map(of_scenario));
+    for (name, label) in trends {
+        for statistics in [
+            &[("med", MEDIAN_QUANTILE), ("avg", MEDIAN_QUANTILE)][..],
+            &[("p(95)", 0.95), ("p(99)", 0.99), ("p(90)", 0.9)],
+        ] {
+            values.push(statistics.iter().find_map(|(statistic, p)| {
+                Some(MetricValue::latency(
+                    format!("{label} {statistic}"),
+                    take(&name, statistic)? * US_PER_MS,
+                    *p,
+                ))
+            }));
+        }
+    }
+    let failed_checks =
+        take("checks_failed", "rate").or_else(|| Some(1.0 - take("checks", "rate")?));
+    values.push(
+        failed_checks.map(|share| MetricValue::failure_percentage("failed checks", share.max(0.0))),
+    );
+    values.push(
+        take("dropped_iterations", "rate")
+            .map(|rate| MetricValue::rate("dropped_iterations", rate).into_failure_metric()),
+    );
+    let failed_share = take("http_req_failed", "rate").map(|share| share.min(1.0));
+    let mut draft = draft_from_metrics("output", &metrics).ok();
+    if let Some(draft) = &mut draft {
+        if let Some(share) = failed_checks.filter(|share| *share > 0.0) {
+            draft.warn(format!("{:.2} % of the script's checks failed.", 100.0 * share));
+        }
+        if lines.find(r".*http_req_duration\.+: .*=0\.0\ds").is_some() {
+            draft.warn("Its latencies are rounded to 10 ms, which is coarse for such short ones.");
+        }
+    }
+    ToolRun { values, failed_share, draft, ..ToolRun::default() }
+}

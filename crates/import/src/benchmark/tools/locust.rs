@@ -1,0 +1,35 @@
+//! The tables that Locust prints. Runs are imported from its files instead.
+
+use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
+use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
+use crate::benchmark::text::{Lines, parse_decimal};
+
+pub(super) const LOCUST: Tool = Tool {
+    name: "Locust",
+    markers: &["# fails"],
+    signature: r".*# reqs # fails \|",
+    starts: "",
+    settings: r"Type Name |\[\d{4}-\d\d-\d\d ",
+    details: r".* \d+ \d+\([\d.]+%\) \||.*( \d+){12}$",
+    has_several_tests: false,
+    read: |lines| Ok(read_locust(lines)),
+};
+
+fn read_locust(lines: Lines<'_>) -> ToolRun {
+    // Requests, failures, average, and requests per second.
+    let totals = r"Aggregated (\d+) (\d+)\([\d.]+%\) \| (\d+) \d+ \d+ \d+ \| ([\d.]+)";
+    let totals = lines.take_all(totals).pop().unwrap_or_default();
+    let column = |index: usize| parse_decimal(totals.get(index)?);
+    let p95 = lines.take_number(r"Aggregated(?: \d+){5} (\d+)(?: \d+){6}$");
+    ToolRun {
+        values: vec![
+            column(3).map(|rate| MetricValue::rate("req/s", rate)),
+            column(2).map(|ms| MetricValue::latency("Avg", ms * US_PER_MS, MEDIAN_QUANTILE)),
+            p95.map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
+        ],
+        failed_share: column(1)
+            .zip(column(0))
+            .and_then(|(failed, total)| failed_fraction(failed, total)),
+        ..ToolRun::default()
+    }
+}

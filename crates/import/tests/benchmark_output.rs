@@ -1,0 +1,144 @@
+//! Imports what benchmark programs print. The expected figures are those in the fixtures' text.
+
+use fwit_analysis::run::summary::build_run_view;
+use fwit_import::ImportedItem;
+use fwit_run_file::format::RunFile;
+use fwit_stats::random::RandomStream;
+use serde_json::json;
+
+use crate::common::{ExpectedFigures, expect_run, import_bytes};
+
+fn read_fixture(name: &str) -> String {
+    std::fs::read_to_string(format!("{}/tests/benchmarks/{name}.txt", env!("CARGO_MANIFEST_DIR")))
+        .unwrap()
+}
+
+fn import(text: &str) -> Vec<RunFile> {
+    import_bytes("out.txt", text.as_bytes()).into_iter().map(expect_run).collect()
+}
+
+#[test]
+fn runs_have_the_printed_figures_also_after_copying() {
+    for (name, figures) in [
+        (
+            "k6-ok",
+            json!({ "requests": 408, "errors": 0, "rate_per_s": 404.8, "mean_ms": 4.64, "p50_ms": 3.9, "p95_ms": 8.78, "max_ms": 15.03 }),
+        ),
+        (
+            "k6-legacy-half-500",
+            json!({ "requests": 732, "errors": 366, "rate_per_s": 364.55, "p90_ms": 5.85 }),
+        ),
+        (
+            "k6-full-one-scenario-fails",
+            json!({ "requests": 815, "errors": 405, "p50_ms": 3.84, "ops": { "scenario:reads": 405, "scenario:writes": 410 } }),
+        ),
+        ("k6-trend-stats", json!({ "requests": 577, "mean_ms": 3.37, "p99_ms": 8 })),
+        ("k6-terminal", json!({ "errors": 0 })),
+        (
+            "hey-half-500",
+            json!({ "requests": 488, "errors": 244, "duration_s": 1.0045, "mean_ms": 4, "p99_ms": 13, "max_ms": 45.6 }),
+        ),
+        ("hey-few", json!({ "requests": 60, "rate_per_s": 552.95, "p50_ms": 2.7 })),
+        ("hey-refused", json!({ "requests": 20, "errors": 20 })),
+        (
+            "oha-half-500",
+            json!({ "errors": 250, "duration_s": 1.0035, "mean_ms": 3.9561, "p50_ms": 3.1573, "p999_ms": 15.8378 }),
+        ),
+        ("oha-refused", json!({ "requests": 5, "errors": 5 })),
+        (
+            "ab-half-500",
+            json!({ "requests": 100, "errors": 50, "duration_s": 0.302, "mean_ms": 6.043, "p50_ms": 6, "p95_ms": 13, "ops": { "/": 100 } }),
+        ),
+        (
+            "ab-no-table",
+            json!({ "requests": 200, "rate_per_s": 569.7, "mean_ms": 3.511, "max_ms": 12 }),
+        ),
+        ("pgbench-count", json!({ "requests": 600, "rate_per_s": 7969.4, "mean_ms": 0.376 })),
+        (
+            "pgbench-skipped",
+            json!({ "requests": 39465, "errors": 37141, "rate_per_s": 1167.45, "mean_ms": 3.653 }),
+        ),
+        (
+            "pgbench-scripts",
+            json!({ "rate_per_s": 4911.4, "mean_ms": 0.395, "ops": { "simple update": 2477, "select only": 7276 } }),
+        ),
+        (
+            "sysbench-oltp",
+            json!({ "requests": 143, "rate_per_s": 138.33, "mean_ms": 7.18, "p95_ms": 19.65, "max_ms": 50.19 }),
+        ),
+        ("sysbench-fileio", json!({ "requests": 83843, "duration_s": 2.0213, "p99_ms": 1.52 })),
+        (
+            "redis-plain",
+            json!({ "requests": 20000, "rate_per_s": 27434.8, "mean_ms": 0.056, "p99_ms": 0.303, "ops": { "SET": 20000 } }),
+        ),
+        ("redis-csv", json!({ "rate_per_s": 39682.5, "p95_ms": 0.047, "max_ms": 2.039 })),
+        ("redis-quiet", json!({ "rate_per_s": 41322.3, "p50_ms": 0.039 })),
+    ] {
+        let (text, figures) =
+            (read_fixture(name), serde_json::from_value::<ExpectedFigures>(figures).unwrap());
+        let copied = format!("$ run it\n{}$ ", text.replace('\t', "    ").replace('\n', " \r\n"));
+        for text in [text, copied] {
+            let runs = import(&text);
+            assert_eq!(runs.len(), if name.starts_with("redis") { 2 } else { 1 }, "{name}");
+            figures.assert_matches_run(name, &runs[0]);
+        }
+    }
+}
+
+#[test]
+fn a_value_that_is_not_printed_or_is_rounded_away_is_not_shown() {
+    for name in ["pgbench-ok", "sysbench-oltp", "ab-no-table", "k6-trend-stats", "k6-seconds"] {
+        let latency = build_run_view(&import(&read_fixture(name))[0]).total.cluster;
+        assert!(!latency.has_percentile(fwit_analysis::run::view::Percentile::P50), "{name}");
+    }
+}
+
+#[test]
+fn headings_name_the_runs_of_one_text() {
+    for name in [
+        "k6-ok",
+        "k6-full",
+        "k6-legacy-half-500",
+        "k6-trend-stats",
+        "hey-few",
+        "oha-ok",
+        "ab-ok",
+        "pgbench-scripts",
+        "sysbench-oltp",
+    ] {
+        let text = read_fixture(name);
+        let runs = import(&format!("# before\n{text}{text}\nafter:\n$ run it\n{text}"));
+        let names = Vec::from_iter(runs.iter().map(|run| run.name.split_once(": ").unwrap().1));
+        assert_eq!(names, ["before", "before", "after"], "{name}");
+        assert!(runs.iter().all(|run| run.totals == import(&text)[0].totals), "{name}");
+    }
+}
+
+#[test]
+fn damaged_output_gives_valid_runs_or_an_error() {
+    let mut random = RandomStream::new(1, "benchmarks", 0);
+    for name in [
+        "k6-full",
+        "hey-few",
+        "oha-half-500",
+        "ab-half-500",
+        "pgbench-scripts",
+        "sysbench-oltp",
+        "redis-csv",
+    ] {
+        let text = Vec::from_iter(read_fixture(name).chars());
+        let digits = Vec::from_iter((0..text.len()).filter(|at| text[*at].is_ascii_digit()));
+        for piece in ["", "99999999999999", "e99", ".", "\n", "é", "-"].into_iter().cycle().take(28)
+        {
+            let at = digits[random.uniform_below(digits.len() as u32) as usize];
+            let rest = if piece.is_empty() { &[] } else { &text[at + 1..] };
+            let damaged = String::from_iter(&text[..at]) + piece + &String::from_iter(rest);
+            for entry in import_bytes("out.txt", damaged.as_bytes()) {
+                if let Ok(ImportedItem::Run(run)) = entry.item {
+                    fwit_analysis::run::read_run_with_view(json!(run).to_string().as_bytes())
+                        .unwrap();
+                }
+            }
+        }
+    }
+}
