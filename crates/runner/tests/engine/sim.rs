@@ -385,3 +385,21 @@ fn a_large_regression_is_found_although_the_runs_drift() {
     assert!(unfit.unwrap().contains("it drifted too slowly"));
     assert_eq!((side(&again), side(&slower)), (RuleVerdict::Passed, RuleVerdict::Regressed));
 }
+
+#[test]
+fn slow_clients_with_few_requests_form_a_group_too() {
+    let node = |name, ms| serde_json::json!({ "name": name, "distance": { "mean_ms": ms, "jitter_ms": 0.25 } });
+    let plan = serde_json::json!({
+        "cluster": { "protocol": "sim", "sim": { "nodes": [node("n1", 2), node("n2", 40), node("n3", 200)] } },
+        "load": { "clients": 30, "duration": "10s" }, "sticky": false,
+    });
+    let (_, view) =
+        run_simulation(fwit_plan::plan::serialization::parse_plan(&plan.to_string()).unwrap());
+    let groups = view
+        .latency_groups
+        .groups
+        .iter()
+        .map(|group| (group.nodes[0].0.as_str(), group.clients.len()));
+    let at_home = |name| (name, view.clients.iter().filter(|client| client.home == name).count());
+    assert_eq!(Vec::from_iter(groups), ["n1", "n2", "n3"].map(at_home));
+}

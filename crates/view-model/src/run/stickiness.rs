@@ -80,7 +80,8 @@ pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<Stri
     };
     let parts =
         run.latency_groups.groups.iter().enumerate().map(describe).collect::<Option<Vec<_>>>()?;
-    ((1..=MAX_DESCRIBED_GROUPS).contains(&parts.len()) && is_steady(run))
+    let has_all_clients = run.latency_groups.of_client.iter().all(Option::is_some);
+    ((1..=MAX_DESCRIBED_GROUPS).contains(&parts.len()) && is_steady(run) && has_all_clients)
         .then(|| parts.join(", and "))
 }
 

@@ -181,8 +181,7 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
         ("writes", DataAccessKind::Write),
         ("other operations", DataAccessKind::Other),
     ] {
-        let means: Vec<Option<PooledMeanLatency>> =
-            input.clients.iter().map(|e| reliable_client_mean(e, kind)).collect();
+        let means = client_means(&input.clients, kind);
         let Ok(found) = cluster_clients(&means) else { continue };
         let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
         let latency_groups = found.latency_groups.len();
@@ -218,6 +217,32 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
     descriptions::assign_group_names(&mut out.groups);
     descriptions::fill_headline_and_details(&mut out, input, split.map(|p| p.1));
     out
+}
+
+/// Slow clients complete the fewest requests, and must not drop out for that. Those with too few
+/// get the mean of such clients at their node, with their own count as its weight.
+fn client_means(
+    clients: &[ClientMeanLatencies],
+    kind: DataAccessKind,
+) -> Vec<Option<PooledMeanLatency>> {
+    let mut means = Vec::from_iter(clients.iter().map(|client| reliable_client_mean(client, kind)));
+    if means.iter().flatten().count() < MIN_CLIENTS_FOR_GROUPS / 2 {
+        return means;
+    }
+    let mut by_node = BTreeMap::<&str, Vec<usize>>::new();
+    for (index, client) in clients.iter().enumerate().filter(|(index, _)| means[*index].is_none()) {
+        client.node.iter().for_each(|node| by_node.entry(node).or_default().push(index));
+    }
+    for members in by_node.values() {
+        let ops = members.iter().flat_map(|index| clients[*index].ops.clone()).collect();
+        let together = ClientMeanLatencies { name: String::new(), node: None, ops };
+        let Some(mean) = reliable_client_mean(&together, kind) else { continue };
+        for index in members {
+            let own = clients[*index].pooled_mean(|op| op.kind == kind);
+            means[*index] = own.map(|own| PooledMeanLatency { count: own.count, ..mean });
+        }
+    }
+    means
 }
 
 /// The mean of a client's operations of one kind, if it has enough samples. A standard deviation
