@@ -64,6 +64,17 @@ pub(super) fn share_served_by_leader(run: &RunView) -> Option<f64> {
         .filter(|share| share.is_finite())
 }
 
+/// Long names of nodes usually differ at their end.
+fn shorten_name(name: &str) -> String {
+    const MAX_CHARS: usize = 14;
+    let labels = name.split_once('.').filter(|(first, _)| first.contains(char::is_alphabetic));
+    let host = labels.filter(|_| name.len() > MAX_CHARS).map_or(name, |(first, _)| first);
+    match host.chars().count().checked_sub(MAX_CHARS) {
+        Some(excess @ 2..) => String::from_iter(['…'].into_iter().chain(host.chars().skip(excess))),
+        _ => host.into(),
+    }
+}
+
 /// `details` gives a node's number of clients and its second line.
 fn traffic_nodes(
     run: &RunView,
@@ -97,7 +108,7 @@ fn traffic_nodes(
             labels: [
                 format!(
                     "{}{role} · serves {:.0}\u{202f}%",
-                    node.name,
+                    shorten_name(&node.name),
                     100.0 * served / total.max(1.0)
                 ),
                 facts.join(" · "),
@@ -157,14 +168,14 @@ pub(super) fn traffic_block(
     let diagram = |(index, whole): (usize, &&RunView)| {
         let run = if follows_filter { runs[index] } else { whole };
         let details = |node: &NodeRecord| {
-            let latency = row_of(run, node)
-                .cluster
-                .percentile_us_if_enough_samples(Percentile::P50)
-                .map(|us| format!("p50 {}", Micros(us)));
+            let row = row_of(run, node);
+            // These are the requests that were sent to it first.
+            let scope = if row.redirected > 0 { " with redirects" } else { "" };
+            let median = row.cluster.percentile_us_if_enough_samples(Percentile::P50);
             let facts = [
-                latency,
-                describe_cpu(whole, node, whole.file.window.warmup_s),
                 node.rtt_us.map(|us| format!("RTT {}", Micros(us))),
+                median.map(|us| format!("p50 {}{scope}", Micros(us))),
+                describe_cpu(whole, node, whole.file.window.warmup_s),
             ];
             (
                 whole
@@ -242,4 +253,17 @@ pub(super) fn live_traffic_block(live: &LiveSnapshot, previous: &LiveSnapshot) -
         )],
         "",
     )
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn long_names_keep_the_part_that_differs() {
+        let names =
+            ["n1", "prod-kv-eu-central-1-replica-7", "kv-3.prod.example.test", "192.168.100.101"];
+        assert_eq!(
+            names.map(super::shorten_name),
+            ["n1", "…al-1-replica-7", "kv-3", "192.168.100.101"]
+        );
+    }
 }
