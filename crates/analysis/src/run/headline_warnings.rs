@@ -91,12 +91,28 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
             all_reads_not_found_warning(file).or_else(|| operation_not_found_warning(&file.totals)),
         );
     }
+    headlines.extend(several_leaders_warning(file));
     headlines.extend(super::useless_responses::protocol_version_hints(file));
     headlines.extend(fwit_run_file::browsers::incomplete_browsers_warning(&file.browsers));
     if total.issued == 0 && total.completed == 0 {
         headlines.extend(warmup_failures_warning(file));
     }
     headlines
+}
+
+/// After a fault or an election, a node's last report may be outdated instead.
+fn several_leaders_warning(file: &RunFile) -> Option<String> {
+    let leaders = Vec::from_iter(
+        file.nodes.iter().filter(|node| node.leads == Some(true)).map(|node| node.name.as_str()),
+    );
+    let is_steady = file.faults.is_empty()
+        && file.leadership.iter().all(|history| history.elections().is_empty());
+    (leaders.len() > 1 && is_steady).then(|| {
+        format!(
+            "{} each report that they lead. Check that they belong to one cluster.",
+            leaders.join(" and ")
+        )
+    })
 }
 
 /// Whether clients want to send requests all the time, also while they pause.

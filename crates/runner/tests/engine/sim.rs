@@ -403,3 +403,14 @@ fn slow_clients_with_few_requests_form_a_group_too() {
     let at_home = |name| (name, view.clients.iter().filter(|client| client.home == name).count());
     assert_eq!(Vec::from_iter(groups), ["n1", "n2", "n3"].map(at_home));
 }
+
+#[test]
+fn two_leaders_get_a_warning() {
+    let (mut file, view) = run_simulation(simulated_plan(SimCluster::default(), true, 5.0));
+    file.nodes.iter_mut().take(2).for_each(|node| node.leads = Some(true));
+    let headlines = fwit_analysis::run::summary::build_run_view(&file).headlines;
+    assert!(
+        view.headlines.is_empty() && headlines[0].starts_with("n1 and n2 each report"),
+        "{headlines:?}"
+    );
+}
