@@ -63,7 +63,9 @@ fn reserialize_example(example_type: &str, body: &str) -> Value {
         "yaml" => {
             let json = fwit_plan::plan::source::to_plain_json(body.as_bytes())
                 .unwrap_or_else(|e| failed(&e));
-            reserialize_example("json plan", std::str::from_utf8(&json).unwrap())
+            reserialize_example("json plan", std::str::from_utf8(&json).unwrap());
+            // The keys of its default mix are operations, not fields.
+            Value::Null
         }
         "json plan" => {
             let read = plan::parse_plan(body).unwrap_or_else(|e| failed(&e));

@@ -406,7 +406,8 @@ fn slow_clients_with_few_requests_form_a_group_too() {
 
 #[test]
 fn two_leaders_get_a_warning() {
-    let (mut file, view) = run_simulation(simulated_plan(SimCluster::default(), true, 5.0));
+    let (mut file, view) =
+        run_simulation(simulated_plan(preset_cluster("three regions"), true, 5.0));
     file.nodes.iter_mut().take(2).for_each(|node| node.leads = Some(true));
     let headlines = fwit_analysis::run::summary::build_run_view(&file).headlines;
     assert!(
