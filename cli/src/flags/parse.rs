@@ -14,7 +14,7 @@ use crate::targets::{is_url, is_url_list};
 const HINTS: &[(&[&str], &str)] = &[
     (&["-d"], "write --duration 10s for a duration, or --body TEXT for a body"),
     (&["-t"], "write --timeout 5s for a timeout, --threads N for threads, or --duration 10s"),
-    (&["-m"], "write -X POST"),
+    (&["-m"], "write -X METHOD, or --timeout 5s for a time limit"),
     (
         &["-q", "-R", "--rps", "--qps", "--query-per-second", "--rate-limit"],
         "write --rate N, in requests per second of all clients together",
@@ -59,7 +59,7 @@ const HINTS: &[(&[&str], &str)] = &[
     ),
     (
         &["--latency", "--summary-trend-stats", "--stats-success-breakdown", "--verbose", "-v"],
-        "percentiles are always printed. --details prints more, and --trial shows a request and its response",
+        "leave it out: percentiles are always printed. --details prints more, and --trial shows a request and its response",
     ),
     (
         &["--debug", "--http-debug", "--dry-run"],
@@ -80,7 +80,7 @@ const HINTS: &[(&[&str], &str)] = &[
     (&["--out"], "write -o FILE to save the run. `fwit convert` makes other formats of it"),
     (
         &["-s", "--script", "--stage", "--stages"],
-        "fwit runs no scripts. For stages, write --set 'load.stages=[{\"duration\":\"30s\",\"clients\":20}]'; for several requests, see `fwit protocol --help`",
+        "write --set 'load.stages=[{\"duration\":\"30s\",\"clients\":20}]' for stages. fwit runs no scripts: for several requests, see `fwit protocol --help`",
     ),
     (&["--warmup", "--warm-up"], "write --set warmup=5s"),
     (&["--think", "--think-time", "--sleep", "--delay"], "write --set think=100ms"),
@@ -101,7 +101,7 @@ const HINTS: &[(&[&str], &str)] = &[
     ),
     (
         &["-x", "--proxy", "--unix-socket"],
-        "fwit connects to the nodes directly, over TCP: give it their address",
+        "leave it out: fwit connects to the nodes directly, over TCP",
     ),
 ];
 
@@ -118,15 +118,25 @@ pub fn parse_command_line(
     let words = Vec::from_iter(args.iter().skip(1).map(|arg| arg.to_string_lossy().into_owned()));
     let has_subcommand =
         words.first().is_some_and(|word| word == "help" || command.find_subcommand(word).is_some());
-    if !has_subcommand && words.iter().any(|word| is_url(word)) {
+    let has_url = words.iter().any(|word| is_url(word));
+    if !has_subcommand
+        && (has_url
+            || words
+                .iter()
+                .any(|word| word.starts_with("--") && find_hint(word).is_some() || word == "-n"))
+    {
         args.insert(1, "run".into());
     }
     let sends_load = args.get(1).is_some_and(|name| {
         ["run", "plan", "capacity", "experiment"].iter().any(|known| name == known)
     });
+    if has_url && words[0] == "compare" {
+        let hint = "compare reads saved results. To load two URLs in turns: `fwit experiment URL URL`, with --pairs and --period for its length\n";
+        return Err(clap::Error::raw(ErrorKind::InvalidValue, hint));
+    }
     let matches = command
         .try_get_matches_from_mut(args)
-        .map_err(|error| if sends_load { with_hint(error) } else { error })?;
+        .map_err(|error| if sends_load { with_hints(error, &words) } else { error })?;
     let mut cli = Cli::from_arg_matches(&matches)?;
     let problem = match &mut cli.task {
         CliCommand::Run(flags) => {
@@ -179,23 +189,43 @@ fn resolve_native(
     used.or(flags.tls.first_set_flag()).filter(|_| !flags.native)
 }
 
-fn with_hint(mut error: clap::Error) -> clap::Error {
-    let Some(ContextValue::String(flag)) = error.get(ContextKind::InvalidArg) else { return error };
-    let flag = flag.split('=').next().unwrap_or_default();
-    let hint = HINTS.iter().find(|(flags, _)| flags.contains(&flag)).map(|(_, hint)| *hint);
-    if let (ErrorKind::UnknownArgument, Some(hint)) = (error.kind(), hint) {
-        error.remove(ContextKind::SuggestedArg);
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![hint.into()]));
-    } else if error.kind() == ErrorKind::UnknownArgument {
-        // clap would suggest passing it as the plan's name, after `--`.
-        error.remove(ContextKind::Suggested);
+/// The flag in a word such as `--vus=2` or `-t2`, and its hint.
+fn find_hint(word: &str) -> Option<(&str, &'static str)> {
+    let flag = if word.starts_with("--") { word.split('=').next()? } else { word.get(..2)? };
+    HINTS.iter().find(|(flags, _)| flags.contains(&flag)).map(|(_, hint)| (flag, *hint))
+}
+
+/// clap stops at the first unknown flag. Hints for all of them let one more attempt succeed.
+fn with_hints(mut error: clap::Error, words: &[String]) -> clap::Error {
+    if error.kind() != ErrorKind::UnknownArgument {
+        return error;
     }
+    let hints = words.iter().filter_map(|word| find_hint(word));
+    let hints = Vec::from_iter(hints.map(|(flag, hint)| format!("for {flag}, {hint}").into()));
+    let is_hinted = matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if find_hint(flag).is_some());
+    if is_hinted {
+        error.remove(ContextKind::SuggestedArg);
+    }
+    // This also replaces clap's advice to pass the flag as the plan's name, after `--`.
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(hints));
     error
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_error_has_the_hints_for_all_flags() {
+        let error = |line: &str| parse_command_line(line.split(' ')).unwrap_err().to_string();
+        let wrk = error("fwit -t2 -c4 -d1s --latency http://a:1/");
+        assert!(
+            ["for -t, ", "for -d, ", "for --latency, "].iter().all(|hint| wrk.contains(hint)),
+            "{wrk}"
+        );
+        assert!(error("fwit compare -n 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
+        assert!(error("fwit -n 20 --urls-from-file urls.txt").contains("$(cat FILE)"));
+    }
 
     #[test]
     fn every_hint_is_shown_for_its_flags() {

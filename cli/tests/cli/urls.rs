@@ -186,6 +186,13 @@ fn the_printed_plan_is_the_one_that_runs_and_flags_override_a_file() {
 }
 
 #[test]
+fn a_guessed_plan_gets_the_command_that_writes_one() {
+    let fixture = Fixture::new();
+    fixture.write("plan.yaml", "url: http://a:1/\nconcurrency: 2\n");
+    assert!(fixture.run("run plan.yaml").1.contains("fwit plan URL -X POST"));
+}
+
+#[test]
 fn a_trial_sends_one_request_and_shows_both_sides() {
     let fixture = Fixture::new();
     let text =
