@@ -18,7 +18,7 @@ pub struct StatusLine {
     pub elapsed: Micros,
     /// Length of the warm-up and the measured time.
     pub total: Micros,
-    /// Successful requests in the last second.
+    /// Successful requests in the last second; after the load, their mean rate.
     pub rate_per_s: f64,
     /// Median and 99th percentile of the latency, ms; dashes if they are not known.
     pub p50_p99_ms: [String; 2],
@@ -73,6 +73,7 @@ impl From<&LiveSnapshot> for StatusLine {
                 .view
                 .seconds
                 .last()
+                .filter(|_| live.elapsed_us < live.total_us)
                 .map_or(live.view.total.rate_per_s, |second| second.successes.into()),
             p50_p99_ms: [percentile(Percentile::P50), percentile(Percentile::P99)],
             errors: live.view.total.errors(),
