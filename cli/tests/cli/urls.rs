@@ -62,6 +62,7 @@ fn the_server_gets_exactly_the_url_and_exactly_that_many_requests() {
         ("-n 7", 7),
         ("-n 1003 -c 9", 1003),
         ("-n 40 --rate 200", 40),
+        ("-z 2s --rate 1", 2),
         ("-n 30 --threads 2 -z 1m", 30),
     ] {
         let text = fixture.succeed(&format!("'URL/health?a=1&b=%20' {flags} -o run.json"));

@@ -45,6 +45,10 @@ impl Iterator for ArrivalSchedule {
     fn next(&mut self) -> Option<Micros> {
         self.count += 1;
         self.elapsed_s = match self.arrivals {
+            // The end is not a part of the load, so the first request is due at once.
+            ArrivalDistribution::Constant if self.stages.is_empty() => {
+                (self.count - 1) as f64 / self.rate_per_s
+            }
             ArrivalDistribution::Constant => self.count as f64 / self.rate_per_s,
             ArrivalDistribution::Poisson => {
                 self.elapsed_s + self.stream.exponential(1.0 / self.rate_per_s)
@@ -66,7 +70,7 @@ mod tests {
     #[test]
     fn constant_arrivals_do_not_drift() {
         let mut s = ArrivalSchedule::new(1, 300.0, ArrivalDistribution::Constant, &[]);
-        assert_eq!(s.nth(300 * 3_600 - 1), Some(Micros(3_600_000_000)));
+        assert_eq!(s.nth(300 * 3_600), Some(Micros(3_600_000_000)));
     }
 
     #[test]
