@@ -14,6 +14,7 @@ pub fn strip_terminal_codes(text: &str) -> String {
         let end = part.trim_start_matches(|c: char| c.is_ascii_digit() || ";?".contains(c));
         out + end.strip_prefix(|c: char| c.is_ascii_alphabetic()).unwrap_or(end)
     });
+    let plain = if plain.contains('\n') { plain } else { plain.replace('\r', "\n") };
     let visible = plain.lines().map(|line| line.rsplit('\r').find(|part| !part.trim().is_empty()));
     Vec::from_iter(visible.map(Option::unwrap_or_default)).join("\n")
 }
