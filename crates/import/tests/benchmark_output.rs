@@ -115,6 +115,35 @@ fn headings_name_the_runs_of_one_text() {
 }
 
 #[test]
+fn the_outputs_of_different_programs_in_one_text_stay_apart() {
+    let names = [
+        "hey-half-500",
+        "oha-half-500",
+        "ab-half-500",
+        "k6-full",
+        "pgbench-count",
+        "sysbench-oltp",
+        "redis-csv",
+    ];
+    let figures = |text: &str| {
+        Vec::from_iter(
+            import(text)
+                .into_iter()
+                .map(|run| (run.source.unwrap().tool, run.totals, run.window.measured_s)),
+        )
+    };
+    for [a, b] in names.iter().flat_map(|a| names.map(|b| [*a, b].map(read_fixture))) {
+        assert_eq!(figures(&(a.clone() + &b)), [figures(&a), figures(&b)].concat());
+    }
+}
+
+#[test]
+fn a_test_of_redis_benchmark_may_have_quotes_in_its_name() {
+    let runs = import(&read_fixture("redis-csv").replace("SET", r#"set k {"a":"1","b":2}"#));
+    assert_eq!(runs[0].operations[0].name, r#"set k {"a":"1","b":2}"#);
+}
+
+#[test]
 fn damaged_output_gives_valid_runs_or_an_error() {
     let mut random = RandomStream::new(1, "benchmarks", 0);
     for name in [

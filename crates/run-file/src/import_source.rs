@@ -7,6 +7,9 @@ use crate::percentiles::{AvailableStatistics, LatencySummary, PERCENTILES};
 /// The protocol in the plan of an imported run.
 pub const IMPORTED_PROTOCOL: &str = "imported";
 
+/// The entry of an imported run's environment that names failures which are not among its errors.
+pub const UNCOUNTED_FAILURES: &str = "uncounted failures";
+
 /// Another tool's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportSource {

@@ -107,11 +107,14 @@ fn failures_reported_by_known_tools_fail_the_period() {
         parse_and_format_metrics(&[], &[], &failed),
         "go test reports “--- FAIL: BenchmarkPut”"
     );
-    // Bodies of different lengths are not failures.
+    // Bodies of different lengths are compared, but do not fail the period.
     let lengths =
         "Failed requests:        60\n   (Connect: 0, Receive: 0, Length: 60, Exceptions: 0)";
     let dynamic = read_fixture("ab-ok").replace("Failed requests:        0", lengths);
-    assert!(parse_and_format_metrics(&[], &[], &dynamic).ends_with("failed (%) 0"));
+    assert!(
+        parse_and_format_metrics(&[], &[], &dynamic)
+            .ends_with("responses of another length (%) 60, failed (%) 0")
+    );
     // With --number, failures are compared instead.
     let selected =
         parse_and_format_metrics(&[r"rps=second: +([\d.]+)"], &[], &read_fixture("ab-half-500"));

@@ -13,7 +13,7 @@ mod units;
 
 pub use lines::{MetricLineParser, ParsedLines};
 pub use metric::{MEDIAN_QUANTILE, MetricValue};
-pub(crate) use runs::TEXT_IMPORTERS;
+pub(crate) use runs::{TEXT_IMPORTERS, has_program_output};
 pub use text::strip_terminal_codes;
 pub use tools::{ClassifiedOutput, ToolNumbers, classify_output};
 pub use units::CommaUse;

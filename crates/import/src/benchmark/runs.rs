@@ -3,7 +3,9 @@
 use fwit_run_file::import_source::file_stem;
 
 use super::text::{Line, Pattern, split_lines, strip_terminal_codes};
-use super::tools::{APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool};
+use super::tools::{
+    APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, split_runs,
+};
 use crate::draft::RunDraft;
 use crate::error::{ImportError, truncate_to_line};
 use crate::input::ImportInput;
@@ -34,10 +36,15 @@ pub(crate) const TEXT_IMPORTERS: [Importer; 7] = [
     importer!(REDIS_BENCHMARK),
 ];
 
+/// Whether the beginning of a file has output that is imported here.
+pub(crate) fn has_program_output(head: &[u8]) -> bool {
+    TEXT_IMPORTERS.iter().any(|importer| (importer.recognizes)(head))
+}
+
 /// A result in JSON has more detail than the text around it.
 fn has_marker(tool: &Tool, head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
-    tool.markers.iter().any(|marker| text.contains(marker))
+    tool.has_marker_in(&text)
         && !text.lines().any(|line| line.starts_with("{\"") || line.trim_end() == "{")
 }
 
@@ -59,16 +66,17 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
     if text.len() > MAX_OUTPUT_BYTES {
         return Err(ImportError::TooLarge(format!("{format} of more than 32 MB")));
     }
-    let lines = split_lines(&strip_terminal_codes(&text));
-    let (mut drafts, mut heading, mut offset, mut empty_runs) = (Vec::new(), None, 0, 0);
-    let runs = tool.split_runs(&lines);
-    for run in runs.iter().take(MAX_RUNS_PER_FILE + 1) {
+    let text = strip_terminal_codes(&text);
+    let lines = split_lines(&text);
+    let (mut drafts, mut heading, mut offset, mut left_out) = (Vec::new(), None, 0, Vec::new());
+    let runs = split_runs(&text, &lines);
+    for (tool, run) in runs.iter().take(MAX_RUNS_PER_FILE + 1) {
         heading = find_heading(&lines[..offset + tool.find_start(*run)]).or(heading);
         offset += run.0.len();
         let read =
             tool.read_run(*run).map_err(|reason| ImportError::no_requests(&format, &reason))?;
         let Some(mut draft) = read.draft else {
-            empty_runs += 1;
+            left_out.push(tool.name);
             continue;
         };
         let test = draft
@@ -89,8 +97,11 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
             "it has no summary with their number and rate. Copy the output to its end",
         ));
     }
-    for draft in drafts.iter_mut().filter(|_| empty_runs > 0) {
-        draft.warn(format!("Runs without requests were left out of this text: {empty_runs}."));
+    for draft in drafts.iter_mut().filter(|_| !left_out.is_empty()) {
+        draft.warn(format!(
+            "The text has other output that gave no run, of: {}.",
+            truncate_to_line(&left_out.join(", "))
+        ));
     }
     Ok(drafts)
 }

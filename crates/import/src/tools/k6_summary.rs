@@ -350,7 +350,7 @@ fn add_thresholds(draft: &mut RunDraft, metrics: &K6MetricMap) {
                 return;
             }
             let value = threshold_observed_value(metric, expression);
-            let time = metric.values.contains_key("avg");
+            let time = metric.values.keys().any(|name| name == "avg" || name.starts_with("p("));
             let value_text = match (value, *pass) {
                 (Some((_, ms)), _) if time => format!("{ms:.2} ms"),
                 (Some(("rate", share)), _) if !metric.values.contains_key("count") => {

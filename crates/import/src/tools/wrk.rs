@@ -317,6 +317,7 @@ fn redacted_url(url: &str) -> String {
 
 fn parse_wrk_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut drafts = Vec::new();
+    let has_other_output = crate::benchmark::has_program_output(input.head());
     let mut test = None::<WrkTestOutput>;
     // Whether the command above the next test is wrk2's.
     let mut is_wrk2 = false;
@@ -338,6 +339,9 @@ fn parse_wrk_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
     drafts.extend(test.iter().flat_map(WrkTestOutput::to_drafts));
     if drafts.is_empty() {
         return Err(ImportError::no_requests(FORMAT_NAME, "it has no test"));
+    }
+    for draft in drafts.iter_mut().filter(|_| has_other_output) {
+        draft.warn("The output of another program in this text was left out. Open it separately.");
     }
     Ok(drafts)
 }

@@ -40,7 +40,13 @@ fn read_apache_bench(lines: Lines<'_>) -> Result<ToolRun, String> {
     if let Some(draft) = &mut draft {
         add_results(draft, lines, [total, rejected, lost].map(|count| count as u64), mean);
         if other_lengths > 0.0 {
-            draft.warn(format!("ApacheBench counts {other_lengths} responses as failed only because their lengths differ from the first one's. Here they count as successful."));
+            super::add_uncounted_failures(
+                draft,
+                "responses of another length",
+                format!(
+                    "ApacheBench counts {other_lengths} responses as failed only because their lengths differ from the first one's. Here they count as successful, although closed connections look the same."
+                ),
+            );
         }
     }
     Ok(ToolRun {
@@ -50,6 +56,10 @@ fn read_apache_bench(lines: Lines<'_>) -> Result<ToolRun, String> {
             lines
                 .take_number(r"95% (\d+)")
                 .map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
+            // They may be closed connections, so they are compared, but do not fail the period.
+            failed_fraction(other_lengths, total)
+                .filter(|share| *share > 0.0)
+                .map(|share| MetricValue::failure_percentage("responses of another length", share)),
         ],
         failed_share: failed_fraction(rejected + lost, total),
         draft,

@@ -79,14 +79,18 @@ fn read_metrics<'a>(
 }
 
 fn read_thresholds(lines: Lines<'_>, metrics: &mut K6MetricMap) {
-    let (pattern, mut parent, mut tag) = (Pattern::new(r"(\w+)$|(\{.*\})$|([✓✗]) '(.*)'"), "", "");
+    let (pattern, mut parent, mut tag) =
+        (Pattern::new(r"(\w+(?:\{.*\})?)$|(\{.*\})$|([✓✗]) '(.*)' ?(.*)"), "", "");
     for found in lines.0.iter().filter_map(|line| pattern.groups(line)) {
         match found[..] {
-            [name, "", "", ""] => (parent, tag) = (name, ""),
-            ["", own_tag, "", ""] => tag = own_tag,
-            [.., mark, expression] => {
+            [name, "", "", "", _] => (parent, tag) = (name, ""),
+            ["", own_tag, "", "", _] => tag = own_tag,
+            [.., mark, expression, observed] => {
                 let empty = K6Metric { values: BTreeMap::new(), thresholds: Vec::new() };
                 let metric = metrics.entry(format!("{parent}{tag}")).or_insert(empty);
+                parse_values(observed).into_iter().for_each(|(name, value)| {
+                    metric.values.entry(name).or_insert(value);
+                });
                 metric.thresholds.push((expression.into(), Some(mark == "✓")));
             }
             _ => {}
@@ -165,7 +169,11 @@ fn read_k6(lines: Lines<'_>) -> ToolRun {
     let mut draft = draft_from_metrics("output", &metrics).ok();
     if let Some(draft) = &mut draft {
         if let Some(share) = failed_checks.filter(|share| *share > 0.0) {
-            draft.warn(format!("{:.2} % of the script's checks failed.", 100.0 * share));
+            super::add_uncounted_failures(
+                draft,
+                "failed checks",
+                format!("{:.2} % of the script's checks failed.", 100.0 * share),
+            );
         }
         if lines.find(r".*http_req_duration\.+: .*=0\.0\ds").is_some() {
             draft.warn("Its latencies are rounded to 10 ms, which is coarse for such short ones.");

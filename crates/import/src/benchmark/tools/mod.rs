@@ -12,7 +12,7 @@ mod pgbench;
 mod redis;
 mod sysbench;
 
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, UNCOUNTED_FAILURES};
 
 use super::metric::MetricValue;
 use super::text::{Line, Lines, Pattern, split_lines};
@@ -23,7 +23,7 @@ const US_PER_MS: f64 = 1e3;
 pub(super) struct Tool {
     pub name: &'static str,
     /// Texts of which its output has one. Searching for them is quick.
-    pub markers: &'static [&'static str],
+    markers: &'static [&'static str],
     /// The patterns of a line that only its results have, and of the lines that can begin a run.
     signature: &'static str,
     starts: &'static str,
@@ -76,24 +76,41 @@ pub(super) struct ToolRun {
     pub draft: Option<RunDraft>,
 }
 
-impl Tool {
-    /// Splits an output into the runs of this program. The lines before a run belong to the
-    /// previous one.
-    pub fn split_runs<'a>(&self, lines: &'a [Line]) -> Vec<Lines<'a>> {
-        let [signature, starts] = [self.signature, self.starts].map(Pattern::new);
-        // The start of the current run, and that of the next one until its results appear.
-        let (mut runs, mut current, mut next) = (Vec::new(), None, None);
-        for (index, line) in lines.iter().enumerate() {
-            if next.is_none() && starts.matches(line) && !k6::is_after_results(line) {
-                next = Some(index);
+/// Splits an output into the runs of the known programs. The lines before a run belong to the
+/// previous one.
+pub(super) fn split_runs<'a>(text: &str, lines: &'a [Line]) -> Vec<(&'static Tool, Lines<'a>)> {
+    let tools = Vec::from_iter(TOOLS.into_iter().filter(|tool| tool.has_marker_in(text)));
+    let patterns =
+        Vec::from_iter(tools.iter().map(|tool| [tool.signature, tool.starts].map(Pattern::new)));
+    // For each program, where its next run begins if its results follow.
+    let (mut pending, mut starts) = (vec![None; tools.len()], Vec::<(usize, usize)>::new());
+    for (index, line) in lines.iter().enumerate() {
+        for (tool, [signature, start]) in patterns.iter().enumerate() {
+            if pending[tool].is_none() && start.matches(line) && !k6::is_after_results(line) {
+                pending[tool] = Some(index);
             }
-            if signature.matches(line) && (next.is_some() || current.is_none()) {
-                let start = next.take().filter(|_| current.is_some()).unwrap_or(0);
-                runs.extend(current.replace(start).map(|previous| Lines(&lines[previous..start])));
+            let is_current = starts.last().is_some_and(|(current, _)| *current == tool);
+            if (pending[tool].is_some() || !is_current) && signature.matches(line) {
+                starts.push((
+                    tool,
+                    if starts.is_empty() { 0 } else { pending[tool].unwrap_or(index) },
+                ));
+                pending.fill(None);
+                break;
             }
         }
-        runs.extend(current.map(|start| Lines(&lines[start..])));
-        runs
+    }
+    let ends = starts.iter().skip(1).map(|(_, start)| *start).chain([lines.len()]);
+    starts
+        .iter()
+        .zip(ends)
+        .map(|((tool, start), end)| (tools[*tool], Lines(&lines[*start..end])))
+        .collect()
+}
+
+impl Tool {
+    pub fn has_marker_in(&self, text: &str) -> bool {
+        self.markers.iter().any(|marker| text.contains(marker))
     }
 
     pub fn read_run(&self, lines: Lines<'_>) -> Result<ToolRun, String> {
@@ -154,9 +171,11 @@ pub struct ClassifiedOutput {
 pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
     let (lines, mut output) = (split_lines(text), ClassifiedOutput::default());
     let (mut settings, mut details) = (Vec::new(), Vec::new());
-    for tool in TOOLS.iter().filter(|tool| tool.markers.iter().any(|marker| text.contains(marker)))
-    {
-        let runs = tool.split_runs(&lines);
+    let all = split_runs(text, &lines);
+    for tool in TOOLS {
+        let runs = Vec::from_iter(
+            all.iter().filter(|(other, _)| other.name == tool.name).map(|(_, run)| *run),
+        );
         if !runs.is_empty() {
             output.tools.push(tool.read_numbers(&runs)?);
             settings.push(Pattern::new(tool.settings));
@@ -170,6 +189,13 @@ pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
             .push(line.text.clone());
     }
     Ok(output)
+}
+
+/// Warns of failures that a run does not count as errors. Comparisons mention them too.
+fn add_uncounted_failures(draft: &mut RunDraft, summary: &str, warning: String) {
+    draft.environment.retain(|(name, _)| name != UNCOUNTED_FAILURES);
+    draft.environment.push((UNCOUNTED_FAILURES.into(), summary.into()));
+    draft.warn(warning);
 }
 
 fn failed_fraction(failed: f64, total: f64) -> Option<f64> {

@@ -111,7 +111,11 @@ fn read_pgbench(lines: Lines<'_>) -> Result<ToolRun, String> {
             ));
         }
         if lines.find(".*Run was aborted").is_some() {
-            draft.warn("pgbench reports that the run was aborted: its results are incomplete.");
+            super::add_uncounted_failures(
+                draft,
+                "aborted clients",
+                "pgbench reports that the run was aborted: its results are incomplete.".into(),
+            );
         }
     }
     Ok(ToolRun {

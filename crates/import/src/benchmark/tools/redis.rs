@@ -12,8 +12,8 @@ use crate::tools::json_summary::ReportedLatency;
 pub(in crate::benchmark) const REDIS_BENCHMARK: Tool = Tool {
     name: "redis-benchmark",
     markers: &[" requests completed in ", " requests per second, p50=", "\"test\",\"rps\""],
-    signature: r#"\d+ requests completed in [\d.]+ seconds$|.*: [\d.]+ requests per second, p50=|"[^"]+"(,"[\d.]+"){7}$"#,
-    starts: r#"====== .* ======$|.*: [\d.]+ requests per second, p50=|"[^"]+"(,"[\d.]+"){7}$"#,
+    signature: r#"\d+ requests completed in [\d.]+ seconds$|.*: [\d.]+ requests per second, p50=|".+"(,"[\d.]+"){7}$"#,
+    starts: r#"====== .* ======$|.*: [\d.]+ requests per second, p50=|".+"(,"[\d.]+"){7}$"#,
     settings: r#"\d+ (parallel clients|bytes payload|requests completed)|keep alive:|host configuration|multi-thread:|threads:|cluster mode:|node \[|.*: rps=|"test","rps"|avg min p50|====== "#,
     details: r"[\d.]+% <=",
     has_several_tests: true,
@@ -32,7 +32,7 @@ fn read_summary(lines: Lines<'_>) -> Option<(&str, f64, Vec<&str>)> {
     {
         return Some((found[0], parse_decimal(found[1])?, vec!["", "", found[2]]));
     }
-    if let Some(found) = lines.take_all(r#""([^"]+)","([\d.]+)",(.*)"#).pop() {
+    if let Some(found) = lines.take_all(r#""(.+?)","([\d.]+)",((?:"[\d.]+",?){6})$"#).pop() {
         let cells = found[2].split(',').map(|cell| cell.trim_matches('"'));
         return Some((found[0], parse_decimal(found[1])?, cells.collect()));
     }

@@ -71,10 +71,14 @@ fn read_sysbench(lines: Lines<'_>) -> Result<ToolRun, String> {
         };
         reported.add_for_sole_operation(draft, op_node);
         for found in lines.find_all(r"(ignored errors|reconnects): ([1-9]\d*)") {
-            draft.warn(format!(
-                "sysbench reports {} {}. It retried those events, which count as successful.",
-                found.1[1], found.1[0]
-            ));
+            super::add_uncounted_failures(
+                draft,
+                "retried errors",
+                format!(
+                    "sysbench reports {} {}. It retried those events, which count as successful.",
+                    found.1[1], found.1[0]
+                ),
+            );
         }
     }
     let values = vec![

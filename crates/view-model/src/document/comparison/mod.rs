@@ -36,6 +36,7 @@ use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
+use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 pub use self::groups::group_charts_block;
 
@@ -187,6 +188,14 @@ fn list_warnings(input: ComparisonInput) -> Vec<String> {
         input
             .quoted_names_where(RunView::latencies_include_failures)
             .map(|names| format!("latencies include failed requests in {names}")),
+        whole_runs.iter().find_map(|run| run.file.environment.get(UNCOUNTED_FAILURES)).and_then(
+            |kind| {
+                let names = input.quoted_names_where(|run| {
+                    run.file.environment.contains_key(UNCOUNTED_FAILURES)
+                })?;
+                Some(format!("{kind} are not counted as errors in {names}"))
+            },
+        ),
     ];
     warnings.into_iter().flatten().collect()
 }
