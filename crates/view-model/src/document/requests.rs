@@ -91,7 +91,18 @@ pub(super) fn latency_table_with_columns(
         cells
     };
     let mut heads: Vec<ColumnHeader> = group_by.iter().copied().map(text_column).collect();
-    heads.extend(columns.iter().copied().map(column_header));
+    let is_missing = |percentile| !run.total.latency(measure).has_percentile(percentile);
+    heads.extend(columns.iter().map(|column| {
+        let head = column_header(*column);
+        // A narrow table keeps the figures that a tool's file has.
+        match column {
+            StatColumn::Percentile(percentile) if is_missing(*percentile) => {
+                head.with_hide_priority(7)
+            }
+            _ if column.is_latency() && is_missing(Percentile::P99) => head.with_hide_priority(1),
+            _ => head,
+        }
+    }));
     heads.extend(
         outcomes.iter().map(|o| ColumnHeader { is_sortable: true, ..number_column(o.label()) }),
     );
@@ -136,7 +147,7 @@ pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> V
     blocks.extend(
         describe_status_counts(run).filter(|_| filters.selection.is_none()).map(text_block),
     );
-    blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few samples. Counts are of requests sent in the \
+    blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few samples or no value. Counts are of requests sent in the \
         measured time, and rates of responses that arrived in it."));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
     blocks.extend(
