@@ -55,7 +55,8 @@ pub(super) fn to_redacted_request_spec(
             notes.push(format!(
                 "{name} was left out: it belongs to a cookie, and a page can't set cookies."
             ));
-        } else if is_secret_name(name) {
+        } else if is_secret_name(name) && value != "no-check" {
+            // Jira's `X-Atlassian-Token: no-check` is a constant.
             secrets.push(auth_spec_from_header(name, value));
         } else if lower == "host" && !raw.origin.is_empty() && !raw.origin.ends_with(value) {
             notes.push(format!(

@@ -119,7 +119,14 @@ fn edit_document(text: &str, is_whole_body: bool, depth: u32, edit: FieldEditor)
         let field = multipart_field(before, rest)
             .or_else(|| element_text(before, word, rest))
             .or_else(|| Some((word, quoted_value(rest)?)))
-            .or_else(|| Some((word, line_value(before, rest).filter(|_| is_whole_body)?)));
+            .or_else(|| {
+                Some((
+                    word,
+                    line_value(before, rest).filter(|_| {
+                        is_whole_body && !word.eq_ignore_ascii_case("content-disposition")
+                    })?,
+                ))
+            });
         let Some((name, range)) = field else { continue };
         let literal = rest
             .get(range.start.saturating_sub(1)..=range.end)

@@ -108,6 +108,14 @@ fn a_form_with_files_keeps_its_parts() {
 }
 
 #[test]
+fn an_upload_keeps_a_constant_token_and_gets_no_note_about_the_names_of_its_parts() {
+    let imported =
+        import_protocol("curl a.test/up -F to=a -H 'X-Atlassian-Token: no-check'").unwrap();
+    assert_eq!(imported.file.operations[0].request.headers["X-Atlassian-Token"], "no-check");
+    assert_eq!(imported.notes, [""; 0]);
+}
+
+#[test]
 fn notes_name_unresolved_shell_variables() {
     let text = "curl -u \"$ADMIN:$PASS\" \"$BASE_URL/items\" -d '{\"a\":1}'\n\
                 curl \"http://a:1/items/${ITEM_ID}\" -H \"Authorization: Bearer $TOKEN\"";
