@@ -336,7 +336,13 @@ fn to_dotted(path: &str) -> String {
 fn describe_json_error(error: JsonError) -> ValidationProblem {
     let field = to_dotted(&error.path);
     if error.valid_fields.is_empty() {
-        return ValidationProblem::new(field, error.message);
+        let message = PLAN_SPELLINGS.iter().chain(&EXPERIMENT_SPELLINGS).find_map(
+            |(_, written, saved, _)| {
+                (error.message == format!("missing field “{saved}”"))
+                    .then(|| format!("missing field “{written}”"))
+            },
+        );
+        return ValidationProblem::new(field, message.unwrap_or(error.message));
     }
     let (parent, name) = field.rsplit_once('.').unwrap_or(("", &field));
     let spellings = || PLAN_SPELLINGS.iter().chain(&EXPERIMENT_SPELLINGS);
