@@ -55,7 +55,7 @@ pub(super) fn grouping_bar(grouping: Memo<Grouping>) -> AnyView {
         grouping,
         |grouping| (grouping.by.clone(), grouping.by_options()),
         |choice, by| {
-            (choice.by, choice.across, choice.baseline) = (by, String::new(), String::new())
+            (choice.by, choice.across, choice.baseline) = (by, String::new(), String::new());
         },
     );
     let across_options = |grouping: &Grouping| {
