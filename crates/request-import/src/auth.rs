@@ -25,6 +25,9 @@ impl AuthHeaderCounts {
         for other in found.iter().filter(|other| other.header != key.header) {
             notes.push(dropped_header_note(other, &key));
         }
+        if found.iter().filter(|other| other.header == key.header).count() > 1 {
+            notes.push(format!("{} is given twice: fwit sends one API key.", key.header));
+        }
         match self.0.iter_mut().find(|(known, _)| *known == key) {
             Some((_, count)) => *count += 1,
             None => self.0.push((key, 1)),

@@ -30,7 +30,8 @@ fn read_request(stream: &TcpStream) -> Option<Request> {
     for line in lines {
         let (name, value) = line.split_once(':')?;
         let list = request.entry(name.to_lowercase());
-        list.and_modify(|list| list.extend([", ", value.trim()])).or_insert(value.trim().into());
+        list.and_modify(|list| *list = format!("{list}, {}", value.trim()).trim().into())
+            .or_insert(value.trim().into());
     }
     let mut body = vec![0; request.remove("content-length").map_or(Ok(0), |n| n.parse()).ok()?];
     reader.read_exact(&mut body).ok()?;
@@ -83,7 +84,9 @@ fn normalize(mut request: Request) -> Request {
     if let Some((_, boundary)) = kind.split_once("boundary=") {
         request.values_mut().for_each(|value| *value = value.replace(boundary, "BOUNDARY"));
     }
-    if let Some(json) = canonical_json(&request["body"]).filter(|_| !kind.contains("ndjson")) {
+    if let Some(json) =
+        canonical_json(&request["body"]).filter(|_| !kind.starts_with("application/x-ndjson"))
+    {
         request.insert("body".into(), json);
     }
     let encoded = request["target"].bytes().map(|byte| match byte {

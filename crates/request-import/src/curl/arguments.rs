@@ -87,6 +87,9 @@ pub(super) fn parse_multipart_argument(
         part.text = value.into();
         return part;
     }
+    if value.starts_with('(') {
+        notes.push("curl begins nested parts at “(”. In this form's body it is text.".into());
+    }
     let sign = value.chars().next().filter(|c| matches!(c, '@' | '<'));
     let value = value.strip_prefix(['@', '<']).unwrap_or(value);
     let (value, mut rest) = split_quoted_value(value.trim_start_matches([' ', '\t']));

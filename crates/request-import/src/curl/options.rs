@@ -245,7 +245,11 @@ impl CurlOptions {
                 self.form.push(parse_multipart_argument(&text, name != "--form-string", notes));
             }
             "-T" | "--upload-file" => self.upload = Some(value()),
-            "-u" | "--user" => self.authorization = Some(basic_authorization(&value())),
+            "-u" | "--user" => {
+                // curl prefers a bearer token.
+                let bearer = self.authorization.take().filter(|known| known.starts_with("Bearer"));
+                self.authorization = bearer.or(Some(basic_authorization(&value())));
+            }
             "--oauth2-bearer" => self.authorization = Some(format!("Bearer {}", value())),
             "--digest" | "--ntlm" | "--negotiate" => self.signed = Some(name.into()),
             "--aws-sigv4" => {
@@ -274,7 +278,7 @@ impl CurlOptions {
                 ));
             }
             "-G" | "--get" => self.as_query = true,
-            "-I" | "--head" => self.raw.method = Some(HttpMethod::Head),
+            "-I" | "--head" => self.raw.method = self.raw.method.or(Some(HttpMethod::Head)),
             "--url" => self.urls.push(value()),
             "--request-target" => self.target = Some(value()),
             "-g" | "--globoff" => self.no_globs = true,
@@ -323,11 +327,23 @@ impl CurlOptions {
     }
 
     fn choose_body(&mut self, stdin: Option<&str>, notes: &mut Vec<String>) {
+        let mut has_type = false;
+        self.raw.headers.retain(|(name, _)| {
+            let is_second =
+                name.eq_ignore_ascii_case("content-type") && std::mem::replace(&mut has_type, true);
+            notes.extend(
+                is_second.then(|| "Content-Type is given twice: only the first is sent.".into()),
+            );
+            !is_second
+        });
         if self.is_json {
             self.add_default_header("Content-Type", "application/json");
             self.add_default_header("Accept", "application/json");
         }
         if !self.form.is_empty() {
+            if self.removed_headers.extract_if(.., |name| name == "content-type").count() > 0 {
+                notes.push("A form's body needs its Content-Type, so that is sent.".into());
+            }
             self.add_default_header("Content-Type", "multipart/form-data");
             let mut is_form = true;
             if let Some(kind) = self.header_mut("Content-Type") {
@@ -340,6 +356,9 @@ impl CurlOptions {
             self.raw.body =
                 Some(multipart::build_parts(&self.form, MULTIPART_BOUNDARY, disposition));
         } else if self.as_query {
+            if self.data.as_ref().is_some_and(|data| data.contains('#') || !self.query.is_empty()) {
+                notes.push("With --get, curl may drop --url-query and the data after “#”. fwit keeps both in an address.".into());
+            }
             self.query.extend(self.data.take().filter(|data| !data.is_empty()));
             self.raw.method = self.raw.method.or(Some(HttpMethod::Get));
         } else if self.data.is_some() {

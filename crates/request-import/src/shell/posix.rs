@@ -208,8 +208,11 @@ impl<'t> PosixParser<'t> {
         let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
         let is_value =
             self.curl_index.is_some() && args.last().is_some_and(|word| word.starts_with('-'));
-        let may_be_apostrophe =
-            quote == '\'' && !self.word_has_quotes && !is_value && !word.contains('=');
+        let may_be_apostrophe = quote == '\''
+            && !self.word_has_quotes
+            && !is_value
+            && !word.contains('=')
+            && (word.is_empty() || !"https".starts_with(word));
         if may_be_apostrophe && next && !word.is_empty() && word.chars().all(char::is_alphabetic) {
             return false;
         }

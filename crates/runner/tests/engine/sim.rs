@@ -411,7 +411,7 @@ fn two_leaders_get_a_warning() {
     file.nodes.iter_mut().take(2).for_each(|node| node.leads = Some(true));
     let headlines = fwit_analysis::run::summary::build_run_view(&file).headlines;
     assert!(
-        view.headlines.is_empty() && headlines[0].starts_with("n1 and n2 each report"),
+        view.headlines.is_empty() && headlines[0].starts_with("leader-far and near-1 each report"),
         "{headlines:?}"
     );
 }
