@@ -135,6 +135,9 @@ async fn serve_page_for_browsers(
         }
         // The browsers use the page at --page-url. The run can't be watched.
         Err(_) if flags.page_url.is_some() => None,
+        Err(error) if flags.page.is_none() => {
+            return Err(error.context("add --native to send the load without a browser"));
+        }
         Err(error) => return Err(error),
     };
     if let Some(address) = &address {

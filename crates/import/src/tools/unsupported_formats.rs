@@ -18,6 +18,11 @@ const H2LOAD_ADVICE: &str = "This is what h2load prints, which fwit does not rea
 const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
     (&["k6/http", "export default"], K6_SCRIPT_ADVICE),
     (
+        &["{\"answer\":", "\"requests\":{\"issued\":"],
+        "This is the summary that `fwit run --json` prints. Open the saved run that its field `file` \
+         names. -o FILE chooses that name.",
+    ),
+    (
         &["Requests      [total"],
         "This is what vegeta prints. Save it as JSON: vegeta report -type=json.",
     ),
