@@ -83,7 +83,7 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     let lengths = || runs.iter().map(|run| run.file.window.measured_s);
     let has_other_length = lengths().any(|long| lengths().any(|short| long > 1.1 * short));
     let durations = lengths().filter(|_| has_other_length).map(|s| {
-        let text = format_planned_duration(Micros::from_secs(s.round()));
+        let text = format_planned_duration(Micros::from_secs(if s < 1.0 { s } else { s.round() }));
         (text.clone(), text)
     });
     let measured = |label: &str, is_basic, (values, phrases): (Vec<String>, Vec<String>)| {
