@@ -3,6 +3,7 @@
 use fwit_analysis::run::summary::build_run_view;
 use fwit_import::ImportedItem;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::import_source::OmissionCorrection;
 use fwit_stats::random::RandomStream;
 use serde_json::json;
 
@@ -170,4 +171,14 @@ fn damaged_output_gives_valid_runs_or_an_error() {
             }
         }
     }
+}
+
+#[test]
+fn latencies_of_sysbench_with_a_rate_include_the_queue() {
+    let correction = |text: &str| import(text)[0].source.as_ref().unwrap().corrected;
+    let text = read_fixture("sysbench-cpu");
+    assert_eq!(correction(&text), OmissionCorrection::Uncorrected);
+    let with_rate =
+        text.replace("Initializing random", "Target transaction rate: 50/sec\nInitializing random");
+    assert_eq!(correction(&with_rate), OmissionCorrection::Corrected);
 }

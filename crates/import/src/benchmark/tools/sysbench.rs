@@ -2,6 +2,7 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::import_source::OmissionCorrection;
 
 use super::{Tool, ToolRun, US_PER_MS, mean_us, new_draft, whole_us};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
@@ -54,6 +55,10 @@ fn read_sysbench(lines: Lines<'_>) -> Result<ToolRun, String> {
         draft.version = lines.find(r"sysbench (\d\S*)").map(|found| found[0].into());
         draft.clients_planned = lines.find_number(r"Number of threads: (\d+)").map(|n| n as u32);
         draft.offered_per_s = lines.find_number(r"Target transaction rate: (\d+)");
+        if draft.offered_per_s.is_some() {
+            // With a rate, an event's latency includes its time in the queue.
+            draft.source_info.corrected = OmissionCorrection::Corrected;
+        }
         draft.environment.extend(test.map(|test| ("test".into(), test.into())));
         let us = |pattern| lines.find_number(pattern).map(|ms| ms * US_PER_MS);
         let points = [us(r"min: ([\d.]+)").map(|us| (0.0, us)), tail.map(|(_, p, us)| (p, us))];
