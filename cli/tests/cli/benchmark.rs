@@ -205,3 +205,32 @@ fn folders_of_terminal_output_are_compared_by_test_despite_other_files() {
     assert!(out.contains("new is slower than old at SET: throughput −50"), "{out}");
     assert_eq!(run_fwit(folder.path(), &["compare", "new", "old/README.md"]).0, Some(1));
 }
+
+#[test]
+fn a_comparison_gives_each_output_its_own_caveats() {
+    let folder = TempDir::new().unwrap();
+    let fixture = |name: &str| {
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/import/tests/benchmarks");
+        fs::read_to_string(format!("{folder}/{name}.txt")).unwrap()
+    };
+    let caveats = |a: &str, b: &str| {
+        fs::write(folder.path().join("a.txt"), a).unwrap();
+        fs::write(folder.path().join("b.txt"), b).unwrap();
+        let (_, out, log) = run_fwit(folder.path(), &["compare", "a.txt", "b.txt", "--markdown"]);
+        out.lines().find(|line| line.contains("Caveats:")).expect(&log).to_string()
+    };
+    let line = |rate: u32| format!("SET: {rate}.00 requests per second, p50=0.200 msec\n");
+    let text = caveats(&line(1000), &line(2000));
+    assert!(text.contains("the count and the duration are assumed in"), "{text}");
+
+    let dropped = "\n    dropped_iterations.............: 193    9.6/s\n    http_reqs...";
+    let k6 = fixture("k6-ok").replace("\n    http_reqs...", dropped);
+    let aborted = fixture("pgbench-ok")
+        + "pgbench: error: Run was aborted; the above results are incomplete.\n";
+    let text = caveats(&k6, &aborted);
+    let (of_k6, of_pgbench) = (
+        "iterations are not counted as errors in “k6, a”;",
+        "clients are not counted as errors in “pgbench, b”;",
+    );
+    assert!(text.contains(of_k6) && text.contains(of_pgbench), "{text}");
+}

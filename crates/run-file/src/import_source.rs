@@ -10,6 +10,9 @@ pub const IMPORTED_PROTOCOL: &str = "imported";
 /// The entry of an imported run's environment that names failures which are not among its errors.
 pub const UNCOUNTED_FAILURES: &str = "uncounted failures";
 
+/// The entry of an imported run's environment that says why its count and duration are not known.
+pub const ASSUMED_DURATION: &str = "assumed duration";
+
 /// Another tool's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportSource {

@@ -15,7 +15,9 @@ use fwit_analysis::run::view::{ErrorGroup, ErrorSample, SubscriberResults, Thres
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationSecondStats;
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
+use fwit_run_file::import_source::{
+    LatencyDetail, OmissionCorrection, ReportedSummary, UNCOUNTED_FAILURES,
+};
 use fwit_run_file::measurements::{Measurements, OperationNodeStats, RequestCounts, RunPhase};
 use fwit_stats::histogram::record_latency;
 
@@ -238,6 +240,16 @@ impl RunDraft {
             n => format!("{text} ({n} times)"),
         };
         self.warnings.iter().map(warning).collect()
+    }
+
+    /// Warns of failures that the run does not count as errors. Comparisons name their `kind`.
+    pub(crate) fn add_uncounted_failures(&mut self, kind: &str, warning: String) {
+        match self.environment.iter_mut().find(|(name, _)| name == UNCOUNTED_FAILURES) {
+            Some((_, kinds)) if kinds.contains(kind) => {}
+            Some((_, kinds)) => *kinds = format!("{kinds} and {kind}"),
+            None => self.environment.push((UNCOUNTED_FAILURES.into(), kind.into())),
+        }
+        self.warn(warning);
     }
 
     /// Whether it has no requests at all.

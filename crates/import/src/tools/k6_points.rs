@@ -197,7 +197,7 @@ fn add_non_request_point(
 
 pub(super) fn warn_about_dropped_iterations(draft: &mut RunDraft, iterations: f64) {
     if iterations >= 1.0 {
-        draft.warn(format!(
+        draft.add_uncounted_failures("dropped iterations", format!(
             "k6 dropped {iterations:.0} iterations: it did not keep the rate that it was asked for."
         ));
     }

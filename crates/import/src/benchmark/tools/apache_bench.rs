@@ -40,8 +40,7 @@ fn read_apache_bench(lines: Lines<'_>) -> Result<ToolRun, String> {
     if let Some(draft) = &mut draft {
         add_results(draft, lines, [total, rejected, lost].map(|count| count as u64), mean);
         if other_lengths > 0.0 {
-            super::add_uncounted_failures(
-                draft,
+            draft.add_uncounted_failures(
                 "responses of another length",
                 format!(
                     "ApacheBench counts {other_lengths} responses as failed only because their lengths differ from the first one's. Here they count as successful, although closed connections look the same."

@@ -169,8 +169,7 @@ fn read_k6(lines: Lines<'_>) -> ToolRun {
     let mut draft = draft_from_metrics("output", &metrics).ok();
     if let Some(draft) = &mut draft {
         if let Some(share) = failed_checks.filter(|share| *share > 0.0) {
-            super::add_uncounted_failures(
-                draft,
+            draft.add_uncounted_failures(
                 "failed checks",
                 format!("{:.2} % of the script's checks failed.", 100.0 * share),
             );

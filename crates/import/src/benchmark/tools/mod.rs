@@ -12,7 +12,7 @@ mod pgbench;
 mod redis;
 mod sysbench;
 
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, UNCOUNTED_FAILURES};
+use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::metric::MetricValue;
 use super::text::{Line, Lines, Pattern, split_lines};
@@ -189,13 +189,6 @@ pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
             .push(line.text.clone());
     }
     Ok(output)
-}
-
-/// Warns of failures that a run does not count as errors. Comparisons mention them too.
-fn add_uncounted_failures(draft: &mut RunDraft, summary: &str, warning: String) {
-    draft.environment.retain(|(name, _)| name != UNCOUNTED_FAILURES);
-    draft.environment.push((UNCOUNTED_FAILURES.into(), summary.into()));
-    draft.warn(warning);
 }
 
 fn failed_fraction(failed: f64, total: f64) -> Option<f64> {

@@ -111,8 +111,7 @@ fn read_pgbench(lines: Lines<'_>) -> Result<ToolRun, String> {
             ));
         }
         if lines.find(".*Run was aborted").is_some() {
-            super::add_uncounted_failures(
-                draft,
+            draft.add_uncounted_failures(
                 "aborted clients",
                 "pgbench reports that the run was aborted: its results are incomplete.".into(),
             );

@@ -3,6 +3,7 @@
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::import_source::ASSUMED_DURATION;
 
 use super::{Tool, ToolRun, US_PER_MS, mean_us, new_draft, whole_us};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
@@ -81,6 +82,7 @@ fn read_redis_benchmark(lines: Lines<'_>) -> Result<ToolRun, String> {
         };
         reported.add_for_sole_operation(draft, op_node);
         if count.is_none() {
+            draft.environment.push((ASSUMED_DURATION.into(), "that of 100,000 requests".into()));
             draft.warn("With -q or --csv, redis-benchmark prints only rates and latencies. The count and the duration assume its default of 100,000 requests.");
         }
     }

@@ -76,8 +76,7 @@ fn read_sysbench(lines: Lines<'_>) -> Result<ToolRun, String> {
         };
         reported.add_for_sole_operation(draft, op_node);
         for found in lines.find_all(r"(ignored errors|reconnects): ([1-9]\d*)") {
-            super::add_uncounted_failures(
-                draft,
+            draft.add_uncounted_failures(
                 "retried errors",
                 format!(
                     "sysbench reports {} {}. It retried those events, which count as successful.",

@@ -36,7 +36,7 @@ use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
-use fwit_run_file::import_source::UNCOUNTED_FAILURES;
+use fwit_run_file::import_source::{ASSUMED_DURATION, UNCOUNTED_FAILURES};
 
 pub use self::groups::group_charts_block;
 
@@ -188,16 +188,19 @@ fn list_warnings(input: ComparisonInput) -> Vec<String> {
         input
             .quoted_names_where(RunView::latencies_include_failures)
             .map(|names| format!("latencies include failed requests in {names}")),
-        whole_runs.iter().find_map(|run| run.file.environment.get(UNCOUNTED_FAILURES)).and_then(
-            |kind| {
-                let names = input.quoted_names_where(|run| {
-                    run.file.environment.contains_key(UNCOUNTED_FAILURES)
-                })?;
-                Some(format!("{kind} are not counted as errors in {names}"))
-            },
-        ),
+        input
+            .quoted_names_where(|run| run.file.environment.contains_key(ASSUMED_DURATION))
+            .map(|names| format!("the count and the duration are assumed in {names}")),
     ];
-    warnings.into_iter().flatten().collect()
+    let uncounted_kinds = std::collections::BTreeSet::from_iter(
+        whole_runs.iter().filter_map(|run| run.file.environment.get(UNCOUNTED_FAILURES)),
+    );
+    let uncounted = uncounted_kinds.into_iter().filter_map(|kind| {
+        let names = input
+            .quoted_names_where(|run| run.file.environment.get(UNCOUNTED_FAILURES) == Some(kind))?;
+        Some(format!("{kind} are not counted as errors in {names}"))
+    });
+    warnings.into_iter().flatten().chain(uncounted).collect()
 }
 
 /// All caveats on one line, which names the most important one.
