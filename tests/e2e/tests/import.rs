@@ -80,7 +80,7 @@ fn dropped_files_and_folders_import_with_correct_totals() {
     std::fs::write(inner.join("notes.txt"), "remember the milk").unwrap();
     drag_and_drop_files(&browser, &[&inner]);
     let shows_notice = "[...document.querySelectorAll('.notice')].some((n) =>
-        n.innerText.includes('notes.txt') && n.innerText.includes('remember the milk'))";
+        n.innerText.includes('notes.txt') && n.innerText.includes('Skipped 1 file'))";
     let is_compared = "location.hash.startsWith('#/compare/')";
     browser.wait_for(&format!("{is_compared} && {shows_notice}"), WAIT_TIMEOUT).unwrap();
     wait_for_run_names(&browser, 5);
