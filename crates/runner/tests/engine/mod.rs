@@ -322,7 +322,7 @@ fn open_load_keeps_schedule_and_stall_raises_response_time() {
     let cluster = FakeCluster::new(5.0);
     cluster.state.stall_window.set((Micros(4_000_000), Micros(6_000_000)));
     let (file, view) = run_on_fake_cluster(open, &cluster, None);
-    assert_eq!(file.concurrency.due, Some(1_999));
+    assert_eq!(file.concurrency.due, Some(200 * 10));
     assert!(view.total.issued >= 1_998, "nothing is dropped: {}", view.total.issued);
     assert!(view.total.response.at_us[Percentile::P99] > 1_800_000, "{:?}", view.total.response);
     assert!(view.total.service.at_us[Percentile::P99] < 6_010, "{:?}", view.total.service);
