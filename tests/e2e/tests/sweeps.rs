@@ -97,7 +97,7 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
         &browser,
         "/6 runs, compared by folder, 3 repeats[^]*latency over time/.test(document.body.innerText)",
     );
-    assert!(text_of(&browser, ".verdict").contains("At 2 clients: "));
+    assert!(text_of(&browser, ".answer").contains("At 2 clients: "));
     click_button(&browser, "All rows");
     wait(&browser, "document.body.innerText.includes('18 runs, compared')");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
