@@ -86,6 +86,14 @@ fn check_case(seed: u64) {
 #[test]
 fn every_view_agrees_with_a_recount_of_the_log() {
     let cases = std::env::var("FWIT_CASES").map_or(100, |count| count.parse().unwrap());
-    let failed = (0..cases).filter(|seed| std::panic::catch_unwind(|| check_case(*seed)).is_err());
-    assert_eq!(Vec::from_iter(failed.take(8)), [0_u64; 0], "the first seeds that failed");
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    let first_failures = |first: usize| {
+        let fails = |seed: &u64| std::panic::catch_unwind(|| check_case(*seed)).is_err();
+        Vec::from_iter((first as u64..cases).step_by(threads).filter(fails).take(4))
+    };
+    let failed = std::thread::scope(|scope| {
+        let parts = Vec::from_iter((0..threads).map(|i| scope.spawn(move || first_failures(i))));
+        Vec::from_iter(parts.into_iter().flat_map(|part| part.join().unwrap()))
+    });
+    assert_eq!(failed, [0_u64; 0], "the first seeds that failed");
 }
