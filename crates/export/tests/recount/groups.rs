@@ -26,6 +26,9 @@ pub fn check(
             )),
             ..convert(log)
         };
+        // Runs with one ID, or simulations with one seed, may be copies instead of repeats.
+        file.id += &run.to_string();
+        file.plan.seed = run as u64;
         if file.source.is_some() {
             // A peak that varies, as at a fixed arrival rate.
             file.concurrency.clients = 91 + run as u32;

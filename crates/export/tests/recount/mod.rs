@@ -84,6 +84,11 @@ fn check_case(seed: u64) {
 }
 
 #[test]
+fn repeats_with_equal_totals_in_a_zoom_all_count() {
+    check_case(4546);
+}
+
+#[test]
 fn every_view_agrees_with_a_recount_of_the_log() {
     let cases = std::env::var("FWIT_CASES").map_or(100, |count| count.parse().unwrap());
     let threads = std::thread::available_parallelism().map_or(1, usize::from);

@@ -150,9 +150,10 @@ impl Grouping {
             let all = group.clone();
             group.retain(|run| {
                 !all.iter().any(|other| {
-                    other < run
-                        && (runs[*other].file.id == runs[*run].file.id || runs[*run].is_simulated())
-                        && runs[*other].total == runs[*run].total
+                    let (earlier, later) = (runs[*other], runs[*run]);
+                    let has_same_origin = earlier.file.id == later.file.id
+                        || later.is_simulated() && earlier.file.plan.seed == later.file.plan.seed;
+                    other < run && has_same_origin && earlier.total == later.total
                 })
             });
         }
