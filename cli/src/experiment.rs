@@ -106,19 +106,19 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
 
 /// A plan becomes the “Sticky or not?” experiment.
 fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInputs)> {
-    let (words, sim) = (&flags.file, flags.sim_and_save.sim.as_deref());
+    let (args, sim) = (&flags.file, flags.sim_and_save.sim.as_deref());
     ensure!(
         flags.target.duration.is_none() && flags.target.requests.is_none(),
         "an experiment alternates between its variants: set its length with --pairs and --period"
     );
-    if is_url_list(words) && flags.target.protocol.is_none() {
+    if is_url_list(args) && flags.target.protocol.is_none() {
         return compare_urls(flags);
     }
-    let opened = match &words[..] {
+    let opened = match &args[..] {
         [path] if Path::new(path).exists() => files::open_items(Path::new(path))?.pop(),
         _ => None,
     };
-    let name = words.first().map_or("", String::as_str);
+    let name = args.first().map_or("", String::as_str);
     let mut file = match opened {
         Some(OpenedItem::Experiment(experiment)) if experiment.1.is_benchmark => {
             bail!("{name} has no plan: only `fwit ab --load` can repeat it")
@@ -128,7 +128,7 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
         // The file may be a pipe, so it is not read again.
         Some(OpenedItem::Plan(plan)) => stickiness_experiment(&plan),
         None => {
-            let Target { plan, inputs } = Target::from_flags(words, &flags.target, sim)?;
+            let Target { plan, inputs } = Target::from_flags(args, &flags.target, sim)?;
             return Ok((stickiness_experiment(&plan), inputs));
         }
     };

@@ -111,37 +111,38 @@ pub fn command_definition() -> Command {
 }
 
 pub fn parse_command_line(
-    args: impl IntoIterator<Item = impl Into<OsString>>,
+    os_args: impl IntoIterator<Item = impl Into<OsString>>,
 ) -> Result<Cli, clap::Error> {
-    let mut args: Vec<OsString> = args.into_iter().map(Into::into).collect();
+    let mut os_args: Vec<OsString> = os_args.into_iter().map(Into::into).collect();
     let mut command = command_definition();
-    let words = Vec::from_iter(args.iter().skip(1).map(|arg| arg.to_string_lossy().into_owned()));
+    let args = Vec::from_iter(os_args.iter().skip(1).map(|arg| arg.to_string_lossy().into_owned()));
     let has_subcommand =
-        words.first().is_some_and(|word| word == "help" || command.find_subcommand(word).is_some());
-    let has_url = words.iter().any(|word| is_url(word));
+        args.first().is_some_and(|arg| arg == "help" || command.find_subcommand(arg).is_some());
+    let has_url = args.iter().any(|arg| is_url(arg));
     if !has_subcommand
         && (has_url
-            || words
+            || args
                 .iter()
-                .any(|word| word.starts_with("--") && find_hint(word).is_some() || word == "-n"))
+                .any(|arg| arg.starts_with("--") && find_hint(arg).is_some() || arg == "-n"))
     {
-        args.insert(1, "run".into());
+        os_args.insert(1, "run".into());
     }
-    let sends_load = args.get(1).is_some_and(|name| {
+    let sends_load = os_args.get(1).is_some_and(|name| {
         ["run", "plan", "capacity", "experiment"].iter().any(|known| name == known)
     });
-    if has_url && words[0] == "compare" {
+    if has_url && args[0] == "compare" {
         let hint = "compare reads saved results. To load two URLs in turns: `fwit experiment URL URL`, with --pairs and --period for its length\n";
         return Err(clap::Error::raw(ErrorKind::InvalidValue, hint));
     }
     let matches = command
-        .try_get_matches_from_mut(args)
-        .map_err(|error| if sends_load { with_hints(error, &words) } else { error })?;
+        .try_get_matches_from_mut(os_args)
+        .map_err(|error| if sends_load { with_hints(error, &args) } else { error })?;
     let mut cli = Cli::from_arg_matches(&matches)?;
     let problem = match &mut cli.task {
         CliCommand::Run(flags) => {
-            let is_implied = is_url_list(&flags.plan) || flags.trial;
-            if is_url_list(&flags.plan) && flags.target.rate.is_none() {
+            let is_for_urls = is_url_list(&flags.plan);
+            let is_implied = is_for_urls || flags.trial;
+            if is_for_urls && flags.target.rate.is_none() {
                 // As in wrk, each connection has a client.
                 flags.target.clients = flags.target.clients.or(flags.native.connections);
             }
@@ -189,18 +190,18 @@ fn resolve_native(
     used.or(flags.tls.first_set_flag()).filter(|_| !flags.native)
 }
 
-/// The flag in a word such as `--vus=2` or `-t2`, and its hint.
-fn find_hint(word: &str) -> Option<(&str, &'static str)> {
-    let flag = if word.starts_with("--") { word.split('=').next()? } else { word.get(..2)? };
+/// The flag in an argument such as `--vus=2` or `-t2`, and its hint.
+fn find_hint(arg: &str) -> Option<(&str, &'static str)> {
+    let flag = if arg.starts_with("--") { arg.split('=').next()? } else { arg.get(..2)? };
     HINTS.iter().find(|(flags, _)| flags.contains(&flag)).map(|(_, hint)| (flag, *hint))
 }
 
 /// clap stops at the first unknown flag. Hints for all of them let one more attempt succeed.
-fn with_hints(mut error: clap::Error, words: &[String]) -> clap::Error {
+fn with_hints(mut error: clap::Error, args: &[String]) -> clap::Error {
     if error.kind() != ErrorKind::UnknownArgument {
         return error;
     }
-    let hints = words.iter().filter_map(|word| find_hint(word));
+    let hints = args.iter().filter_map(|arg| find_hint(arg));
     let hints = Vec::from_iter(hints.map(|(flag, hint)| format!("for {flag}, {hint}").into()));
     let is_hinted = matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if find_hint(flag).is_some());
     if is_hinted {

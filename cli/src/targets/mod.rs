@@ -29,11 +29,11 @@ pub struct Target {
 
 impl Target {
     /// `sim` is the value of `--sim`.
-    pub fn from_flags(words: &[String], flags: &TargetFlags, sim: Option<&str>) -> Result<Target> {
+    pub fn from_flags(args: &[String], flags: &TargetFlags, sim: Option<&str>) -> Result<Target> {
         let mut inputs = SuppliedInputs::default();
-        match words {
-            _ if is_url_list(words) => {
-                let plan = urls::plan_for_urls(words, flags, &mut inputs)?;
+        match args {
+            _ if is_url_list(args) => {
+                let plan = urls::plan_for_urls(args, flags, &mut inputs)?;
                 Target { plan, inputs }.with_flags(flags, sim)
             }
             [name] => Target::from_plan(
@@ -44,7 +44,7 @@ impl Target {
             ),
             _ => bail!(
                 "name one plan, or only URLs. “{}” is not a URL",
-                words.iter().rfind(|word| !is_url(word)).map_or("", String::as_str)
+                args.iter().rfind(|arg| !is_url(arg)).map_or("", String::as_str)
             ),
         }
     }
@@ -106,12 +106,12 @@ impl Target {
 }
 
 /// An existing file is never a URL.
-pub fn is_url(word: &str) -> bool {
-    fwit_request_import::is_url(word) && !Path::new(word).exists()
+pub fn is_url(arg: &str) -> bool {
+    fwit_request_import::is_url(arg) && !Path::new(arg).exists()
 }
 
-pub fn is_url_list(words: &[String]) -> bool {
-    !words.is_empty() && words.iter().all(|word| is_url(word))
+pub fn is_url_list(args: &[String]) -> bool {
+    !args.is_empty() && args.iter().all(|arg| is_url(arg))
 }
 
 fn find_protocol(name: &str) -> Result<std::sync::Arc<Protocol>> {

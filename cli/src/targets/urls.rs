@@ -22,19 +22,19 @@ const DEFAULT_DURATION_S: f64 = 10.0;
 const MAX_INLINE_BODY_BYTES: usize = 16 * 1024;
 
 pub(super) fn plan_for_urls(
-    words: &[String],
+    args: &[String],
     flags: &TargetFlags,
     supplied: &mut SuppliedInputs,
 ) -> Result<Plan> {
-    let parse = |word: &String| {
-        TypedUrl::parse(word).with_context(|| {
+    let parse = |arg: &String| {
+        TypedUrl::parse(arg).with_context(|| {
             format!(
                 "“{}…” is not an HTTP URL: write http://HOST:PORT/PATH",
-                word.split("//").next().unwrap_or_default()
+                arg.split("//").next().unwrap_or_default()
             )
         })
     };
-    let urls: Vec<TypedUrl> = words.iter().map(parse).collect::<Result<_>>()?;
+    let urls: Vec<TypedUrl> = args.iter().map(parse).collect::<Result<_>>()?;
     let credentials =
         distinct(urls.iter().map(|url| url.credentials.as_deref().unwrap_or_default()));
     ensure!(credentials.len() == 1, "all URLs must have the same user and password");
