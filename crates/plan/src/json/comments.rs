@@ -1,5 +1,7 @@
 //! Accepts comments and trailing commas in JSON that people write.
 
+use super::positions::end_of_string;
+
 /// Replaces `//`, `#` and `/* */` comments and trailing commas by spaces, so that all other
 /// characters keep their positions. An unclosed `/*` remains, and is a syntax error.
 pub fn blank_comments_and_trailing_commas(text: &[u8]) -> Vec<u8> {
@@ -32,10 +34,7 @@ pub fn blank_comments_and_trailing_commas(text: &[u8]) -> Vec<u8> {
         }
         at += 1;
         if byte == b'"' {
-            while let Some(byte) = text.get(at).filter(|byte| **byte != b'"') {
-                at += if *byte == b'\\' { 2 } else { 1 };
-            }
-            at += 1;
+            at = end_of_string(text, at) + 1;
         }
     }
     out

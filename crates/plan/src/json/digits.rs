@@ -5,6 +5,8 @@ use std::borrow::Cow;
 
 use serde_json::{Number, Value};
 
+use super::positions::end_of_string;
+
 /// A request's body has such a number as `"${number(19.90)}"`.
 const PLACEHOLDER: [&str; 2] = ["${number(", ")}"];
 /// Marks such a number in other documents. It is a private-use character.
@@ -24,9 +26,7 @@ fn quote_inexact_numbers<'a>(
         at += 1;
         match byte {
             b'"' => {
-                while let Some(byte) = bytes.get(at).filter(|byte| **byte != b'"') {
-                    at += 1 + usize::from(*byte == b'\\');
-                }
+                at = end_of_string(bytes, at);
                 last_string = text.get(start + 1..at).unwrap_or_default();
                 at += 1;
             }

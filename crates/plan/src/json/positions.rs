@@ -40,9 +40,7 @@ fn scan<'t>(
             },
             b'"' => {
                 let from = at;
-                while let Some(byte) = text.get(at).filter(|byte| **byte != b'"') {
-                    at += if *byte == b'\\' { 2 } else { 1 };
-                }
+                at = end_of_string(text, at);
                 if let (true, Some(PathSegment::Key(_, key))) = (is_key, path.last_mut()) {
                     *key = text.get(from..at).unwrap_or_default();
                     visit(&path, from);
@@ -119,4 +117,13 @@ pub fn top_level_keys(text: &[u8]) -> Vec<&[u8]> {
         }
     });
     keys
+}
+
+/// The offset of the quote that closes a string whose content begins at `at`. Without one, it is at
+/// or beyond the end of the text.
+pub(super) fn end_of_string(text: &[u8], mut at: usize) -> usize {
+    while let Some(byte) = text.get(at).filter(|byte| **byte != b'"') {
+        at += if *byte == b'\\' { 2 } else { 1 };
+    }
+    at
 }

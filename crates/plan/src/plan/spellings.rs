@@ -335,17 +335,15 @@ fn to_dotted(path: &str) -> String {
 /// For an unknown field, suggests the spelling that the manual uses.
 fn describe_json_error(error: JsonError) -> ValidationProblem {
     let field = to_dotted(&error.path);
+    let spellings = || PLAN_SPELLINGS.iter().chain(&EXPERIMENT_SPELLINGS);
     if error.valid_fields.is_empty() {
-        let message = PLAN_SPELLINGS.iter().chain(&EXPERIMENT_SPELLINGS).find_map(
-            |(_, written, saved, _)| {
-                (error.message == format!("missing field “{saved}”"))
-                    .then(|| format!("missing field “{written}”"))
-            },
-        );
+        let message = spellings().find_map(|(_, written, saved, _)| {
+            (error.message == format!("missing field “{saved}”"))
+                .then(|| format!("missing field “{written}”"))
+        });
         return ValidationProblem::new(field, message.unwrap_or(error.message));
     }
     let (parent, name) = field.rsplit_once('.').unwrap_or(("", &field));
-    let spellings = || PLAN_SPELLINGS.iter().chain(&EXPERIMENT_SPELLINGS);
     let written = Vec::from_iter(error.valid_fields.iter().map(|valid| {
         spellings().find(|(_, _, saved, _)| saved == valid).map_or(valid.as_str(), |found| found.1)
     }));
