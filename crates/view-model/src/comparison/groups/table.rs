@@ -89,9 +89,11 @@ impl<'a> GroupTable<'a> {
                 if value.is_lower_bound { &[] } else { &value.values[..] }
             }));
             let variance = PooledVariance::of_typical_groups(&values);
-            let disturbed = find_disturbed_groups(&values);
-            for (cell, is_disturbed) in cells.iter_mut().flatten().zip(disturbed) {
-                cell.is_disturbed |= is_disturbed && index == 0;
+            if index == 0 {
+                let disturbed = find_disturbed_groups(&values);
+                for (cell, is_disturbed) in cells.iter_mut().flatten().zip(disturbed) {
+                    cell.is_disturbed = is_disturbed;
+                }
             }
             for (cells, row) in cells.iter_mut().zip(&grouping.rows) {
                 for group in 1..cells.len() {
