@@ -169,13 +169,21 @@ fn describe_failing_nodes(run: &RunView) -> Option<String> {
     let worst_node = run.by_node.iter().map(StatsRow::at_last_hop).max_by_key(StatsRow::errors)?;
     let name = worst_node.node.as_ref()?;
     let has_most_errors = 2 * worst_node.errors() > errors && errors > 0 && run.by_node.len() > 1;
-    (has_most_errors && errors > 2 && worst_node.error_share() > 0.05).then(|| {
-        format!(
-            "Most errors are at {name}: {} of its {} requests failed.",
-            format_integer(worst_node.errors()),
-            format_integer(worst_node.issued)
-        )
-    })
+    // Without a quorum, all nodes fail alike, and the one with the most requests is not the cause.
+    let rows = || run.by_node.iter().map(StatsRow::at_last_hop).filter(|row| row.issued > 0);
+    let has_healthier_node = rows().any(|row| {
+        2.0 * row.error_share() < worst_node.error_share()
+            && row.successes() > worst_node.successes() / 10
+    });
+    (has_most_errors && has_healthier_node && errors > 2 && worst_node.error_share() > 0.05).then(
+        || {
+            format!(
+                "Most errors are at {name}: {} of its {} requests failed.",
+                format_integer(worst_node.errors()),
+                format_integer(worst_node.issued)
+            )
+        },
+    )
 }
 
 fn describe_median_latencies(run: &RunView) -> Option<String> {
@@ -343,7 +351,11 @@ mod tests {
             outcomes,
             ..StatsRow::default()
         };
-        run.by_node = vec![row("n1", [0; RequestOutcome::COUNT]), row("n3", outcomes)];
+        run.by_node = vec![row("n1", outcomes), row("n3", outcomes)];
+        assert!(run_verdict(&run).headline.starts_with("Reads take"), "all nodes fail alike");
+        let mut healthy = [0; RequestOutcome::COUNT];
+        healthy[RequestOutcome::Ok.index()] = 100;
+        run.by_node = vec![row("n1", healthy), row("n3", outcomes)];
         let headline = run_verdict(&run).headline;
         assert!(
             headline.starts_with("Most errors are at n3: 90 of its 100 requests failed."),
