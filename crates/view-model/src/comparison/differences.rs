@@ -84,6 +84,9 @@ pub fn list_problems(runs: &[&RunView], names: &[String]) -> Vec<RunDifference> 
             );
             add(ColorTone::Bad, "Errors", text);
         }
+        if let Some(count @ 1..) = run.file.verification.as_ref().map(|v| v.stale_read_count()) {
+            add(ColorTone::Warn, "Stale reads", format_integer(count));
+        }
         for (status, label) in
             [(CheckStatus::Failed, "Failed"), (CheckStatus::NotChecked, "Not checked")]
         {

@@ -59,6 +59,14 @@ pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
         crate::run::stickiness::stickiness_note(run)
             .map(|line| note_block(ColorTone::Plain, line, Vec::new())),
     );
+    let verification = run.file.verification.as_ref();
+    if let Some(count @ 1..) =
+        verification.map(|v| v.stale_read_count().saturating_sub(v.forbidden_stale_read_count()))
+    {
+        let reads = number_format::format_count_with_noun(count, "read");
+        let line = format!("{reads} returned a stale value where the protocol allows that.");
+        blocks.push(note_block(ColorTone::Warn, line, Vec::new()));
+    }
     let skipped = run.file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
     let skipped: Vec<String> = skipped.map(|name| format!("“{name}”")).collect();
     if !skipped.is_empty() {

@@ -60,7 +60,7 @@ pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
         (CheckKind::NodesAgree, "the cluster returns wrong data"),
         (CheckKind::RefusedWrites, "the cluster returns wrong data"),
         (CheckKind::ValuesMatch, "the cluster returns wrong data"),
-        (CheckKind::ReadsAreFresh, "the cluster returns wrong data"),
+        (CheckKind::ReadsAreFresh, "the cluster returns stale values"),
         (CheckKind::EventsDelivered, "the cluster loses events"),
     ];
     failures.into_iter().find_map(|(kind, message)| {
