@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::compare::{PlanDifference, diff_run_plans};
 use fwit_analysis::run::view::RunView;
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, capitalize};
 
 use crate::number_format::format_count_with_noun;
 use crate::page::plan_form::{field_label, format_field_value};
@@ -12,6 +12,10 @@ const STICKINESS_PATH: &str = "disable_leader_stickiness";
 const CLIENTS_PATH: &str = "load.entities";
 /// Longer values are not shown outside the table of settings.
 const MAX_SHORT_VALUE_CHARS: usize = 20;
+
+/// The entries of an imported run's environment that are settings of its tool.
+pub(super) const IMPORTED_SETTINGS: [&str; 8] =
+    ["test", "threads", "pipelining", "workers", "scale", "query mode", "payload", "keep-alive"];
 
 /// The lists have one entry per run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,6 +96,13 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     };
     let mut settings = Vec::from_iter(measured("Clients", true, clients.unzip()));
     settings.extend(plans.iter().map(DifferingSetting::from_plans));
+    settings.extend(IMPORTED_SETTINGS.into_iter().filter_map(|name| {
+        let stated = runs.iter().map(|run| {
+            let value = run.file.source.as_ref().and(run.file.environment.get(name))?;
+            Some((value.clone(), String::new()))
+        });
+        measured(&capitalize(name), false, stated.collect::<Option<_>>()?)
+    }));
     settings.extend(measured("Duration", false, durations.unzip()));
     settings
 }

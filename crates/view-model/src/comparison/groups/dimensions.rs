@@ -12,7 +12,7 @@ use super::names::{
 };
 use crate::comparison::compared_runs::MAX_NAME_CHARS;
 use crate::comparison::differences::load_generator_name;
-use crate::comparison::settings::{DifferingSetting, is_generated_field};
+use crate::comparison::settings::{DifferingSetting, IMPORTED_SETTINGS, is_generated_field};
 use crate::number_format::format_count_with_noun;
 
 const MISSING: &str = "–";
@@ -424,9 +424,7 @@ fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
         run.file.source.as_ref().map(|_| urls.join(" "))
     };
     let mut dimensions = vec![stated_by(runs, DimensionKind::Setting, "url", &url)];
-    for name in
-        ["test", "threads", "pipelining", "workers", "scale", "query mode", "payload", "keep-alive"]
-    {
+    for name in IMPORTED_SETTINGS {
         dimensions.push(
             stated_by(runs, DimensionKind::Setting, name, &|run| {
                 run.file.source.as_ref().and(run.file.environment.get(name).cloned())

@@ -177,11 +177,20 @@ fn list_warnings(input: ComparisonInput) -> Vec<String> {
     };
     let tool = |run: &RunView| run.file.source.as_ref().map(|source| source.tool.clone());
     let has_other_tool = whole_runs.windows(2).any(|pair| tool(pair[0]) != tool(pair[1]));
+    let test = |run: &usize| whole_runs[*run].file.environment.get("test");
+    let has_two_tests = |runs: Vec<usize>| {
+        !Vec::from_iter(runs.iter().filter_map(test)).is_sorted_by(|a, b| a == b)
+    };
+    let has_other_test = match input.grouping.filter(|grouping| !grouping.is_by_single_run) {
+        Some(grouping) => grouping.rows.iter().any(|row| has_two_tests(row.runs.concat())),
+        None => has_two_tests((0..whole_runs.len()).collect()),
+    };
     let kinds = comparison.real_or_simulated();
     let warnings = [
         (kinds == RealOrSimulated::Both)
             .then(|| "simulated runs are compared with real ones".to_string()),
         has_other_tool.then(|| "different tools made these runs".into()),
+        has_other_test.then(|| "different tests are compared, which do different work".into()),
         input
             .quoted_names_where(is_overloaded)
             .map(|names| format!("timing may be inaccurate in {names}")),
