@@ -99,6 +99,9 @@ pub(super) fn latency_table_with_columns(
             StatColumn::Percentile(percentile) if is_missing(*percentile) => {
                 head.with_hide_priority(7)
             }
+            StatColumn::Percentile(Percentile::P95) if run.file.source.is_some() => {
+                head.with_hide_priority(1)
+            }
             _ if column.is_latency() && is_missing(Percentile::P99) => head.with_hide_priority(1),
             _ => head,
         }
