@@ -56,6 +56,9 @@ pub struct MetricChange {
     pub control: Option<f64>,
     /// 95 % confidence interval of that ratio.
     pub control_interval: Option<[f64; 2]>,
+    /// Whether other responses or another mix of operations could explain the change.
+    #[serde(skip)]
+    pub is_confounded: bool,
 }
 
 /// One metric over all runs.
@@ -219,9 +222,10 @@ pub fn build_run_comparison(
         // Removes metrics that no file has.
         metrics.retain(|metric| metric.values.iter().any(Option::is_some));
     }
-    neutralize_changes_confounded_by_errors(&mut metrics, runs);
+
     let work_differences: Vec<_> =
         runs.iter().map(|run| WorkDifference::between(runs[0], run)).collect();
+    neutralize_changes_confounded_by_errors(&mut metrics, &work_differences, runs);
     neutralize_changes_of_other_work(&mut metrics, &work_differences, runs, measure);
     RunComparison {
         work_differences,
@@ -362,7 +366,11 @@ pub(super) const ERROR_SHARE_TOLERANCE: f64 = 0.001;
 
 /// Removes "better" from runs in which more requests failed, and "worse" from runs in which fewer
 /// did: failed requests are not included in latencies, and leave more capacity for others.
-fn neutralize_changes_confounded_by_errors(metrics: &mut [MetricAcrossRuns], runs: &[&RunView]) {
+fn neutralize_changes_confounded_by_errors(
+    metrics: &mut [MetricAcrossRuns],
+    differences: &[WorkDifference],
+    runs: &[&RunView],
+) {
     let share = |run: &RunView, op: &Option<String>| match op {
         None => run.total.error_share(),
         Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, StatsRow::error_share),
@@ -379,13 +387,18 @@ fn neutralize_changes_confounded_by_errors(metrics: &mut [MetricAcrossRuns], run
         let shares: Vec<f64> =
             runs.iter().map(|run| share(run, &metric.op) + of_others(run)).collect();
         let Some(first) = shares.first() else { return };
-        for (change, share) in metric.changes.iter_mut().zip(&shares) {
+        for ((change, share), difference) in metric.changes.iter_mut().zip(&shares).zip(differences)
+        {
             let Some(change) = change else { continue };
             let more = *share > first + ERROR_SHARE_TOLERANCE
                 && change.assessment == ChangeAssessment::Better;
             let fewer = *share < first - ERROR_SHARE_TOLERANCE
                 && change.assessment == ChangeAssessment::Worse;
             if more || fewer {
+                let is_affected =
+                    metric.unit == ValueUnit::Micros || more && metric.unit == ValueUnit::PerSecond;
+                change.is_confounded = is_affected
+                    && difference.confounding_shift(metric.op.as_deref(), more).is_some();
                 change.assessment = ChangeAssessment::Neutral;
                 change.description.push_str(if more {
                     ", but more failed"
@@ -446,6 +459,7 @@ fn neutralize_changes_of_other_work(
                 None => continue,
             };
             change.assessment = ChangeAssessment::Neutral;
+            change.is_confounded = true;
         }
     }
 }
@@ -520,6 +534,7 @@ fn compute_change(
         interval: None,
         control: None,
         control_interval: None,
+        is_confounded: false,
     }
 }
 

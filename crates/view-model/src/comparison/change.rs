@@ -64,6 +64,14 @@ pub fn uncertain_latency_change(ratio: f64) -> (ColorTone, String) {
 
 impl ChangeDescription {
     pub fn new(metric: &MetricAcrossRuns, change: &MetricChange) -> ChangeDescription {
+        if change.is_confounded {
+            return ChangeDescription {
+                text: "not comparable".into(),
+                tone: ColorTone::Warn,
+                tooltip: format!("{}.", change.description),
+                confidence_interval: None,
+            };
+        }
         let (is_counted, certainty) =
             (metric.unit == ValueUnit::Share, Certainty::of_change(change));
         let has_direction = match certainty {

@@ -207,3 +207,33 @@ fn repeats_win_together_or_not_at_all() {
         repeats overlap. Highest throughput: “sticky”";
     assert_eq!(headline(&compare(&files, &RunSelection::default())), expected);
 }
+
+#[test]
+fn table_has_no_ratio_for_totals_of_another_mix() {
+    let reads = |_, op: &str| if op == "get" { vec![1; 90] } else { vec![50; 10] };
+    let files = [run(true, 1, 50, 0), sample_run_file("same", 20, reads)];
+    let document = compare(&files, &RunSelection::default());
+    let total = document.lead.iter().find_map(|block| match block {
+        Block::Table(table) => table.total.clone(),
+        _ => None,
+    });
+    let texts = Vec::from_iter(total.unwrap().into_iter().map(|cell| cell.text));
+    assert!(texts.contains(&"not comparable".into()) && !texts.contains(&"5×".into()), "{texts:?}");
+}
+
+#[test]
+fn warns_of_different_tests_and_shows_durations_under_a_second() {
+    let files = [("CPU", 0.2), ("memory", 0.4)].map(|(test, seconds)| {
+        let mut file = run(true, 1, 1, 0);
+        file.environment.insert("test".into(), test.into());
+        file.window.measured_s = seconds;
+        file
+    });
+    let document = compare(&files, &RunSelection::default());
+    let warns =
+        |block: &Block| matches!(block, Block::Note(note) if note.line.contains("different tests"));
+    assert!(document.lead.iter().any(warns));
+    let (_, text) =
+        differences(&document).into_iter().find(|(label, _)| label == "Duration").unwrap();
+    assert_eq!(text, "200 ms → 400 ms");
+}
