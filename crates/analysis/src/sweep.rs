@@ -1,6 +1,7 @@
 //! Changes fields of a plan, and plans a sweep: one run for each combination of values, in several
 //! rounds.
 
+use crate::run::view::{RunEndReason, RunFile};
 use fwit_plan::json;
 use fwit_plan::plan::field_range;
 use fwit_plan::plan::serialization::{parse_plan, to_plan_file};
@@ -33,7 +34,7 @@ pub fn short_name_of_path(path: &str) -> &str {
 }
 
 /// A field's path or short name, and its value as typed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Setting {
     pub name: String,
     pub value: String,
@@ -219,6 +220,12 @@ pub struct SweepRun {
     pub settings: Vec<Setting>,
     /// The index of its settings among the [`combinations`].
     pub combination: usize,
+}
+
+/// Whether a run counts for its sweep, which then continues: it ran to its end, or a threshold
+/// ended it.
+pub fn is_finished_sweep_run(run: &RunFile) -> bool {
+    run.ended == RunEndReason::Completed || run.thresholds.iter().any(|threshold| threshold.stopped)
 }
 
 /// The runs in order. Each round has all combinations in a new random order, so that a drifting

@@ -5,10 +5,12 @@
 //!
 //! Invariant: the worker sends the first message ([`FromWorker::Ready`]), and the page sends
 //! nothing before it. A worker does one thing at a time. The engine and the analysis are two
-//! workers with the same WebAssembly module.
+//! workers with the same WebAssembly module. `fwit serve --native` is a further engine, which
+//! exchanges the same messages over a WebSocket ([`native`]).
 //!
 //! Both ends are tested together in tests/e2e.
 
+pub mod native;
 pub mod run_cache;
 
 use fwit_plan::data::{SuppliedFile, SuppliedInputs};
@@ -55,6 +57,11 @@ pub enum ToWorker {
     },
     /// Send the next [`FromWorker::RunCheckpoint`] from the first second on.
     RequestFullCheckpoint,
+    /// Send the messages of this run of the native engine to this page, beginning with its present
+    /// state or its result.
+    Follow { run_id: String },
+    /// A part of a data file, which the next message with inputs lists without its content.
+    FileChunk { name: String, bytes: Vec<u8> },
     /// Import the file that comes with the message. It may be from any tool, and compressed or
     /// archived. Messages about the progress and the items follow. The last one is
     /// [`FromWorker::ImportFinished`].
@@ -275,7 +282,7 @@ pub struct ExportedFile {
 }
 
 /// The data that a run needs to start.
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct StartRequest {
     /// The plan, as JSON text.
     pub plan_json: String,
@@ -287,6 +294,8 @@ pub struct StartRequest {
     pub run_id: String,
     /// Wall clock at the start, RFC 3339.
     pub started_at: String,
+    /// How long ago an experiment that is continued began, s.
+    pub since_start_s: f64,
     /// Labels and values that describe the browser and the machine.
     pub environment: Vec<(String, String)>,
     /// How fast this browser is, if that was measured.
@@ -295,6 +304,9 @@ pub struct StartRequest {
     pub begin_at_ms: Option<f64>,
     /// Search for the capacity with the plan's mix, instead of running the plan as it is.
     pub capacity: Option<capacity::CapacityOptions>,
+    /// All runs of the sweep that begins with this one. The native engine runs them in order, also
+    /// without a page.
+    pub sweep: Vec<native::QueuedRun>,
 }
 
 impl std::fmt::Debug for StartRequest {
@@ -339,6 +351,8 @@ pub enum FromWorker {
     /// The worker is running and listening. This variant must stay the first, so that every build
     /// can read it.
     Ready { build: String },
+    /// The native engine's second message.
+    NativeStatus(native::NativeStatus),
     /// The load has started.
     Started {
         /// The run's id.
@@ -464,19 +478,11 @@ pub fn decode_message<T: for<'a> Deserialize<'a>>(bytes: &[u8]) -> Result<T, Mes
 
 impl From<RunStartError> for RunFailure {
     fn from(error: RunStartError) -> RunFailure {
-        let mut failure = RunFailure {
+        RunFailure {
             untrusted_origins: error.untrusted_origins(),
             is_untrusted_login: matches!(error, RunStartError::UntrustedLogin(_)),
             ..error.to_string().into()
-        };
-        if error == RunStartError::NoNodeResponds {
-            failure.messages.push(
-                "If they are running, this page may not read their responses (CORS): “Check \
-                 connections” shows the cause."
-                    .into(),
-            );
         }
-        failure
     }
 }
 
@@ -507,17 +513,7 @@ mod tests {
 
     #[test]
     fn debug_output_omits_the_api_key() {
-        let start = StartRequest {
-            inputs: SuppliedInputs::default(),
-            plan_json: String::new(),
-            api_key: Some("secret".into()),
-            run_id: "r".into(),
-            started_at: String::new(),
-            environment: Vec::new(),
-            calibration: None,
-            begin_at_ms: None,
-            capacity: None,
-        };
+        let start = StartRequest { api_key: Some("secret".into()), ..StartRequest::default() };
         assert!(!format!("{:?}", ToWorker::Start(Box::new(start))).contains("secret"));
     }
 }

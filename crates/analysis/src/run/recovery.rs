@@ -46,7 +46,11 @@ pub fn recover_run(head: &str, parts: &[String]) -> Result<RunFile, RunFileError
             })?;
         append_seconds(&mut file.series.seconds, newer);
     }
-    Ok(mark_as_recovered(file, "its page was closed, or stopped working"))
+    let cause = match file.environment.get("client").map(String::as_str) {
+        Some("native") => "the page lost its connection to fwit",
+        _ => "its page was closed, or stopped working",
+    };
+    Ok(mark_as_recovered(file, cause))
 }
 
 /// Adds a part's seconds, which replace those that they overlap.

@@ -4,7 +4,7 @@
 //! that a user can follow.
 
 use fwit_plan::plan::BaseUrl;
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, capitalize};
 use serde::{Deserialize, Serialize};
 
 /// What the connection check observed at one address of a node.
@@ -18,6 +18,8 @@ pub struct AddressProbeResult {
     pub traceparent: bool,
     /// The protocol has a login, which the check does not send.
     pub has_login: bool,
+    /// The native engine sent the requests, so the rules of browsers do not apply.
+    pub is_native: bool,
     /// The page was loaded over https.
     pub page_is_secure: bool,
     /// The page was loaded from this machine.
@@ -51,7 +53,7 @@ pub struct AddressProbeResult {
     /// How long the browser may cache the CORS preflight for requests with an API key, in seconds
     /// (`Access-Control-Max-Age`), if the page may read that header.
     pub max_age_s: Option<u32>,
-    /// The browser's error message.
+    /// The transport's error message.
     pub failure: Option<String>,
 }
 
@@ -103,10 +105,10 @@ impl AddressProbeResult {
             findings.push(finding(FindingSeverity::Bad, label, advice));
             return findings;
         }
-        let mut findings = vec![
-            finding(FindingSeverity::Good, "reachable", String::new()),
-            finding(FindingSeverity::Good, "CORS", String::new()),
-        ];
+        let mut findings = vec![finding(FindingSeverity::Good, "reachable", String::new())];
+        findings.extend(
+            (!self.is_native).then(|| finding(FindingSeverity::Good, "CORS", String::new())),
+        );
         if let Some(to) = &self.redirects_to {
             findings.push(finding(FindingSeverity::Limited, "redirects", self.redirect_advice(to)));
         }
@@ -123,7 +125,7 @@ impl AddressProbeResult {
             Some(401 | 403) if self.redirects_to.is_some() => findings.push(finding(
                 FindingSeverity::Bad,
                 "not authorized",
-                "A browser sends no API key to where it is redirected.".into(),
+                "The API key is not sent to the target of a redirect.".into(),
             )),
             Some(401 | 403) => findings.push(finding(
                 FindingSeverity::Bad,
@@ -154,6 +156,9 @@ impl AddressProbeResult {
             )),
             _ => {}
         }
+        if self.is_native {
+            return findings;
+        }
         if self.timing_header {
             findings.push(finding(FindingSeverity::Good, "timing header", String::new()));
         } else {
@@ -175,7 +180,7 @@ impl AddressProbeResult {
         let waited = self.waited_us.map(Micros);
         if self.hidden_redirect {
             let advice = format!(
-                "It redirects to somewhere that this browser cannot see or reach: {curl_command} shows \
+                "It redirects to somewhere that fwit cannot see or reach: {curl_command} shows \
                  where. Give this node an address that does not redirect."
             );
             return ("redirects", advice);
@@ -232,7 +237,12 @@ impl AddressProbeResult {
 
     fn unreachable_advice(&self) -> String {
         let insecure = self.url.starts_with("http://");
-        if self.page_is_secure && insecure && !is_loopback(&self.url) {
+        if self.is_native {
+            self.failure.as_ref().map_or(
+                "No response. Is the node running, and are host and port right?".into(),
+                |error| format!("{}.", capitalize(error.trim_end_matches('.'))),
+            )
+        } else if self.page_is_secure && insecure && !is_loopback(&self.url) {
             "This page uses https, so the browser blocks requests to http addresses. \
              Open the page from this machine (cargo xtask demo), or give the node an https \
              address."

@@ -12,6 +12,9 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// The faults that the native engine injects by command, and whether each can be undone.
+pub type NativeFaults = BTreeMap<String, bool>;
+
 /// The form's fields as typed. Problems refer to fields by their paths in the plan file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "StoredDraft")]
@@ -36,6 +39,9 @@ pub struct PlanDraft {
     pub chaos: String,
     /// The data files, by their names in the protocol.
     pub data: BTreeMap<String, DataFileEntry>,
+    /// `None` if a browser sends the load.
+    #[serde(skip)]
+    pub native: Option<NativeFaults>,
     /// The other fields, which have a single value, by their paths.
     texts: BTreeMap<String, String>,
 }
@@ -87,6 +93,7 @@ impl PlanDraft {
             stages: stages::format_stages(&plan.load.stages),
             thresholds: file.thresholds.join("\n"),
             data: file.data,
+            native: None,
             chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
             texts: scalar_fields_except_name()
                 .map(|field| {
@@ -106,9 +113,12 @@ impl PlanDraft {
             problems.iter().map(|p: &ValidationProblem| p.field.clone()).collect();
         match validate_plan(&file) {
             Ok(plan) => {
-                // The page can't run shell commands.
-                problems.extend(plan.unsupported_fault_problems(|_| None));
-                problems.extend(plan.browser_problems());
+                let commands = self.native.as_ref().filter(|_| !self.is_simulated());
+                problems
+                    .extend(plan.unsupported_fault_problems(|name| commands?.get(name).copied()));
+                if self.native.is_none() {
+                    problems.extend(plan.browser_problems());
+                }
                 if problems.is_empty() { Ok(plan) } else { Err(problems) }
             }
             Err(more) => {
@@ -239,7 +249,12 @@ impl PlanDraft {
                 name: n.name.clone(),
                 url: n.url.clone(),
                 raft: n.raft.clone(),
-                extra_addresses: split_on_whitespace(&n.extra_addresses),
+                // They only serve to get more connections from a browser.
+                extra_addresses: if self.native.is_some() {
+                    Vec::new()
+                } else {
+                    split_on_whitespace(&n.extra_addresses)
+                },
             });
         let weights = self.mix.iter().map(|(op, weight)| {
             let value =
@@ -379,6 +394,7 @@ impl From<StoredDraft> for PlanDraft {
             thresholds: stored.thresholds,
             chaos: stored.chaos,
             data: stored.data,
+            native: None,
         }
     }
 }

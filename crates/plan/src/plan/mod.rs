@@ -34,7 +34,7 @@ mod validate;
 pub use address_list::parse_address_list;
 pub use base_url::BaseUrl;
 pub use chaos::ChaosRule;
-pub use draft::{NodeDraft, PlanDraft, sim_cluster_to_json};
+pub use draft::{NativeFaults, NodeDraft, PlanDraft, sim_cluster_to_json};
 pub use fields::{
     CLOSED_MODEL, NODES_FIELD, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
     SECTION_LOAD_MODEL, comparable_plan_fields, field_range, fields_in_section, find_plan_field,

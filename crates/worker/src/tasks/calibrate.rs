@@ -21,7 +21,7 @@ use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_stats::histogram::new_latency_histogram;
 use fwit_view_model::run::browser_overhead;
 
@@ -40,7 +40,7 @@ pub(super) async fn calibrate_from_plan_json(
     port: PagePort,
     plan_json: String,
 ) -> Result<BrowserCalibration, String> {
-    calibrate_browser(&port, &super::parse_plan(&plan_json)?).await
+    calibrate_browser(&port, &fwit_tasks::parse_plan(&plan_json)?).await
 }
 
 /// Runs the calibration with the connections to one address, and with the requests of the plan's
@@ -53,7 +53,7 @@ pub(super) async fn calibrate_browser(
     plan: &Plan,
 ) -> Result<BrowserCalibration, String> {
     browser_overhead::check_calibration_allowed(&port.scope.location().host())?;
-    let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
+    let performance = port.performance.clone();
     let clock = BrowserClock::new(performance.clone());
     // Without the API key, which is not for the page's own server.
     let transport = FetchTransport::new(performance, &plan.cluster, None);
@@ -153,4 +153,28 @@ async fn find_calibration_origin_and_path(
         }
     }
     Err("The page's own server does not respond, so there is nothing to measure against.".into())
+}
+
+/// Returns a calibration for the experiment's file, as labels and values.
+pub(super) fn describe_calibration(
+    calibration: &Result<BrowserCalibration, String>,
+) -> Vec<(String, String)> {
+    let mut list = match calibration {
+        Ok(c) => vec![
+            (
+                "most requests a second".to_string(),
+                format_three_significant_digits(c.requests_per_s),
+            ),
+            ("requests at a time".into(), c.in_flight.to_string()),
+            ("one request alone, p50".into(), Micros(c.overhead_p50_us).to_string()),
+            ("one request alone, p99".into(), Micros(c.overhead_p99_us).to_string()),
+            ("asked".into(), c.url.clone()),
+            ("measured at".into(), c.measured_at.clone()),
+        ],
+        Err(reason) => vec![("not measured".into(), reason.clone())],
+    };
+    if let Some(us) = calibration.as_ref().ok().and_then(|c| c.service_p50_us) {
+        list.insert(2, ("service time with so many, p50".into(), Micros(us).to_string()));
+    }
+    list.into_iter().map(|(label, text)| (format!("this browser: {label}"), text)).collect()
 }

@@ -7,34 +7,31 @@
 //! Tested in tests/e2e.
 
 mod calibrate;
-mod check;
 mod disturbance_watcher;
 mod environment;
-mod experiment;
 mod files;
+mod host;
 mod import;
 mod load;
 mod run_comparisons;
-mod trial;
 
 use fwit_worker_protocol::{DescribeDataFile, ListOperations};
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::rc::Rc;
 
-use futures_channel::mpsc::{Receiver, Sender, channel};
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::*;
-use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
+use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent, Performance};
 
+use self::host::BrowserHost;
 use fwit_analysis::experiment::ExperimentReadError;
 use fwit_analysis::run::view::DisturbanceKind;
 use fwit_analysis::run::{self};
-use fwit_engine::live_run::StopHandle;
-use fwit_engine::load::controls::RunControl;
-use fwit_plan::plan::{Plan, ValidationProblem};
 use fwit_run_file::RunFileError;
-use fwit_run_file::format::RunFile;
+use fwit_tasks::{RunHandle, check, to_opened_run, trial};
+use fwit_worker_protocol::RunFailure;
+
 use fwit_worker_protocol::{
     CalibrateBrowser, CheckConnections, EncodeLink, ExportK6Script, ExportRun, ExtractComparedPart,
     FindAddresses, FromWorker, IdentifyNode, ImportProtocol, OpenFile, OpenedExperiment,
@@ -42,12 +39,11 @@ use fwit_worker_protocol::{
     TryProtocol, WorkerQuery,
 };
 
-const CONTROL_CHANNEL_CAPACITY: usize = 64;
-
 /// The worker's end of the connection to the page.
 #[derive(Clone, Debug)]
 struct PagePort {
     scope: DedicatedWorkerGlobalScope,
+    performance: Performance,
 }
 
 /// Sent instead of a message that is too large, so that the page does not wait forever.
@@ -101,8 +97,11 @@ impl PagePort {
 pub fn start_message_loop() {
     console_error_panic_hook::set_once();
     let scope: DedicatedWorkerGlobalScope = js_sys::global().unchecked_into();
-    let port = PagePort { scope: scope.clone() };
-    let running: RefCell<Option<RunHandle>> = RefCell::new(None);
+    let Some(performance) = scope.performance() else {
+        wasm_bindgen::throw_str("this browser gives workers no clock")
+    };
+    let port = PagePort { scope: scope.clone(), performance };
+    let running: RefCell<Option<CurrentRun>> = RefCell::new(None);
     let comparisons = run_comparisons::RunComparisonQueue::default();
     let files = files::RunFileCache::default();
     let listener_port = port.clone();
@@ -130,14 +129,9 @@ pub fn start_message_loop() {
 }
 
 /// The current or last run, for messages to it.
-#[derive(Clone, Debug)]
-struct RunHandle {
-    stop: StopHandle,
-    /// Sends the user's actions to the run.
-    controls: Rc<RefCell<Sender<RunControl>>>,
+struct CurrentRun {
+    handle: Rc<RunHandle>,
     disturbances: DisturbanceQueue,
-    /// Whether the next checkpoint must start at the run's first second.
-    needs_full_checkpoint: Rc<Cell<bool>>,
 }
 
 /// Disturbances that the page reported since the last snapshot, and when (ms of the worker's
@@ -146,7 +140,7 @@ type DisturbanceQueue = Rc<RefCell<Vec<(DisturbanceKind, bool, f64)>>>;
 
 fn handle_page_message(
     port: &PagePort,
-    running: &RefCell<Option<RunHandle>>,
+    running: &RefCell<Option<CurrentRun>>,
     comparisons: &run_comparisons::RunComparisonQueue,
     files: &files::RunFileCache,
     message: ToWorker,
@@ -155,44 +149,24 @@ fn handle_page_message(
         ToWorker::Query { number: query_id, request: query } => {
             handle_query(port, comparisons, files, query_id, query);
         }
-        ToWorker::Start(start) => {
-            if let Some((run, controls)) = register_run(port, running) {
-                let work = load::run_plan_task(port.clone(), *start, run, controls);
-                wasm_bindgen_futures::spawn_local(work);
-            }
-        }
-        ToWorker::Experiment(start) => {
-            if let Some((run, _)) = register_run(port, running) {
-                wasm_bindgen_futures::spawn_local(experiment::run_experiment_task(
-                    port.clone(),
-                    *start,
-                    run,
-                ));
-            }
-        }
-        ToWorker::Stop => {
+        ToWorker::Start(start) => spawn_run(port, running, async |host, handle| {
+            load::run_plan(host, *start, handle).await
+        }),
+        ToWorker::Experiment(start) => spawn_run(port, running, async |host, handle| {
+            load::run_experiment(host, *start, handle).await
+        }),
+        ToWorker::Stop | ToWorker::Control(_) | ToWorker::RequestFullCheckpoint => {
             if let Some(run) = &*running.borrow() {
-                run.stop.request_stop();
-            }
-        }
-        ToWorker::Control(control) => {
-            if let Some(run) = &*running.borrow() {
-                // Fails if the run is over, or if there are more actions at once than a user can
-                // cause.
-                let _ = run.controls.borrow_mut().try_send(control);
+                run.handle.handle_message(message);
             }
         }
         ToWorker::Disturbance { kind, is_active } => {
             if let Some(run) = &*running.borrow() {
-                let now = port.scope.performance().map_or(0.0, |p| p.now());
-                run.disturbances.borrow_mut().push((kind, is_active, now));
+                run.disturbances.borrow_mut().push((kind, is_active, port.performance.now()));
             }
         }
-        ToWorker::RequestFullCheckpoint => {
-            if let Some(run) = &*running.borrow() {
-                run.needs_full_checkpoint.set(true);
-            }
-        }
+        // Only the native engine gets these.
+        ToWorker::Follow { .. } | ToWorker::FileChunk { .. } => {}
         // Handled by the listener, which has the file.
         ToWorker::Import { .. } => {}
         ToWorker::CompareRuns { request, measure, runs } => {
@@ -205,24 +179,24 @@ fn handle_page_message(
     }
 }
 
-/// Registers a run that begins; `None` if another one is in progress.
-fn register_run(
+/// Starts a run or an experiment, unless one is in progress. `work` returns its last message.
+fn spawn_run(
     port: &PagePort,
-    running: &RefCell<Option<RunHandle>>,
-) -> Option<(RunHandle, Receiver<RunControl>)> {
-    if running.borrow().as_ref().is_some_and(|run| !run.stop.is_run_finished()) {
-        port.send_failure(vec!["A run is already in progress: stop it first.".into()]);
-        return None;
+    running: &RefCell<Option<CurrentRun>>,
+    work: impl AsyncFnOnce(&BrowserHost, &RunHandle) -> Result<FromWorker, RunFailure> + 'static,
+) {
+    if running.borrow().as_ref().is_some_and(|run| !run.handle.stop.is_run_finished()) {
+        return port.send_failure(vec![RunHandle::BUSY_MESSAGE.into()]);
     }
-    let (sender, controls) = channel(CONTROL_CHANNEL_CAPACITY);
-    let run = RunHandle {
-        stop: StopHandle::default(),
-        controls: Rc::new(RefCell::new(sender)),
-        disturbances: DisturbanceQueue::default(),
-        needs_full_checkpoint: Rc::default(),
-    };
-    running.replace(Some(run.clone()));
-    Some((run, controls))
+    let (host, handle) = (BrowserHost::new(port), Rc::new(RunHandle::default()));
+    running.replace(Some(CurrentRun {
+        handle: handle.clone(),
+        disturbances: host.disturbances.clone(),
+    }));
+    wasm_bindgen_futures::spawn_local(async move {
+        host.port.send_message(&work(&host, &handle).await.unwrap_or_else(FromWorker::Failed));
+        handle.stop.mark_run_finished();
+    });
 }
 
 fn handle_query(
@@ -242,23 +216,23 @@ fn handle_query(
         QueryRequest::CheckConnections(CheckConnections { plan_json, api_key }) => {
             port.spawn_and_reply::<CheckConnections>(
                 query_id,
-                check::check_connections(port.clone(), plan_json, api_key),
+                check::check_connections(BrowserHost::new(port), plan_json, api_key),
             );
         }
         QueryRequest::FindAddresses(FindAddresses { plan_json, api_key }) => {
-            let search = check::probe_extra_addresses(port.clone(), plan_json, api_key);
+            let search = check::probe_extra_addresses(BrowserHost::new(port), plan_json, api_key);
             port.spawn_and_reply::<FindAddresses>(query_id, search);
         }
         QueryRequest::IdentifyNode(IdentifyNode { plan_json, api_key }) => {
             port.spawn_and_reply::<IdentifyNode>(
                 query_id,
-                check::probe_node_status(port.clone(), plan_json, api_key),
+                check::probe_node_status(BrowserHost::new(port), plan_json, api_key),
             );
         }
-        QueryRequest::TryProtocol(TryProtocol { plan_json, api_key, inputs }) => {
+        QueryRequest::TryProtocol(request) => {
             port.spawn_and_reply::<TryProtocol>(
                 query_id,
-                trial::run_protocol_trial(port.clone(), plan_json, api_key, inputs),
+                trial::run_trial(BrowserHost::new(port), request),
             );
         }
         QueryRequest::DescribeDataFile(DescribeDataFile { protocol_json, file }) => {
@@ -320,24 +294,6 @@ fn handle_query(
             );
         }
     }
-}
-
-/// Reads a plan, or returns all its problems.
-fn check_browser_can_send(plans: &[&Plan]) -> Result<(), Vec<String>> {
-    let problems = plans.iter().flat_map(|plan| plan.browser_problems());
-    let messages = Vec::from_iter(problems.map(|problem| problem.to_string()));
-    if messages.is_empty() { Ok(()) } else { Err(messages) }
-}
-
-fn parse_plan(json: &str) -> Result<Plan, String> {
-    let join_problems = |problems: Vec<ValidationProblem>| {
-        problems.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
-    };
-    fwit_plan::plan::serialization::parse_plan(json).map_err(join_problems)
-}
-
-fn to_opened_run(file: &RunFile) -> OpenedRun {
-    OpenedRun::new(fwit_plan::json::to_compact_string(file), run::summary::build_run_view(file))
 }
 
 /// Reads a run's or an experiment's file.

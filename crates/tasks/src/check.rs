@@ -7,18 +7,14 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use fwit_engine::environment::RedirectMode;
 use fwit_plan::secret::SecretMask;
-use web_sys::{DedicatedWorkerGlobalScope, RequestCache, RequestMode, ResponseType};
 
-use super::PagePort;
-use crate::browser::clock::BrowserClock;
-use crate::browser::transport::FetchTransport;
+use crate::TaskHost;
 use fwit_engine::diagnostics::connection_check::{AddressProbeResult, NodeConnectionCheck};
 use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, TimingAvailability, Transport, TransportRequest};
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
-use gloo_net::http::Request;
 
 /// Timings of requests to any address, by ticket.
 type TimingsByTicket = RefCell<HashMap<u64, Option<NetworkTiming>>>;
@@ -42,8 +38,8 @@ struct ProbeOptions {
 }
 
 /// Checks every address of a plan's nodes, all at the same time.
-pub(super) async fn check_connections(
-    port: PagePort,
+pub async fn check_connections(
+    host: impl TaskHost,
     plan_json: String,
     api_key: Option<String>,
 ) -> Result<Vec<NodeConnectionCheck>, String> {
@@ -53,13 +49,13 @@ pub(super) async fn check_connections(
         timeout: plan.load.timeout,
         tries_no_cors: true,
     };
-    probe_all_nodes(&port, &plan_json, api_key, options).await
+    probe_all_nodes(&host, &plan_json, api_key, options).await
 }
 
 /// Sends one request to every address of a plan's nodes, all at the same time, for about a second.
 /// If no requests can be sent, nothing is found.
-pub(super) async fn probe_extra_addresses(
-    port: PagePort,
+pub async fn probe_extra_addresses(
+    host: impl TaskHost,
     plan_json: String,
     api_key: Option<String>,
 ) -> Result<Vec<NodeConnectionCheck>, String> {
@@ -68,16 +64,16 @@ pub(super) async fn probe_extra_addresses(
         timeout: ADDRESS_SEARCH_TIMEOUT,
         tries_no_cors: false,
     };
-    Ok(probe_all_nodes(&port, &plan_json, api_key, options).await.unwrap_or_default())
+    Ok(probe_all_nodes(&host, &plan_json, api_key, options).await.unwrap_or_default())
 }
 
 /// Requests a node's status twice, because the first round trip includes the connection setup.
-pub(super) async fn probe_node_status(
-    port: PagePort,
+pub async fn probe_node_status(
+    host: impl TaskHost,
     plan_json: String,
     api_key: Option<String>,
 ) -> Result<Vec<NodeConnectionCheck>, String> {
-    probe_all_nodes(&port, &plan_json, api_key, |_| ProbeOptions {
+    probe_all_nodes(&host, &plan_json, api_key, |_| ProbeOptions {
         max_requests: 2,
         timeout: Micros(3_000_000),
         tries_no_cors: true,
@@ -86,28 +82,27 @@ pub(super) async fn probe_node_status(
 }
 
 async fn probe_all_nodes(
-    port: &PagePort,
+    host: &impl TaskHost,
     plan_json: &str,
-    api_key: Option<String>,
+    mut api_key: Option<String>,
     options: impl Fn(&Plan) -> ProbeOptions,
 ) -> Result<Vec<NodeConnectionCheck>, String> {
-    let plan = super::parse_plan(plan_json)?;
+    let mut plan = crate::parse_plan(plan_json)?;
     if plan.cluster.sim.is_some() {
         return Err("A simulated cluster is always there: nothing to check.".into());
     }
-    let performance = port.scope.performance().ok_or("This browser gives workers no clock.")?;
     let options = options(&plan);
-    let clock = BrowserClock::new(performance.clone());
-    let transport = FetchTransport::new(performance, &plan.cluster, api_key.as_deref());
+    let (transport, clock) = (host.connect_plan(&mut plan, &mut api_key)?, host.clock());
     // All addresses are checked at once and share the browser's timings. A check that reads the
     // timings saves them for the others.
     let timings = TimingsByTicket::default();
     let mut nodes = join_all(plan.cluster.nodes.iter().map(|node| async {
         let addresses = std::iter::once(&node.url)
             .chain(node.extra_addresses.iter().filter(|l| **l != node.url));
-        let addresses = join_all(addresses.map(|url| {
-            probe_address(&port.scope, &plan, &transport, &clock, &timings, url, options)
-        }))
+        let addresses = join_all(
+            addresses
+                .map(|url| probe_address(host, &plan, &transport, &clock, &timings, url, options)),
+        )
         .await;
         NodeConnectionCheck { name: node.name.clone(), addresses }
     }))
@@ -124,21 +119,22 @@ async fn probe_all_nodes(
 }
 
 async fn probe_address(
-    scope: &DedicatedWorkerGlobalScope,
+    host: &impl TaskHost,
     plan: &Plan,
-    transport: &FetchTransport,
-    clock: &BrowserClock,
+    transport: &impl Transport,
+    clock: &impl Clock,
     timings: &TimingsByTicket,
     url: &BaseUrl,
     options: ProbeOptions,
 ) -> AddressProbeResult {
-    let page = scope.location().origin();
+    let page = host.page_origin().unwrap_or_default();
     let protocol = &plan.cluster.protocol;
     let mut facts = AddressProbeResult {
         url: url.to_string(),
         path: protocol.status_request().path.into_owned(),
         traceparent: plan.cluster.traceparent,
         has_login: protocol.login().is_some(),
+        is_native: host.page_origin().is_none(),
         page_is_secure: page.starts_with("https:"),
         page_is_loopback: BaseUrl::parse(&page).is_ok_and(|p| p.is_loopback()),
         ..AddressProbeResult::default()
@@ -189,9 +185,14 @@ async fn probe_address(
         facts.role = status
             .and_then(|s| s.is_leader)
             .map(|leads| if leads { "leader" } else { "follower" }.into());
-        if let TimingAvailability::Pending(ticket) = reply.network_timing
-            && let Some(timing) = wait_for_timing(transport, clock, timings, ticket).await
-        {
+        let timing = match reply.network_timing {
+            TimingAvailability::Known(timing) => Some(timing),
+            TimingAvailability::Pending(ticket) => {
+                wait_for_timing(transport, clock, timings, ticket).await
+            }
+            TimingAvailability::Absent => None,
+        };
+        if let Some(timing) = timing {
             facts.timing_header = true;
             facts.http_version = timing.http_version.label().into();
             let wire = timing.service_time().0;
@@ -203,7 +204,8 @@ async fn probe_address(
     }
     if !facts.readable && options.tries_no_cors {
         let status_url = format!("{base}{}", facts.path);
-        let responds = with_timeout(clock, timeout, responds_to_no_cors_request(&status_url)).await;
+        let responds =
+            with_timeout(clock, timeout, host.has_unreadable_response(&status_url)).await;
         facts.reachable = facts.hidden_redirect || responds == Some(true);
     }
     facts
@@ -211,8 +213,8 @@ async fn probe_address(
 
 /// Returns the timing of a request. Timings come a moment after the response.
 async fn wait_for_timing(
-    transport: &FetchTransport,
-    clock: &BrowserClock,
+    transport: &impl Transport,
+    clock: &impl Clock,
     timings: &TimingsByTicket,
     ticket: u64,
 ) -> Option<NetworkTiming> {
@@ -224,10 +226,4 @@ async fn wait_for_timing(
         clock.sleep_until(clock.now() + Micros(5_000)).await;
     }
     None
-}
-
-/// Returns whether the address responds at all. The page may not read the response to this request.
-async fn responds_to_no_cors_request(url: &str) -> bool {
-    let request = Request::get(url).mode(RequestMode::NoCors).cache(RequestCache::NoStore);
-    request.send().await.is_ok_and(|response| response.type_() == ResponseType::Opaque)
 }

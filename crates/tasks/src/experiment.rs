@@ -1,0 +1,121 @@
+//! Runs an experiment, sends its progress to the page, and analyses it.
+
+use std::sync::Arc;
+
+use fwit_analysis::experiment::format::PeriodRecord;
+use fwit_analysis::experiment::{
+    self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
+};
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_plan::data::RunInputs;
+use fwit_quantities::units::Micros;
+use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_worker_protocol::{FromWorker, OpenedExperiment, RunFailure, StartRequest};
+
+use crate::{RunHandle, TaskHost};
+
+/// An experiment whose file and data files are valid.
+#[derive(Debug)]
+pub struct ExperimentTask {
+    pub experiment: Experiment,
+    pub start: StartRequest,
+    /// Labels and values that describe the browser's speed.
+    pub calibration_facts: Vec<(String, String)>,
+    finished_periods: Vec<PeriodRecord>,
+    inputs: Arc<RunInputs>,
+}
+
+impl ExperimentTask {
+    pub fn from_request(mut start: StartRequest) -> Result<ExperimentTask, RunFailure> {
+        let (file, mut experiment) =
+            experiment::read_experiment(start.plan_json.as_bytes()).map_err(|e| e.to_string())?;
+        let inputs = Arc::new(experiment.load_inputs(std::mem::take(&mut start.inputs))?);
+        Ok(ExperimentTask {
+            experiment,
+            start,
+            calibration_facts: Vec::new(),
+            finished_periods: file.periods,
+            inputs,
+        })
+    }
+
+    /// Sends the load over the host's network.
+    pub async fn execute(
+        mut self,
+        host: &impl TaskHost,
+        handle: &RunHandle,
+    ) -> Result<Box<OpenedExperiment>, RunFailure> {
+        let mut plans =
+            Vec::from_iter(self.experiment.variants.iter_mut().map(|variant| &mut variant.plan));
+        let transports = host.connect(&mut plans, &mut self.start.api_key)?;
+        host.send_message(FromWorker::Started { run_id: self.start.run_id.clone() });
+        let transport = |variant: usize| transports[variant].clone();
+        let on_tick = |monitor: &mut _, now| host.report_disturbances(monitor, now);
+        let environment = self.environment(&transport, host.clock(), &on_tick, handle);
+        match host
+            .execute_experiment(&self.experiment, environment, &|event| self.report(host, &event))
+            .await
+        {
+            Ok(outcome) => self.to_result(host, outcome),
+            Err(error) => Err(host
+                .explain_start_error(error, &self.experiment.plans()[0].cluster, &transports[0])
+                .await),
+        }
+    }
+
+    pub fn environment<'a, T, C>(
+        &self,
+        transport: &'a dyn Fn(usize) -> T,
+        clock: C,
+        on_tick: &'a dyn Fn(&mut DisturbanceMonitor, Micros),
+        handle: &RunHandle,
+    ) -> ExperimentEnvironment<'a, T, C> {
+        ExperimentEnvironment {
+            transport,
+            clock,
+            api_key: self.start.api_key.clone(),
+            inputs: self.inputs.clone(),
+            stop: handle.stop.clone(),
+            id: self.start.run_id.clone(),
+            calibration: self.start.calibration.clone(),
+            on_tick,
+            finished_periods: self.finished_periods.clone(),
+            since_start: Micros::from_secs(self.start.since_start_s.max(0.0)),
+        }
+    }
+
+    /// After each pair, the page gets the results so far, from which the experiment can continue.
+    pub fn report(&self, host: &impl TaskHost, event: &ExperimentEvent<'_>) {
+        host.send_message(match event {
+            ExperimentEvent::PeriodStarted(progress) => FromWorker::PeriodStarted(progress.clone()),
+            ExperimentEvent::Snapshot(live) => FromWorker::Snapshot(Box::new(live())),
+            ExperimentEvent::PairFinished(periods) => {
+                let cause = match host.page_origin() {
+                    Some(_) => "the page was closed or reloaded",
+                    None => "fwit was killed, or the page lost its connection to it",
+                };
+                let outcome = ExperimentOutcome::interrupted(&self.experiment, periods, cause);
+                let Ok(so_far) = self.to_result(host, outcome) else { return };
+                FromWorker::ExperimentCheckpoint(so_far)
+            }
+        });
+    }
+
+    pub fn to_result(
+        &self,
+        host: &impl TaskHost,
+        outcome: ExperimentOutcome,
+    ) -> Result<Box<OpenedExperiment>, RunFailure> {
+        let metadata = ExperimentMetadata {
+            id: self.start.run_id.clone(),
+            started_at: self.start.started_at.clone(),
+            finished_at: host.timestamp(Micros::ZERO),
+            environment: self.start.environment.clone(),
+            calibration: self.calibration_facts.clone(),
+        };
+        let (file, view) =
+            experiment::assemble_experiment_result(&self.experiment, outcome, metadata)
+                .map_err(|error| error.to_string())?;
+        Ok(Box::new(OpenedExperiment { json: fwit_plan::json::to_compact_string(&file), view }))
+    }
+}

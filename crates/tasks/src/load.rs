@@ -1,0 +1,150 @@
+//! Runs a plan, and sends its snapshots and checkpoints to the page.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint};
+use fwit_analysis::run::view::{LiveRunPhase, RunFile};
+use fwit_engine::environment::Clock;
+use fwit_engine::live_run::LiveRun;
+use fwit_engine::load::capacity::CapacitySearch;
+use fwit_engine::workload::session::WorkloadSession;
+use fwit_plan::data::RunInputs;
+use fwit_plan::plan::Plan;
+use fwit_quantities::units::Micros;
+use fwit_runner::early_stop::ThresholdCheckHistory;
+use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_worker_protocol::{FromWorker, RunFailure, SerializedRunCheckpoint, StartRequest};
+
+use crate::{HostRun, RunHandle, TaskHost};
+
+/// Time between two checkpoints of a run. They are sent with the next snapshot, which comes once
+/// per second.
+const CHECKPOINT_INTERVAL: Micros = Micros(4_500_000);
+
+/// A run whose plan and data files are valid.
+#[derive(Debug)]
+pub struct RunTask {
+    pub plan: Plan,
+    pub search: Option<Rc<CapacitySearch>>,
+    pub start: StartRequest,
+    inputs: RunInputs,
+}
+
+impl RunTask {
+    pub fn from_request(mut start: StartRequest) -> Result<RunTask, RunFailure> {
+        let mut plan = crate::parse_plan(&start.plan_json)?;
+        let inputs = RunInputs::load(&[&plan.cluster.protocol], std::mem::take(&mut start.inputs))?;
+        inputs.describe_files(&plan.cluster.protocol, &mut plan.data);
+        let (plan, search) = match &start.capacity {
+            Some(options) => {
+                options.prepare_search(plan).map(|(plan, search)| (plan, Some(Rc::new(search))))?
+            }
+            None => (plan, None),
+        };
+        Ok(RunTask { plan, search, start, inputs })
+    }
+
+    /// Sends the load over the host's network.
+    pub async fn execute<H: TaskHost>(
+        self,
+        host: &H,
+        handle: &RunHandle,
+    ) -> Result<RunFile, RunFailure> {
+        let RunTask { mut plan, search, mut start, inputs } = self;
+        let (transport, clock) = (host.connect_plan(&mut plan, &mut start.api_key)?, host.clock());
+        let session = WorkloadSession::new(&start.run_id, start.api_key, inputs.into());
+        let run = LiveRun::in_session(
+            session,
+            plan,
+            transport.clone(),
+            clock.clone(),
+            start.run_id.clone(),
+            handle.stop.clone(),
+        );
+        run.capacity.replace(search);
+        run.calibration.replace(start.calibration);
+        run.begin_at.set(start.begin_at_ms.map(|at| {
+            clock.now() + Micros::from_millis((at - clock.unix_time_ms() as f64).max(0.0))
+        }));
+        run.controls.replace(Some(handle.receive_controls()));
+        host.send_message(FromWorker::Started { run_id: start.run_id });
+        let checkpoints = CheckpointSender {
+            metadata: RefCell::new(RunMetadata {
+                started_at: start.started_at,
+                environment: start.environment,
+                finished_at: String::new(),
+            }),
+            has_load_started: Cell::new(false),
+            last_sent_at: Cell::new(clock.now()),
+            seconds_sent: Cell::new(0),
+        };
+        let thresholds = RefCell::default();
+        let on_snapshot = |run: &HostRun<H>| {
+            host.report_disturbances(&mut run.shared.disturbances.borrow_mut(), clock.now());
+            send_snapshot_and_enforce_thresholds(host, run, handle, &mut thresholds.borrow_mut());
+            checkpoints.send_if_due(host, run, handle);
+        };
+        match host.execute_run(&run, &on_snapshot).await {
+            Ok(ended) => Ok(RunReporter::new(&run).to_run_file(ended, &checkpoints.metadata(host))),
+            Err(error) => {
+                Err(host.explain_start_error(error, &run.shared.plan.cluster, &transport).await)
+            }
+        }
+    }
+}
+
+/// The snapshot has only the seconds that the page lacks.
+pub fn send_snapshot_and_enforce_thresholds<H: TaskHost>(
+    host: &H,
+    run: &HostRun<H>,
+    handle: &RunHandle,
+    thresholds: &mut ThresholdCheckHistory,
+) {
+    let live = RunReporter::new(run).live_snapshot(handle.seconds_sent.get());
+    handle.seconds_sent.update(|sent| sent + live.view.seconds.len());
+    RunReporter::new(run).enforce_abort_thresholds(&live, thresholds);
+    host.send_message(FromWorker::Snapshot(Box::new(live)));
+}
+
+/// The page saves the checkpoints for recovery.
+struct CheckpointSender {
+    metadata: RefCell<RunMetadata>,
+    has_load_started: Cell<bool>,
+    last_sent_at: Cell<Micros>,
+    /// Number of seconds that the page has.
+    seconds_sent: Cell<usize>,
+}
+
+impl CheckpointSender {
+    fn metadata(&self, host: &impl TaskHost) -> RunMetadata {
+        RunMetadata { finished_at: host.timestamp(Micros::ZERO), ..self.metadata.borrow().clone() }
+    }
+
+    fn send_if_due<H: TaskHost>(&self, host: &H, run: &HostRun<H>, handle: &RunHandle) {
+        if run.phase.get() == LiveRunPhase::Starting {
+            return;
+        }
+        let now = run.shared.clock.now();
+        if !self.has_load_started.replace(true) {
+            // The start of the run's second 0, so that a node's log can be compared with the run.
+            let start = run.shared.windows.get().start;
+            self.metadata.borrow_mut().started_at = host.timestamp(now.since(start));
+        }
+        let run_so_far = |from| RunReporter::new(run).to_recovery_file(&self.metadata(host), from);
+        host.save_checkpoint(&run_so_far);
+        if handle.needs_full_checkpoint.take() {
+            self.seconds_sent.set(0);
+        } else if now.since(self.last_sent_at.get()) < CHECKPOINT_INTERVAL {
+            return;
+        }
+        self.last_sent_at.set(now);
+        let from = self.seconds_sent.get().saturating_sub(CHECKPOINT_OVERLAP_S);
+        let file = run_so_far(from);
+        self.seconds_sent.set(from + file.series.seconds.len());
+        let RunCheckpoint { head, seconds } = RunCheckpoint::from_run(file);
+        let checkpoint =
+            SerializedRunCheckpoint { head, part: seconds, starts_at_first_second: from == 0 };
+        host.send_message(FromWorker::RunCheckpoint(Box::new(checkpoint)));
+    }
+}

@@ -1,0 +1,120 @@
+//! The browser as the host of the engine's tasks.
+
+use std::cell::OnceCell;
+
+use fwit_analysis::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
+use fwit_analysis::run::view::RunEndReason;
+use fwit_engine::live_run::RunStartError;
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_plan::plan::{ClusterConfig, Plan};
+use fwit_quantities::units::Micros;
+use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
+use fwit_tasks::{HostRun, TaskHost};
+use fwit_worker_protocol::{FromWorker, RunFailure};
+use gloo_net::http::Request;
+use web_sys::{RequestCache, RequestMode, ResponseType};
+
+use super::disturbance_watcher::DisturbanceWatcher;
+use super::environment::{WorkerClock, WorkerTransport};
+use super::{DisturbanceQueue, PagePort};
+use crate::browser::clock::{BrowserClock, rfc3339_ago};
+use crate::browser::transport::FetchTransport;
+
+pub(super) struct BrowserHost {
+    pub(super) port: PagePort,
+    pub(super) real_clock: BrowserClock,
+    pub(super) disturbances: DisturbanceQueue,
+    /// Only a load needs it.
+    watcher: OnceCell<DisturbanceWatcher>,
+}
+
+impl BrowserHost {
+    pub(super) fn new(port: &PagePort) -> BrowserHost {
+        BrowserHost {
+            port: port.clone(),
+            real_clock: BrowserClock::new(port.performance.clone()),
+            disturbances: DisturbanceQueue::default(),
+            watcher: OnceCell::new(),
+        }
+    }
+}
+
+impl TaskHost for BrowserHost {
+    type Transport = WorkerTransport;
+    type Clock = WorkerClock;
+
+    fn send_message(&self, message: FromWorker) {
+        self.port.send_message(&message);
+    }
+
+    fn clock(&self) -> WorkerClock {
+        WorkerClock::Real(self.real_clock.clone())
+    }
+
+    fn timestamp(&self, ago: Micros) -> String {
+        rfc3339_ago(ago)
+    }
+
+    /// All variants share one transport. So its connections stay open, and each variant has the
+    /// same number of them.
+    fn connect(
+        &self,
+        plans: &mut [&mut Plan],
+        api_key: &mut Option<String>,
+    ) -> Result<Vec<WorkerTransport>, String> {
+        let problems = plans.iter().flat_map(|plan| plan.browser_problems());
+        let problems = Vec::from_iter(problems.map(|problem| problem.to_string()));
+        let first =
+            plans.first().filter(|_| problems.is_empty()).ok_or_else(|| problems.join("\n"))?;
+        let fetch =
+            FetchTransport::new(self.port.performance.clone(), &first.cluster, api_key.as_deref());
+        Ok(vec![WorkerTransport::Fetch(fetch); plans.len()])
+    }
+
+    async fn execute_run(
+        &self,
+        run: &HostRun<Self>,
+        on_snapshot: &dyn Fn(&HostRun<Self>),
+    ) -> Result<RunEndReason, RunStartError> {
+        run.execute(on_snapshot).await
+    }
+
+    async fn execute_experiment(
+        &self,
+        experiment: &Experiment,
+        environment: ExperimentEnvironment<'_, WorkerTransport, WorkerClock>,
+        on_event: &dyn Fn(ExperimentEvent<'_>),
+    ) -> Result<ExperimentOutcome, RunStartError> {
+        run_experiment(experiment, environment, on_event).await
+    }
+
+    async fn explain_start_error(
+        &self,
+        error: RunStartError,
+        _: &ClusterConfig,
+        _: &WorkerTransport,
+    ) -> RunFailure {
+        let hint = (error == RunStartError::NoNodeResponds).then_some(
+            "If they are running, this page may not read their responses (CORS): “Check \
+             connections” shows the cause. With --native, fwit needs no CORS.",
+        );
+        let mut failure = RunFailure::from(error);
+        failure.messages.extend(hint.map(String::from));
+        failure
+    }
+
+    fn report_disturbances(&self, monitor: &mut DisturbanceMonitor, now: Micros) {
+        self.watcher
+            .get_or_init(|| DisturbanceWatcher::new(&self.disturbances))
+            .flush_to_monitor(monitor, now);
+    }
+
+    fn page_origin(&self) -> Option<String> {
+        Some(self.port.scope.location().origin())
+    }
+
+    async fn has_unreadable_response(&self, url: &str) -> bool {
+        let request = Request::get(url).mode(RequestMode::NoCors).cache(RequestCache::NoStore);
+        request.send().await.is_ok_and(|response| response.type_() == ResponseType::Opaque)
+    }
+}
