@@ -5,11 +5,13 @@ use clap::Parser as _;
 use fwit_cluster::flags::{Cli as ClusterCli, ClusterCommand as ClusterTask};
 use fwit_cluster::up;
 use fwit_http_server::page as page_server;
+use fwit_http_server::shutdown::shutdown_signal;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 
+use crate::exit::ExitOutcome;
 use crate::flags::DemoFlags;
-use crate::serve::{block_on_multi_thread, open_in_browser};
-use crate::{page, terminal};
+use crate::serve::{TOKEN_NOTICE, block_on_multi_thread, open_in_browser, page_router_and_engine};
+use crate::terminal;
 
 /// Round-trip times to the demo's nodes, ms, unless the user sets the cluster's latency. One node
 /// is on the other side of the world, as in `cargo xtask demo`.
@@ -24,10 +26,9 @@ const LATENCY_FLAGS: [&str; 5] =
 ///
 /// # Errors
 /// When there is no page, a port is taken, or the cluster does not come up.
-pub fn run_demo(flags: &DemoFlags) -> Result<()> {
-    let router = page_server::with_page_headers_and_null_route(page::page_files_router(
-        flags.serve.page.as_deref(),
-    )?);
+pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
+    let (router, engine) = page_router_and_engine(&flags.serve, &flags.engine)?;
+    let token = engine.as_ref().map(|engine| format!("&{}", engine.token_parameter()));
     block_on_multi_thread(async {
         let origin = page_server::serve_on_loopback(router, flags.serve.port).await?;
         let args = demo_cluster_args(flags, &origin);
@@ -35,7 +36,16 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
         let ClusterTask::Up(cluster) = task else { return Err(anyhow!("no cluster")) };
         terminal::print_stderr_line("Starting the cluster");
         let extra_ports = cluster.cluster.extra_port_list().unwrap_or_default();
-        up::run_cluster(cluster, |nodes| {
+        let (signal, mut exit) =
+            (shutdown_signal(cluster.exit_on_stdin_eof)?, Ok(ExitOutcome::Success));
+        // A load needs the nodes until it has cleaned up.
+        let stop = async {
+            match engine {
+                Some(engine) => exit = engine.wait_for_exit().await,
+                None => signal.await,
+            }
+        };
+        up::run_cluster(cluster, stop, |nodes| {
             for node in nodes {
                 println!("node: {} {} {}", node.name, node.url, node.role);
             }
@@ -46,7 +56,8 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
                 protocol: Some("insi".into()),
                 ..PlanPrefill::default()
             };
-            let link = format!("{origin}/{}", Route::Plan(form));
+            let link =
+                format!("{origin}/{}{}", Route::Plan(form), token.as_deref().unwrap_or_default());
             println!("page: {link}\nCtrl-C stops the page and the cluster.");
             if should_add_distant_node(flags) {
                 terminal::print_stderr_line(&format!(
@@ -54,12 +65,16 @@ pub fn run_demo(flags: &DemoFlags) -> Result<()> {
                      another continent."
                 ));
             }
-            if !flags.no_open {
+            // Other users could read the token in the browser's command line.
+            if token.is_some() {
+                terminal::print_stderr_line(TOKEN_NOTICE);
+            } else if !flags.no_open {
                 open_in_browser(&link);
             }
             Ok(())
         })
-        .await
+        .await?;
+        exit
     })
 }
 

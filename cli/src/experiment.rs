@@ -33,8 +33,9 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         (file.design.period_s, file.design.settle_s) = (period_s, period_s / 4.0);
     }
     check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
-    let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?
-        .with_timeout(flags.native.fault_timeout);
+    let faults =
+        ShellFaultInjector::from_flags(&flags.native.sender.fault, &flags.native.sender.undo)?
+            .with_timeout(flags.native.sender.fault_timeout);
     let variants = Experiment::from_file(&file)
         .map_err(|problems| files::validation_error("the experiment", &problems))?;
     faults.validate_for_plans(variants.variants.iter().map(|variant| &variant.plan))?;
@@ -56,7 +57,7 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         let (file, view) = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
         (file, view, BrowserOutcomes::default())
     } else if flags.native.native {
-        let client_config = NativeClientConfig::new(&flags.native, &flags.browsers)?
+        let client_config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
             .with_checkpoint(&checkpoint)
             .with_faults(faults);
         let (file, view) = native::run_experiment_natively(

@@ -15,6 +15,9 @@ use tokio::runtime::Builder;
 /// `timeout` or `npm`.
 const MIN_KEY_PRESS_INTERVAL: Duration = Duration::from_millis(100);
 
+pub const STOPPING_MESSAGE: &str =
+    "Stopping, and saving what was measured. Press Ctrl-C again to exit immediately.";
+
 #[derive(PartialEq, Eq)]
 enum StopSignal {
     CtrlC,
@@ -55,10 +58,7 @@ impl InterruptFlag {
                     if requested.swap(true, Ordering::Relaxed) {
                         continue;
                     }
-                    print(
-                        "Stopping, and saving what was measured. Press Ctrl-C again to exit \
-                         immediately.",
-                    );
+                    print(STOPPING_MESSAGE);
                     request_stop();
                 }
             });

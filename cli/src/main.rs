@@ -34,6 +34,7 @@ mod inputs;
 mod interrupt;
 mod metrics;
 mod native;
+mod native_engine;
 mod open;
 mod page;
 mod periods;
@@ -96,9 +97,9 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         #[cfg(not(unix))]
         CliCommand::Bisect(_) => Err(unavailable::posix_shell_error("`fwit bisect`")),
         CliCommand::Check(flags) => return run::evaluate_saved_run_checks(&flags),
-        CliCommand::Serve(flags) => serve::run_serve(&flags),
+        CliCommand::Serve(flags) => return serve::run_serve(&flags),
         #[cfg(feature = "cluster")]
-        CliCommand::Demo(flags) => demo::run_demo(&flags),
+        CliCommand::Demo(flags) => return demo::run_demo(&flags),
         #[cfg(not(feature = "cluster"))]
         CliCommand::Demo(_) => {
             Err(unavailable::missing_feature_error("the local cluster", "cluster", ""))

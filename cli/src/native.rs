@@ -42,7 +42,7 @@ use rustls::ClientConfig;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
-use crate::flags::{BrowserFlags, NativeLoadFlags};
+use crate::flags::{BrowserFlags, NativeSenderFlags};
 use crate::interrupt::InterruptFlag;
 use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
@@ -65,7 +65,7 @@ pub struct NativeClientConfig {
     client_certificate: Arc<ClientCertificate>,
     /// Loaded when the first cluster uses https, because some machines have no certificates.
     tls: OnceLock<Arc<ClientConfig>>,
-    api_key: Option<String>,
+    pub api_key: Option<String>,
     /// Origins that requests may go to, besides the plan's nodes.
     trusted_origins: Vec<String>,
     inputs: SuppliedInputs,
@@ -83,7 +83,7 @@ impl CertificateAdvice for RejectionAdvice {
 
 impl NativeClientConfig {
     pub fn new(
-        flags: &NativeLoadFlags,
+        flags: &NativeSenderFlags,
         browser_flags: &BrowserFlags,
     ) -> Result<NativeClientConfig> {
         let threads = flags.threads.map_or_else(default_extra_thread_count, |threads| threads - 1);
@@ -142,14 +142,22 @@ impl NativeClientConfig {
     /// # Errors
     /// When the cluster uses https, and there is no certificate to trust.
     pub fn transport_for(&self, cluster: &ClusterConfig) -> Result<NativeTransport> {
+        self.transport_with_key(cluster, self.api_key.as_deref())
+    }
+
+    pub fn transport_with_key(
+        &self,
+        cluster: &ClusterConfig,
+        api_key: Option<&str>,
+    ) -> Result<NativeTransport> {
         let mut network = self.network.clone();
         if cluster.allowed_api_key_origins().iter().any(BaseUrl::is_secure) {
             network.tls = Some(self.tls_config()?);
         }
-        Ok(NativeTransport::new(cluster, &network, self.api_key.as_deref()))
+        Ok(NativeTransport::new(cluster, &network, api_key))
     }
 
-    fn tls_config(&self) -> Result<Arc<ClientConfig>> {
+    pub fn tls_config(&self) -> Result<Arc<ClientConfig>> {
         if let Some(loaded) = self.tls.get() {
             return Ok(loaded.clone());
         }
@@ -177,13 +185,13 @@ pub fn block_on_local<T>(future: impl Future<Output = T>) -> Result<T> {
 
 /// Checks how busy the machine's cores are, once per second.
 #[derive(Default)]
-struct CpuMonitor {
+pub struct CpuMonitor {
     machine: RefCell<CpuUsageSampler>,
     last_sample: Cell<Micros>,
 }
 
 impl CpuMonitor {
-    fn sample_utilization(&self, disturbances: &mut DisturbanceMonitor, now: Micros) {
+    pub fn sample_utilization(&self, disturbances: &mut DisturbanceMonitor, now: Micros) {
         if now.since(self.last_sample.get()) < UPDATE_INTERVAL {
             return;
         }
@@ -198,7 +206,7 @@ impl CpuMonitor {
     }
 }
 
-fn describe_native_environment() -> Vec<(String, String)> {
+pub fn describe_native_environment() -> Vec<(String, String)> {
     let mut environment = run_metadata::environment_facts();
     environment.push(("client".into(), "native".into()));
     environment
@@ -277,7 +285,7 @@ pub fn run_plan_natively(
 }
 
 /// The network error of the first node, as a sentence to append.
-async fn probe_first_node_error_text(
+pub async fn probe_first_node_error_text(
     transport: &NativeTransport,
     cluster: &ClusterConfig,
     clock: NativeClock,
@@ -357,7 +365,7 @@ pub fn run_experiment_natively(
     Ok(experiment::assemble_experiment_result(&experiment, outcome, metadata)?)
 }
 
-fn add_trusted_origins(cluster: &mut ClusterConfig, origins: &[String]) -> Result<()> {
+pub fn add_trusted_origins(cluster: &mut ClusterConfig, origins: &[String]) -> Result<()> {
     cluster.add_trusted_origins(origins).map_err(|problems| {
         let problems: Vec<String> = problems.iter().map(ToString::to_string).collect();
         anyhow!("--trust: {}", problems.join("; "))

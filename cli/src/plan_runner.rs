@@ -28,8 +28,9 @@ impl<'a> PlanRunner<'a> {
     pub fn new(flags: &'a RunFlags, plans: &[&Plan]) -> Result<Self> {
         let labels = UserLabels::from_user_input(&flags.sweep.tag.join(","), "")
             .map_err(|problem| anyhow!("--tag: {problem}"))?;
-        let faults = ShellFaultInjector::from_flags(&flags.native.fault, &flags.native.undo)?
-            .with_timeout(flags.native.fault_timeout);
+        let faults =
+            ShellFaultInjector::from_flags(&flags.native.sender.fault, &flags.native.sender.undo)?
+                .with_timeout(flags.native.sender.fault_timeout);
         faults.validate_for_plans(plans.iter().copied())?;
         let (progress, stop) =
             (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
@@ -54,7 +55,7 @@ impl<'a> PlanRunner<'a> {
                 BrowserOutcomes::default(),
             )
         } else if flags.native.native {
-            let config = NativeClientConfig::new(&flags.native, &flags.browsers)?
+            let config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
                 .with_checkpoint(checkpoint)
                 .with_faults(self.faults.clone());
             (

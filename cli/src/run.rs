@@ -49,7 +49,7 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
     if flags.trial {
         return crate::trial::run_trial(
             plan,
-            &NativeClientConfig::new(&flags.native, &flags.browsers)?,
+            &NativeClientConfig::new(&flags.native.sender, &flags.browsers)?,
         );
     }
     let protocol = plan.cluster.protocol.clone();

@@ -1,5 +1,7 @@
 //! Metadata for a run's file: its id, timestamps and environment.
 
+use std::time::Duration;
+
 use anyhow::Result;
 
 /// Characters of ids, without those that look alike.
@@ -7,7 +9,12 @@ const ID_ALPHABET: &[u8; 31] = b"abcdefghjkmnpqrstuvwxyz23456789";
 
 /// The current time in UTC.
 pub fn now_rfc3339() -> String {
-    format!("{:.3}", jiff::Timestamp::now())
+    rfc3339_ago(Duration::ZERO)
+}
+
+pub fn rfc3339_ago(ago: Duration) -> String {
+    let now = jiff::Timestamp::now();
+    format!("{:.3}", now.checked_sub(ago).unwrap_or(now))
 }
 
 /// An id in the same format as the page's: the time and five random characters.

@@ -36,7 +36,8 @@ fn run_command(cli: Cli) -> anyhow::Result<()> {
         match cli.task {
             ClusterCommand::Up(flags) => {
                 let extra_ports = flags.cluster.extra_port_list();
-                up::run_cluster(flags, |nodes| {
+                let stop = fwit_http_server::shutdown::shutdown_signal(flags.exit_on_stdin_eof)?;
+                up::run_cluster(flags, stop, |nodes| {
                     extra_ports.inspect(|list| println!("extra ports: {list}"));
                     up::print_started_nodes(nodes)
                 })

@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use anyhow::Context;
 use fwit_http_server::listen::port_in_use_message;
-use fwit_http_server::shutdown::shutdown_signal;
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::control::{self, PingResponse};
@@ -36,19 +35,19 @@ pub struct StartedNode {
     pub pid: u32,
 }
 
-/// Runs a cluster until a signal, or the end of standard input, stops it. Each node is this
-/// executable, run with the `node` command. `on_ready` is called when the nodes have a leader.
+/// Runs a cluster until `stop` completes. Each node is this executable, run with the `node`
+/// command. `on_ready` is called when the nodes have a leader.
 ///
 /// # Errors
 /// When a port is in use, a node does not start, the data folder can't be used, or `on_ready`
 /// fails.
 pub async fn run_cluster(
     flags: Box<UpFlags>,
+    stop: impl Future<Output = ()>,
     on_ready: impl FnOnce(&[StartedNode]) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     flags.cluster.validate()?;
     ensure_ports_free(&flags.cluster)?;
-    let stop = shutdown_signal(flags.exit_on_stdin_eof)?;
     tokio::pin!(stop);
     let temporary = match flags.data {
         None => Some(tempfile::Builder::new().prefix("fwit-cluster-").tempdir()?),
@@ -125,6 +124,9 @@ fn spawn_node_process(
         .arg("--data")
         .arg(data_folder);
     command.args(cluster.to_args()).stdin(Stdio::piped()).stdout(Stdio::null()).kill_on_drop(true);
+    // Ctrl-C in the terminal reaches only this process, which decides when the nodes stop.
+    #[cfg(unix)]
+    command.process_group(0);
     match &cluster.api_key {
         Some(key) => command.env(API_KEY_ENV, key),
         None => command.env_remove(API_KEY_ENV),

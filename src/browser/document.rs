@@ -32,6 +32,12 @@ pub fn can_go_back() -> bool {
     window().and_then(|w| w.history().ok()?.length().ok()) > Some(1)
 }
 
+pub fn reload() {
+    if let Some(window) = window() {
+        let _ = window.location().reload();
+    }
+}
+
 pub fn go_back() {
     if let Some(history) = window().and_then(|w| w.history().ok()) {
         let _ = history.back();

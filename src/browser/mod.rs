@@ -14,6 +14,7 @@ pub mod focus_keeper;
 pub mod frame_scheduler;
 pub mod listener;
 pub mod locks;
+pub mod native_engine;
 pub mod observers;
 pub mod page_lifecycle;
 pub mod panic_page;

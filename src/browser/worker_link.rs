@@ -4,18 +4,21 @@
 //! worker may carry a file. Messages are queued until the worker sends `Ready`. If the worker fails
 //! to start or dies, a [`WorkerLinkError`] is reported once and nothing more is sent. Dropping the
 //! link terminates the worker.
+//!
+//! The native engine gets the same messages over a WebSocket. Its load outlives the link.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use futures_channel::oneshot;
+use futures_channel::{mpsc, oneshot};
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::JsCast;
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use super::listener::EventListener;
-use super::worker_module;
+use super::{native_engine, worker_module};
+use fwit_worker_protocol::native::MAX_MESSAGE_BYTES;
 use fwit_worker_protocol::{FromWorker, MessageCodecError, QueryReply, ToWorker, WorkerQuery};
 
 /// The worker's loader, in the folder of the page's glue code.
@@ -39,6 +42,18 @@ pub enum WorkerLinkError {
     /// The browser could not transfer a message.
     #[error("The browser could not hand a message over between page and worker. Reload the page.")]
     Transfer,
+    #[error(
+        "The page can't connect to fwit on this machine. If fwit was started again, open the \
+         address that it has printed."
+    )]
+    NotConnected,
+    #[error(
+        "The connection to fwit on this machine was lost. If fwit is still running, so is its \
+         load: reload the page to reconnect."
+    )]
+    Disconnected,
+    #[error("The plan is too large for fwit on this machine: move long bodies into data files.")]
+    TooLarge,
 }
 
 /// Called with each message of a worker, or with the error that ends the link.
@@ -48,11 +63,28 @@ type MessageCallback = Rc<dyn Fn(Result<FromWorker, WorkerLinkError>)>;
 #[derive(Debug)]
 pub struct WorkerLink {
     shared: Rc<WorkerLinkInner>,
-    _listeners: [EventListener; 3],
+    _listeners: Vec<EventListener>,
+}
+
+enum Channel {
+    Worker(Worker),
+    Socket(mpsc::UnboundedSender<Vec<u8>>),
+}
+
+impl Channel {
+    fn close(&self) {
+        match self {
+            Channel::Worker(worker) => {
+                LIVE_WORKERS.with(|alive| alive.borrow_mut().retain(|other| other != worker));
+                worker.terminate();
+            }
+            Channel::Socket(sender) => sender.close_channel(),
+        }
+    }
 }
 
 struct WorkerLinkInner {
-    worker: Worker,
+    channel: Channel,
     state: RefCell<LinkState>,
     /// The id of the next request.
     next_request_id: Cell<u32>,
@@ -62,7 +94,7 @@ struct WorkerLinkInner {
 
 impl std::fmt::Debug for WorkerLinkInner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Shared").finish_non_exhaustive()
+        f.debug_struct("WorkerLinkInner").finish_non_exhaustive()
     }
 }
 
@@ -86,27 +118,25 @@ impl WorkerLink {
         let loader = worker_module::asset_url(LOADER_FILE).map_err(spawn_error)?;
         let worker = Worker::new_with_options(&loader, &options).map_err(spawn_error)?;
         LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
-        let shared = Rc::new(WorkerLinkInner {
-            worker,
-            state: RefCell::new(LinkState::Starting(Vec::new())),
-            next_request_id: Cell::new(0),
-            pending_requests: RefCell::default(),
-        });
+        let shared = WorkerLinkInner::new(Channel::Worker(worker.clone()));
         let callback: MessageCallback = Rc::new(on_message);
-        let (on_failure, link) = (callback.clone(), Rc::downgrade(&shared));
+        let (on_failure, link, starting) =
+            (callback.clone(), Rc::downgrade(&shared), worker.clone());
         wasm_bindgen_futures::spawn_local(async move {
             let start = worker_module::load_module_as_start_message().await;
             let Some(link) = link.upgrade() else { return };
-            if let Err(error) = start.and_then(|start| link.worker.post_message(&start)) {
+            if let Err(error) = start.and_then(|start| starting.post_message(&start)) {
                 link.terminate_with_error(spawn_error(error), &on_failure);
             }
         });
         let (on_worker_message, inner) = (callback.clone(), shared.clone());
-        let message = EventListener::new(&shared.worker, "message", move |event| {
-            inner.handle_message(&event, &on_worker_message);
+        let message = EventListener::new(&worker, "message", move |event| {
+            if let Some(event) = event.dyn_ref::<MessageEvent>() {
+                inner.handle_message(&Uint8Array::new(&event.data()).to_vec(), &on_worker_message);
+            }
         });
         let (on_error, inner) = (callback.clone(), shared.clone());
-        let error = EventListener::new(&shared.worker, "error", move |event| {
+        let error = EventListener::new(&worker, "error", move |event| {
             // The worker has already reported the error to the console.
             event.prevent_default();
             inner.terminate_with_error(
@@ -115,10 +145,32 @@ impl WorkerLink {
             );
         });
         let inner = shared.clone();
-        let message_error = EventListener::new(&shared.worker, "messageerror", move |_| {
+        let message_error = EventListener::new(&worker, "messageerror", move |_| {
             inner.terminate_with_error(WorkerLinkError::Transfer, &callback);
         });
-        Ok(WorkerLink { shared, _listeners: [message, error, message_error] })
+        Ok(WorkerLink { shared, _listeners: vec![message, error, message_error] })
+    }
+
+    /// Like [`WorkerLink::spawn`], for the native engine.
+    pub fn connect_to_native_engine(
+        on_message: impl Fn(Result<FromWorker, WorkerLinkError>) + 'static,
+    ) -> WorkerLink {
+        let (sender, outgoing) = mpsc::unbounded();
+        let shared = WorkerLinkInner::new(Channel::Socket(sender));
+        let (link, callback): (_, MessageCallback) = (Rc::downgrade(&shared), Rc::new(on_message));
+        wasm_bindgen_futures::spawn_local(async move {
+            let receive = |bytes: &[u8]| {
+                link.upgrade().inspect(|link| link.handle_message(bytes, &callback));
+            };
+            native_engine::exchange_messages(outgoing, receive).await;
+            let Some(link) = link.upgrade() else { return };
+            let error = match *link.state.borrow() {
+                LinkState::Starting(_) => WorkerLinkError::NotConnected,
+                _ => WorkerLinkError::Disconnected,
+            };
+            link.terminate_with_error(error, &callback);
+        });
+        WorkerLink { shared, _listeners: Vec::new() }
     }
 
     /// Sends a message as soon as the worker is ready.
@@ -165,7 +217,7 @@ impl WorkerLink {
             queued.push((message, file));
             return Ok(());
         }
-        self.shared.post_message(&message, file.as_ref())
+        self.shared.post_message(message, file.as_ref())
     }
 }
 
@@ -185,36 +237,54 @@ pub fn terminate_all_workers() {
 
 impl Drop for WorkerLink {
     fn drop(&mut self) {
-        LIVE_WORKERS.with(|alive| alive.borrow_mut().retain(|other| *other != self.shared.worker));
-        self.shared.worker.terminate();
+        self.shared.channel.close();
     }
 }
 
 impl WorkerLinkInner {
-    fn post_message(&self, message: &ToWorker, file: Option<&Blob>) -> Result<(), WorkerLinkError> {
+    fn new(channel: Channel) -> Rc<WorkerLinkInner> {
+        Rc::new(WorkerLinkInner {
+            channel,
+            state: RefCell::new(LinkState::Starting(Vec::new())),
+            next_request_id: Cell::new(0),
+            pending_requests: RefCell::default(),
+        })
+    }
+
+    fn post_message(&self, message: ToWorker, file: Option<&Blob>) -> Result<(), WorkerLinkError> {
         if matches!(*self.state.borrow(), LinkState::Failed) {
             return Err(WorkerLinkError::Died("it is gone".into()));
         }
+        let worker = match &self.channel {
+            Channel::Worker(worker) => worker,
+            Channel::Socket(sender) => {
+                return message.into_chunks().into_iter().try_for_each(|part| {
+                    let bytes = fwit_worker_protocol::encode_message(&part)?;
+                    if bytes.len() > MAX_MESSAGE_BYTES {
+                        return Err(WorkerLinkError::TooLarge);
+                    }
+                    sender.unbounded_send(bytes).map_err(|_| WorkerLinkError::Disconnected)
+                });
+            }
+        };
         let buffer =
-            Uint8Array::from(fwit_worker_protocol::encode_message(message)?.as_slice()).buffer();
+            Uint8Array::from(fwit_worker_protocol::encode_message(&message)?.as_slice()).buffer();
         let transferred = Array::of1(&buffer);
         let sent = match file {
             Some(file) => {
                 let both = Array::of2(&buffer, file);
-                self.worker.post_message_with_transfer(&both, &transferred)
+                worker.post_message_with_transfer(&both, &transferred)
             }
-            None => self.worker.post_message_with_transfer(&buffer, &transferred),
+            None => worker.post_message_with_transfer(&buffer, &transferred),
         };
         sent.map_err(|_| WorkerLinkError::Transfer)
     }
 
-    fn handle_message(&self, event: &Event, callback: &MessageCallback) {
+    fn handle_message(&self, bytes: &[u8], callback: &MessageCallback) {
         if matches!(*self.state.borrow(), LinkState::Failed) {
             return;
         }
-        let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
-        let bytes = Uint8Array::new(&event.data()).to_vec();
-        match fwit_worker_protocol::decode_message::<FromWorker>(&bytes) {
+        match fwit_worker_protocol::decode_message::<FromWorker>(bytes) {
             Ok(FromWorker::Ready { build }) if build == fwit_worker_protocol::BUILD_ID => {
                 self.mark_ready_and_flush(callback);
             }
@@ -237,7 +307,7 @@ impl WorkerLinkInner {
     fn mark_ready_and_flush(&self, callback: &MessageCallback) {
         let LinkState::Starting(queued) = self.state.replace(LinkState::Ready) else { return };
         for (message, file) in queued {
-            if let Err(error) = self.post_message(&message, file.as_ref()) {
+            if let Err(error) = self.post_message(message, file.as_ref()) {
                 self.terminate_with_error(error, callback);
                 return;
             }
@@ -246,7 +316,7 @@ impl WorkerLinkInner {
 
     fn terminate_with_error(&self, error: WorkerLinkError, callback: &MessageCallback) {
         if !matches!(self.state.replace(LinkState::Failed), LinkState::Failed) {
-            self.worker.terminate();
+            self.channel.close();
             for (_, send) in self.pending_requests.take() {
                 let _ = send.send(Err(error.to_string()));
             }

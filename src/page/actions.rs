@@ -6,6 +6,7 @@
 mod compare;
 mod import;
 mod library;
+mod reconnect;
 mod recover;
 mod sweep;
 
@@ -18,8 +19,9 @@ use leptos::prelude::*;
 pub use self::compare::{PendingBaseline, open_embedded_run};
 use super::state::EngineStatus;
 use super::state::{
-    CurrentRoute, EngineClient, ExperimentFormState, ImportQueue, LibraryItem, NoticeQueue,
-    PlanFormState, ProgressCheckpoint, RunLibrary, RunOutcome, RunStartOptions, navigate_to,
+    CurrentRoute, EngineClient, ExperimentFormState, ImportQueue, LibraryItem, NativeStart,
+    NoticeQueue, PlanFormState, ProgressCheckpoint, RunLibrary, RunOutcome, RunStartOptions,
+    navigate_to,
 };
 use crate::browser::{clipboard, document};
 use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
@@ -160,7 +162,7 @@ impl PageActions {
         retry_with_trust: RetryWithTrustedOrigins,
     ) -> Result<(), String> {
         let on_finished = Box::new(move |end| self.handle_run_end(end, on_end, retry_with_trust));
-        self.library.reset_checkpoint_counters();
+        self.library.reset_checkpoint_counters(0);
         let on_checkpoint =
             Box::new(move |checkpoint: &ProgressCheckpoint| self.save_checkpoint(checkpoint));
         self.engine.start_run(plan, api_key, mode, on_checkpoint, on_finished)?;
@@ -298,7 +300,14 @@ impl PageActions {
             || experiment.variants.iter().any(|variant| variant.plan.cluster.sim.is_some());
         let warning = messages::existing_records_warning(&experiment.plans());
         self.start_or_ask(skip_tab_check, warning, on_end, move |on_end| {
-            self.launch_experiment(experiment.clone(), periods.clone(), api_key.clone(), on_end)
+            self.launch_experiment(
+                experiment.clone(),
+                periods.clone(),
+                NativeStart::IfSelected,
+                api_key.clone(),
+                on_end,
+            )
+            .map(|()| navigate_to(&Route::Experiment(None)))
         });
         Ok(())
     }
@@ -307,6 +316,7 @@ impl PageActions {
         self,
         experiment: Experiment,
         periods: Vec<PeriodRecord>,
+        native: NativeStart,
         api_key: Option<String>,
         on_end: Option<RunEndCallback>,
     ) -> Result<(), String> {
@@ -328,9 +338,15 @@ impl PageActions {
         let on_finished = Box::new(move |end| self.handle_run_end(end, on_end, retry_with_trust));
         let on_checkpoint =
             Box::new(move |on_checkpoint: &ProgressCheckpoint| self.save_checkpoint(on_checkpoint));
-        self.engine.start_experiment(&experiment, periods, api_key, on_checkpoint, on_finished)?;
+        self.engine.start_experiment(
+            &experiment,
+            periods,
+            native,
+            api_key,
+            on_checkpoint,
+            on_finished,
+        )?;
         self.notices.withdraw_question();
-        navigate_to(&Route::Experiment(None));
         Ok(())
     }
 

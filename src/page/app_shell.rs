@@ -22,7 +22,7 @@ use super::trend::TrendView;
 use super::watch::WatchView;
 use crate::browser::focus_keeper::FocusKeeper;
 use crate::browser::listener::EventListener;
-use crate::browser::{document, prefs, worker_module};
+use crate::browser::{document, native_engine, prefs, worker_module};
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::page::route::{PlanPrefill, Route, TrendQuery};
 
@@ -34,12 +34,13 @@ pub fn mount_app() {
 
 #[component]
 fn App() -> impl IntoView {
+    let has_token = native_engine::take_token_from_url();
     let (route, engine, library) = (CurrentRoute::new(), EngineClient::new(), RunLibrary::new());
     provide_context(route);
     provide_context(engine);
     provide_context(library);
     provide_context(LibraryListState::new());
-    let plan_form = PlanFormState::new();
+    let plan_form = PlanFormState::new(engine, has_token);
     provide_context(plan_form);
     provide_context(ExperimentFormState::new(plan_form));
     let notices = NoticeQueue::new();
@@ -48,7 +49,14 @@ fn App() -> impl IntoView {
     provide_context(ThemeSetting::new());
     provide_context(PageActions::from_context());
     super::automation::install_window_api();
-    let hash_listener = EventListener::on_window("hashchange", move |_| route.sync_from_url());
+    let hash_listener = EventListener::on_window("hashchange", move |_| {
+        // A new token belongs to another process, which may have another build of the page.
+        if native_engine::take_token_from_url() {
+            document::reload()
+        } else {
+            route.sync_from_url()
+        }
+    });
     let key_listener = EventListener::on_window("keydown", move |event| {
         handle_shortcut(route, engine, notices, &event);
     });
@@ -127,7 +135,11 @@ fn prepare_workers_when_idle(route: CurrentRoute, engine: EngineClient) {
     });
     Effect::new(move |_| {
         let shows_form = matches!(route.get(), Route::Plan(_) | Route::Experiment(None));
-        if is_loaded.get() && shows_form && !engine.status.with(EngineStatus::is_busy) {
+        if is_loaded.get()
+            && shows_form
+            && !engine.sends_natively()
+            && !engine.status.with(EngineStatus::is_busy)
+        {
             engine.prestart_worker();
         }
     });

@@ -425,6 +425,7 @@ fn find_extra_addresses(engine: EngineClient, plan: &JsValue, options: &JsValue)
     Promise::new(&mut move |resolve, _| {
         let Some(probe_plan) =
             addresses::address_probe_plan(&plan, |node| node.extra_addresses.is_empty())
+                .filter(|_| !engine.runs_natively(&plan))
         else {
             let _ = resolve.call1(&JsValue::NULL, &plan_to_js(&plan));
             return;

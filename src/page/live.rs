@@ -128,8 +128,8 @@ pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
                 <div class="note note-warn" role="alert">
                     <p>
                         {format!(
-                            "fwit's worker has not responded for {s} s: the browser may have \
-                             stopped it. What was kept until then is not lost.",
+                            "The load generator has not responded for {s} s. What was saved \
+                             until then is not lost.",
                         )}
                     </p>
                     <button type="button" class="button" on:click=move |_| engine.force_stop()>

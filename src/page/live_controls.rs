@@ -13,6 +13,7 @@ use fwit_quantities::units::{format_three_significant_digits, parse_decimal};
 #[component]
 pub fn LiveControls(engine: EngineClient) -> impl IntoView {
     let plan = engine.plan.get_untracked();
+    let lacks_faults = Memo::new(move |_| engine.live.read().lacks_faults);
     let manual_steps = Memo::new(move |_| engine.live.with(|l| l.pending_user_actions.clone()));
     view! {
         {move || {
@@ -39,7 +40,7 @@ pub fn LiveControls(engine: EngineClient) -> impl IntoView {
             <div class="live-controls">
                 {plan.map(|plan| view! {
                     <LoadLevelControl engine open=matches!(plan.load.model, LoadModel::Open { .. }) />
-                    <div hidden=move || engine.live.read().lacks_faults><FaultInjectionForm engine plan /></div>
+                    {move || view! { <FaultInjectionForm engine plan=plan.clone() lacks_faults=lacks_faults.get() /> }}
                 })}
                 <RunNoteForm engine />
             </div>
@@ -78,7 +79,7 @@ fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
             text.set(String::new());
         }
     };
-    let label = if open { "Requests a second" } else { "Clients" };
+    let label = if open { "Requests per second" } else { "Clients" };
     view! {
         <form
             class="field"
@@ -103,11 +104,23 @@ fn LoadLevelControl(engine: EngineClient, open: bool) -> impl IntoView {
     }
 }
 
-/// A form for injecting a fault manually.
+/// A form for injecting a fault manually. `lacks_faults` leaves out those of the protocol.
 #[component]
-fn FaultInjectionForm(engine: EngineClient, plan: Plan) -> impl IntoView {
+fn FaultInjectionForm(engine: EngineClient, plan: Plan, lacks_faults: bool) -> impl IntoView {
     let protocol = plan.cluster.protocol.clone();
-    let names: Vec<String> = protocol.faults().iter().map(|fault| fault.name.clone()).collect();
+    let are_all_named = |named: &[String]| {
+        plan.cluster
+            .allowed_api_key_origins()
+            .iter()
+            .all(|origin| named.contains(&origin.to_string()))
+    };
+    let native = engine
+        .native
+        .get_untracked()
+        .filter(|status| engine.is_native_run() && are_all_named(&status.credential_origins));
+    let commands = native.unwrap_or_default().faults;
+    let own = protocol.faults().iter().filter(|_| !lacks_faults).map(|fault| &fault.name);
+    let names: Vec<String> = own.chain(commands.keys()).cloned().collect();
     let first = names.first().cloned();
     first.map(|first| {
         let fault = RwSignal::new(first);
@@ -129,6 +142,8 @@ fn FaultInjectionForm(engine: EngineClient, plan: Plan) -> impl IntoView {
         };
         let at_leader = selected_fault_has(|fault| fault.at_leader);
         let has_undo = selected_fault_has(ProtocolFault::has_undo);
+        let has_undo =
+            Memo::new(move |_| has_undo.get() || commands.get(&fault.get()) == Some(&true));
         let inject = move || {
             let mut command = fault.get_untracked();
             if !at_leader.get_untracked() {

@@ -18,7 +18,7 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, ensure};
 use fwit_engine::environment::FaultInjector;
 use fwit_plan::plan::chaos::{ChaosAction, FaultId};
-use fwit_plan::plan::{NodeConfig, Plan};
+use fwit_plan::plan::{NativeFaults, NodeConfig, Plan};
 use fwit_plan::protocol::validate_fault_name;
 
 use self::command::RunningCommand;
@@ -95,9 +95,26 @@ impl ShellFaultInjector {
         for plan in plans {
             let problems = plan.unsupported_fault_problems(|name| self.can_undo(name));
             ensure!(problems.is_empty(), files::validation_error("the plan", &problems));
-            if self.definitions.is_empty() {
-                continue;
-            }
+
+            self.validate_names(plan)?;
+            used.extend(plan.chaos.iter().filter_map(|line| match &line.action {
+                ChaosAction::Fault { fault: FaultId::External(name), .. } => Some(name.clone()),
+                _ => None,
+            }));
+        }
+        for name in self.definitions.keys() {
+            ensure!(
+                used.contains(name),
+                "--fault {name}: the plan does not use it. Add a line to its `chaos`, such as \
+                 “at 10s: {name} any”"
+            );
+        }
+        self.validate_commands()
+    }
+
+    /// Checks that the commands can be used with the plan's nodes and protocol.
+    pub fn validate_names(&self, plan: &Plan) -> Result<()> {
+        for name in self.definitions.keys() {
             ensure!(
                 plan.cluster.sim.is_none(),
                 "--fault is for real nodes, not for simulated ones"
@@ -107,24 +124,22 @@ impl ShellFaultInjector {
                 .iter()
                 .try_for_each(|node| validate_shell_safe_name(&node.name).map(drop))?;
             // Otherwise a saved run would not show which of the two was injected.
-            let taken =
-                |name: &&String| plan.cluster.protocol.faults().iter().any(|f| f.name == **name);
-            if let Some(name) = self.definitions.keys().find(taken) {
-                return Err(anyhow!(
-                    "--fault {name}: the protocol has a fault with this name; use another"
-                ));
-            }
-            used.extend(plan.chaos.iter().filter_map(|line| match &line.action {
-                ChaosAction::Fault { fault: FaultId::External(name), .. } => Some(name.clone()),
-                _ => None,
-            }));
-        }
-        for (name, fault) in &*self.definitions {
+            let is_taken = plan.cluster.protocol.faults().iter().any(|fault| fault.name == *name);
             ensure!(
-                used.contains(name),
-                "--fault {name}: the plan does not use it. Add a line to its `chaos`, such as \
-                 “at 10s: {name} any”"
+                !is_taken,
+                "--fault {name}: the protocol has a fault with this name; use another"
             );
+        }
+        Ok(())
+    }
+
+    /// The names of the faults, and whether each can be undone.
+    pub fn list_faults(&self) -> NativeFaults {
+        self.definitions.iter().map(|(name, fault)| (name.clone(), fault.undo.is_some())).collect()
+    }
+
+    pub fn validate_commands(&self) -> Result<()> {
+        for (name, fault) in &*self.definitions {
             if !cfg!(unix) {
                 return Err(crate::unavailable::posix_shell_error("--fault"));
             }

@@ -1,12 +1,14 @@
 //! Definitions of the subcommands and their flags.
 
 mod ab;
+mod engine;
 mod examples;
 mod parse;
 mod target;
 
 pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 
+pub use engine::NativeEngineFlags;
 pub use parse::{command_definition, parse_command_line};
 pub use target::TargetFlags;
 
@@ -110,6 +112,8 @@ pub struct ServeCommandFlags {
     /// 0.0.0.0 is all addresses
     #[arg(long, value_name = "IP")]
     pub address: Option<IpAddr>,
+    #[command(flatten)]
+    pub engine: NativeEngineFlags,
 }
 
 #[derive(Debug, Args)]
@@ -131,6 +135,8 @@ pub struct DemoFlags {
     /// More flags for the cluster, as for `fwit-cluster up`: --client-ms 2,40,2
     #[arg(last = true, value_name = "CLUSTER FLAGS")]
     pub cluster: Vec<String>,
+    #[command(flatten)]
+    pub engine: NativeEngineFlags,
 }
 
 #[derive(Debug, Args)]
@@ -266,6 +272,13 @@ pub struct NativeLoadFlags {
     /// Send the load from the CLI, not a browser: many more requests per second. Default for URLs
     #[arg(long, conflicts_with_all = ["browsers", "webdriver", "driver", "browser", "firefox", "page", "page_url", "sim"])]
     pub native: bool,
+    #[command(flatten)]
+    pub sender: NativeSenderFlags,
+}
+
+/// Connections, certificates and fault commands of a native load.
+#[derive(Clone, Debug, Default, Args)]
+pub struct NativeSenderFlags {
     /// At most this many connections to each address [default: one for each request in flight]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub connections: Option<u32>,
@@ -425,6 +438,18 @@ pub struct TlsFlags {
     pub certificate: ClientCertificateFlags,
 }
 
+impl NativeSenderFlags {
+    pub fn first_set_flag(&self) -> Option<&'static str> {
+        let flags = [
+            ("--connections", self.connections.is_some()),
+            ("--threads", self.threads.is_some()),
+            ("--fault", !self.fault.is_empty()),
+        ];
+        let set = flags.into_iter().find(|(_, is_set)| *is_set);
+        set.map(|(name, _)| name).or(self.tls.first_set_flag())
+    }
+}
+
 impl TlsFlags {
     pub fn first_set_flag(&self) -> Option<&'static str> {
         let flags = [
@@ -435,14 +460,14 @@ impl TlsFlags {
         flags.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name)
     }
 
-    pub fn to_native_flags(&self) -> NativeLoadFlags {
-        NativeLoadFlags { native: true, tls: self.clone(), ..NativeLoadFlags::default() }
+    pub fn to_native_flags(&self) -> NativeSenderFlags {
+        NativeSenderFlags { tls: self.clone(), ..NativeSenderFlags::default() }
     }
 }
 
 impl ApiKeyAndTlsFlags {
     /// The same settings as flags of `run --native`.
-    pub fn into_native_flags(self) -> (NativeLoadFlags, BrowserFlags) {
+    pub fn into_native_flags(self) -> (NativeSenderFlags, BrowserFlags) {
         let ApiKeyAndTlsFlags { key_env, trust, data, tls } = self;
         (tls.to_native_flags(), BrowserFlags { key_env, trust, data, ..BrowserFlags::default() })
     }

@@ -2,12 +2,13 @@
 //! other load testers.
 
 use std::ffi::OsString;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, CommandFactory as _, FromArgMatches as _};
 
 use super::examples::with_examples;
-use super::{BrowserFlags, Cli, CliCommand, NativeLoadFlags};
+use super::{BrowserFlags, Cli, CliCommand, DemoFlags, NativeLoadFlags, ServeCommandFlags};
 use crate::targets::{is_url, is_url_list};
 
 /// Flags of oha, hey, wrk, ab, k6, vegeta and curl, and what to write instead.
@@ -144,7 +145,7 @@ pub fn parse_command_line(
             let is_implied = is_for_urls || flags.trial;
             if is_for_urls && flags.target.rate.is_none() {
                 // As in wrk, each connection has a client.
-                flags.target.clients = flags.target.clients.or(flags.native.connections);
+                flags.target.clients = flags.target.clients.or(flags.native.sender.connections);
             }
             resolve_native(
                 &mut flags.native,
@@ -157,6 +158,18 @@ pub fn parse_command_line(
             is_url_list(&flags.file) && flags.sim_and_save.sim.is_none(),
             &flags.browsers,
         ),
+        CliCommand::Serve(ServeCommandFlags { engine, address: Some(address), .. })
+            if engine.native
+                && *address != Ipv4Addr::LOCALHOST
+                && *address != Ipv6Addr::LOCALHOST =>
+        {
+            let message = "with --native, fwit listens only on 127.0.0.1 and ::1. From another machine, use a tunnel: ssh -L 8080:127.0.0.1:8080 HOST\n";
+            return Err(clap::Error::raw(ErrorKind::ArgumentConflict, message));
+        }
+        CliCommand::Serve(ServeCommandFlags { engine, .. })
+        | CliCommand::Demo(DemoFlags { engine, .. }) => {
+            engine.sender.first_set_flag().filter(|_| !engine.native)
+        }
         _ => None,
     };
     match problem {
@@ -181,13 +194,7 @@ fn resolve_native(
     let names_browser =
         browsers.is_some() || webdriver.is_some() || page_url.is_some() || *firefox || paths;
     flags.native |= is_implied && !names_browser;
-    let native_only = [
-        ("--connections", flags.connections.is_some()),
-        ("--threads", flags.threads.is_some()),
-        ("--fault", !flags.fault.is_empty()),
-    ];
-    let used = native_only.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name);
-    used.or(flags.tls.first_set_flag()).filter(|_| !flags.native)
+    flags.sender.first_set_flag().filter(|_| !flags.native)
 }
 
 /// The flag in an argument such as `--vus=2` or `-t2`, and its hint.

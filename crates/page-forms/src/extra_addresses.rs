@@ -164,7 +164,7 @@ pub fn mark_chosen_by_user(states: &mut AddressSearchOutcomes, nodes: &[NodeConf
 
 /// The draft's plan, if it has the same nodes. `None` for a simulated cluster.
 fn real_cluster_plan(draft: &PlanDraft) -> Option<Plan> {
-    if draft.is_simulated() { None } else { draft.to_plan().ok() }
+    if draft.is_simulated() || draft.native.is_some() { None } else { draft.to_plan().ok() }
 }
 
 /// Addresses in the form's notation, one per line.

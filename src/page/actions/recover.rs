@@ -18,6 +18,8 @@ impl PageActions {
     /// a run in progress, waits for that run to end, because the tab may be closed first.
     pub fn start_interrupted_run_recovery(self) {
         leptos::task::spawn_local(async move {
+            // A native load is not interrupted by a reload.
+            self.notices.ok_or_show_error(self.reconnect_to_native_load().await);
             self.recover_checkpointed_runs().await;
             // Without Web Locks, a run that was just interrupted looks like one in another tab.
             if locks::held_lock_names().await.is_none() {

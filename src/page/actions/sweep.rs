@@ -2,21 +2,25 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::run::view::RunEndReason;
-use fwit_analysis::sweep::SweepRun;
+use fwit_analysis::sweep::{SweepRun, is_finished_sweep_run};
+use fwit_plan::plan::serialization::plan_to_json;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::messages::existing_records_warning;
 use fwit_worker_protocol::OpenedRun;
+use fwit_worker_protocol::native::QueuedRun;
 use leptos::prelude::*;
 
 use super::{PageActions, validate_api_key};
-use crate::page::state::{LibraryItem, RunOutcome, RunStartOptions, navigate_to};
+use crate::browser::environment::new_run_id;
+use crate::page::state::{LibraryItem, NativeStart, RunOutcome, RunStartOptions, navigate_to};
 
 #[derive(Clone)]
 pub struct RunningSweep {
     pub planned: Arc<[SweepRun]>,
-    finished: Vec<Arc<OpenedRun>>,
-    api_key: Option<String>,
+    pub(super) finished: Vec<Arc<OpenedRun>>,
+    pub(super) api_key: Option<String>,
+    /// The IDs of all runs, if the native engine executes the sweep and the page only follows it.
+    pub(super) native_ids: Vec<String>,
 }
 
 impl RunningSweep {
@@ -40,7 +44,12 @@ impl PageActions {
             planned.iter().all(|run| run.plan.cluster.sim.is_some()),
             planned.first().and_then(|run| existing_records_warning(&[&run.plan])),
         );
-        let sweep = RunningSweep { planned: planned.into(), finished: Vec::new(), api_key };
+        let sweep = RunningSweep {
+            planned: planned.into(),
+            finished: Vec::new(),
+            api_key,
+            native_ids: Vec::new(),
+        };
         self.pending_baseline.set(None);
         self.start_or_ask(is_simulated, warning, None, move |_| {
             self.start_next_run(sweep.clone()).map(|()| navigate_to(&Route::Live))
@@ -48,7 +57,7 @@ impl PageActions {
         Ok(())
     }
 
-    fn start_next_run(self, sweep: RunningSweep) -> Result<(), String> {
+    pub(super) fn start_next_run(self, mut sweep: RunningSweep) -> Result<(), String> {
         let (plan, retried) = (
             sweep
                 .planned
@@ -65,8 +74,23 @@ impl PageActions {
                 self.notices.ok_or_show_error(self.start_sweep(planned, retried.api_key.clone()));
             }
         };
+        let native = match sweep.native_ids.get(sweep.finished.len()) {
+            Some(id) => NativeStart::Follow(id.clone()),
+            None if self.engine.runs_natively(&plan) => {
+                let queue = |run: &SweepRun| QueuedRun {
+                    id: new_run_id(),
+                    plan_json: plan_to_json(&run.plan),
+                    combination: run.combination,
+                    settings: run.settings.clone(),
+                };
+                let runs = Vec::from_iter(sweep.planned.iter().map(queue));
+                sweep.native_ids = runs.iter().map(|run| run.id.clone()).collect();
+                NativeStart::Sweep(runs)
+            }
+            None => NativeStart::IfSelected,
+        };
         self.start_engine(
-            RunStartOptions::default(),
+            RunStartOptions { native, ..RunStartOptions::default() },
             plan,
             sweep.api_key.clone(),
             None,
@@ -85,8 +109,7 @@ impl PageActions {
     ) -> Option<Route> {
         let before = sweep.finished.len();
         if let Ok(LibraryItem::Run(run)) = outcome
-            && (run.view.file.ended == RunEndReason::Completed
-                || run.view.file.thresholds.iter().any(|threshold| threshold.stopped))
+            && is_finished_sweep_run(&run.view.file)
         {
             sweep.finished.push(run.clone());
         }

@@ -9,7 +9,7 @@ use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::components::{FilePicker, Icon, render_error_list};
 use crate::page::plan_form::{
-    ExtraAddressButtons, ExtraAddressNotes, FormErrorSummary, TextField,
+    EngineSwitch, ExtraAddressButtons, ExtraAddressNotes, FormErrorSummary, TextField,
     find_addresses_before_start,
 };
 use crate::page::state::{
@@ -88,7 +88,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
         });
     };
     let lacks_connections = Memo::new(move |_| {
-        let plan = plan_form.draft.with(PlanDraft::to_plan).ok()?;
+        let plan = plan_form.browser_plan()?;
         plan_form
             .address_cache
             .with(|cache| Some(summarize_connection_count(&plan, cache)?.is_insufficient))
@@ -172,6 +172,7 @@ pub fn ExperimentSetupForm() -> impl IntoView {
             <section class="panel" id=form.validation.field_dom_id("base") tabindex="-1">
                 <h2>"Plan"</h2>
                 <p>{plan}</p>
+                <EngineSwitch form=plan_form />
                 <p class="hint">
                     "The plan in the form, except for its duration and warm-up. "
                     <a href="#/">"Change it"</a>

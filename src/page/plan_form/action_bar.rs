@@ -94,7 +94,7 @@ pub fn PlanActionBar(
     let has_key = Memo::new(move |_| form.api_key.with(|key| !key.trim().is_empty()));
     let preflight_warning = Memo::new(move |_| {
         let has_key = has_key.get();
-        let plan = form.draft.with(|d| d.to_plan().ok())?;
+        let plan = form.browser_plan()?;
         let nodes = engine.check.with(|check| match check {
             ConnectionCheckState::Done(nodes) => nodes.clone(),
             _ => Vec::new(),
@@ -117,6 +117,7 @@ pub fn PlanActionBar(
     let calibration_error =
         browser_overhead::check_calibration_allowed(&document::page_host_and_port()).err();
     let may_measure = calibration_error.is_none();
+    let calibration_error = StoredValue::new(calibration_error);
     let calibrate = move |_| {
         if let Some(plan) = plan_or_show_problems(form) {
             engine.calibrate(&plan, Box::new(|_| {}));
@@ -225,16 +226,18 @@ pub fn PlanActionBar(
                         })
                         on_click=run_trial
                     />
-                    <MenuItem
-                        label="Measure browser overhead"
-                        about=calibration_error.clone().unwrap_or_else(|| {
-                            "Loads the page's own server for four seconds".to_string()
-                        })
-                        disabled=Signal::derive(move || {
-                            !may_measure || busy.get() || checking.get() || measuring.get()
-                        })
-                        on_click=calibrate
-                    />
+                    <Show when=move || !engine.sends_natively()>
+                        <MenuItem
+                            label="Measure browser overhead"
+                            about=calibration_error.get_value().unwrap_or_else(|| {
+                                "Loads the page's own server for four seconds".to_string()
+                            })
+                            disabled=Signal::derive(move || {
+                                !may_measure || busy.get() || checking.get() || measuring.get()
+                            })
+                            on_click=calibrate
+                        />
+                    </Show>
                     <MenuItem label="Copy link" about="The plan as a link" on_click=copy />
                     <MenuItem label="Save plan" about="As a file" on_click=save />
                     <li>

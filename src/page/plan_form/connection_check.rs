@@ -63,6 +63,7 @@ fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> i
     let worst =
         addresses().map(AddressProbeResult::worst_severity).max().unwrap_or(FindingSeverity::Bad);
     let count = addresses().count();
+    let is_native = addresses().any(|address| address.is_native);
     let leaders = addresses().filter(|a| a.role.as_deref() == Some("leader")).count();
     let summary = match worst {
         FindingSeverity::Good if count == 1 => "The address is ready.".into(),
@@ -76,7 +77,7 @@ fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> i
                 node.addresses.iter().any(|a| a.worst_severity() == FindingSeverity::Bad)
             };
             let names: Vec<&str> = nodes.iter().filter(is_bad).map(|n| n.name.as_str()).collect();
-            format!("This page can't send requests to {}.", names.join(", "))
+            format!("fwit can't send requests to {}.", names.join(", "))
         }
     };
     let no_leader = (finds_leader && worst != FindingSeverity::Bad && leaders == 0).then(|| {
@@ -93,7 +94,7 @@ fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> i
         <ul class="check-list">
             {nodes.into_iter().map(|n| view! { <li>{render_node_check(n)}</li> }).collect_view()}
         </ul>
-        {(worst == FindingSeverity::Bad)
+        {(worst == FindingSeverity::Bad && !is_native)
             .then(|| {
                 view! {
                     <p>
@@ -153,7 +154,7 @@ fn render_address_check(label: String, probe: AddressProbeResult) -> impl IntoVi
                     .collect_view()}
             </span>
             {advice.into_iter().map(|a| view! { <p class="advice">{a}</p> }).collect_view()}
-            {probe.failure.map(|f| view! { <p class="hint">"The browser says: "{f}</p> })}
+            {probe.failure.filter(|_| !probe.is_native).map(|f| view! { <p class="hint">"The browser says: "{f}</p> })}
         </div>
     }
 }

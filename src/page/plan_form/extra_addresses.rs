@@ -146,7 +146,7 @@ pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
 pub fn ExtraAddressNotes(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let notes = Memo::new(move |_| {
-        let plan = form.draft.with(PlanDraft::to_plan).ok()?;
+        let plan = form.browser_plan()?;
         form.address_cache.with(|cache| {
             Some((describe_address_search(&plan, cache), summarize_connection_count(&plan, cache)?))
         })

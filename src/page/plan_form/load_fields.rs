@@ -5,6 +5,7 @@ use fwit_view_model::page::plan_form::apply_preset;
 use fwit_view_model::page::sweep_form::{describe_sweep, takes_list};
 use leptos::prelude::*;
 
+use super::engine_switch::EngineSwitch;
 use super::field::{SelectField, TextAreaField, TextField, ToggleField};
 use crate::page::state::PlanFormState;
 use fwit_plan::plan::{
@@ -91,6 +92,7 @@ pub fn EssentialLoadFields(form: PlanFormState) -> impl IntoView {
     view! {
         <fieldset class="panel">
             <legend>{SECTION_LOAD}</legend>
+            <EngineSwitch form />
             {render_section_fields(form, SECTION_LOAD)}
             <SweepLine form />
         </fieldset>

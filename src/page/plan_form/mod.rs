@@ -7,6 +7,7 @@
 mod action_bar;
 mod capacity;
 mod connection_check;
+mod engine_switch;
 mod error_summary;
 mod examples;
 mod extra_addresses;
@@ -23,6 +24,7 @@ mod start;
 mod start_prompt;
 mod trial;
 
+pub use engine_switch::EngineSwitch;
 pub use error_summary::FormErrorSummary;
 pub use extra_addresses::{
     ExtraAddressButtons, ExtraAddressNotes, find_addresses_before_start,
@@ -89,7 +91,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
                     </div>
                 </div>
                 <p class="lead">
-                    "Concurrent clients in this page send requests to a cluster or an API, and \
+                    "Concurrent clients send requests to a cluster or an API, and \
                      measure latency and throughput."
                 </p>
                 <PendingComparisonNote />

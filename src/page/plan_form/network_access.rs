@@ -41,7 +41,7 @@ fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> 
     let Ok(page) = BaseUrl::parse(&document::page_origin()) else {
         return ReachabilityReport::default();
     };
-    if draft.is_simulated() {
+    if draft.is_simulated() || draft.native.is_some() {
         return ReachabilityReport::default();
     }
     let addresses = draft.nodes.iter().flat_map(|node| {

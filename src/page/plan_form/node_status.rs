@@ -11,6 +11,7 @@ use leptos::prelude::*;
 use super::extra_addresses::PROBE_DEBOUNCE;
 use crate::browser::document;
 use crate::page::state::{EngineClient, EngineStatus, PlanFormState};
+use fwit_engine::diagnostics::connection_check::AddressProbeResult;
 use fwit_page_forms::node_list::NodeProbeState;
 use fwit_plan::plan::{NodeConfig, PlanDraft, serialization};
 use fwit_view_model::page::plan_form::is_loopback_host;
@@ -32,6 +33,7 @@ pub fn probe_nodes(
     let Some(mut plan) = plan else { return join_all(completions) };
     // Each probe's plan has one node, but the faults may name the others.
     plan.chaos.clear();
+    let is_native = engine.runs_natively(&plan);
     for node in std::mem::take(&mut plan.cluster.nodes) {
         let (url, with_key) = (node.url.clone(), api_key.is_some());
         if !should_probe(form.node_statuses.read_untracked().probe_state(&url)) {
@@ -41,13 +43,20 @@ pub fn probe_nodes(
         plan.cluster.nodes = vec![NodeConfig { extra_addresses: Vec::new(), ..node }];
         let (done, is_done) = oneshot::channel();
         completions.push(is_done);
-        engine.send_request(
+        engine.send_to_selected_engine(
             IdentifyNode {
                 plan_json: serialization::plan_to_json(&plan),
                 api_key: api_key.clone(),
             },
             move |reply| {
-                let facts = reply.ok().and_then(|mut nodes| nodes.pop()?.addresses.pop());
+                let facts = match reply {
+                    Ok(mut nodes) => nodes.pop().and_then(|mut node| node.addresses.pop()),
+                    Err(error) => Some(AddressProbeResult {
+                        is_native,
+                        failure: Some(error),
+                        ..AddressProbeResult::default()
+                    }),
+                };
                 form.node_statuses.write().record_result(
                     &url,
                     probe_id,
@@ -73,6 +82,7 @@ pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
             urls,
             draft.protocol.clone(),
             draft.custom.clone(),
+            draft.native.is_some(),
         )
     });
     let timer = StoredValue::new_local(None);
@@ -98,7 +108,7 @@ pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
                 state == NodeProbeState::Ready || is_loopback_host(&document::page_host_and_port())
             })
         };
-        if form.entered_api_key().is_none() {
+        if form.entered_api_key().is_none() && form.may_probe.get_untracked() {
             drop(probe_nodes(form, engine, None, should_probe));
         }
     });

@@ -165,7 +165,7 @@ fn OwnClusterFields(form: PlanFormState, is_http_api: bool) -> impl IntoView {
                     <Icon name="add" />
                     "Add node"
                 </button>
-                <ExtraAddressButtons form />
+                <Show when=move || !form.is_native()><ExtraAddressButtons form /></Show>
             </div>
             <ExtraAddressNotes form />
             <TrustedOriginsField form />
@@ -291,7 +291,7 @@ fn ApiKeyField(form: PlanFormState) -> impl IntoView {
                     hidden=move || form.api_key.read().is_empty() || labels.get().0 != "API key"
                     on:click=try_key
                 >
-                    "Try and add connections"
+                    {move || if form.is_native() { "Try" } else { "Try and add connections" }}
                 </button>
             </span>
             <p class="hint" id="f-api-key-hint">
@@ -335,6 +335,7 @@ fn NodeRow(form: PlanFormState, row: u32) -> impl IntoView {
         form.draft.with(|d| i.and_then(|i| d.nodes.get(i)).is_some_and(can_add_loopback_addresses))
     });
     let summary = move || match address_count.get() {
+        _ if form.is_native() => "Raft address".to_string(),
         0 | 1 => "Addresses: one".to_string(),
         n => format!("Addresses: {n}"),
     };
@@ -400,42 +401,44 @@ fn NodeRow(form: PlanFormState, row: u32) -> impl IntoView {
                     set=move |text: String| write(&|n| n.raft = Some(text.clone()))
                     hint="Only for nodes that share a host and name their leader by it, such as insi and Consul."
                 />
-                <TextAreaField
-                    form
-                    field=path("lanes")
-                    label="All addresses of this node, one per line"
-                    value=extra_addresses
-                    set=move |text: String| {
-                        form.mark_addresses_user_edited(&url.get_untracked());
-                        write(&|n| n.extra_addresses.clone_from(&text));
-                    }
-                    hint="Addresses of the same node, used instead of the one above: list that one \
-                          too. A browser opens six HTTP/1.1 connections to each: with more \
-                          addresses, more requests can be in flight at once."
-                />
-                <Show when=move || can_add.get()>
-                    <p>
-                        <button type="button" class="button" on:click=move |_| add(LoopbackAliasKind::Names)>
-                            <Icon name="add" />
-                            "Add *.localhost addresses"
-                        </button>
-                        " "
-                        <button
-                            type="button"
-                            class="button"
-                            on:click=move |_| add(LoopbackAliasKind::Addresses)
-                        >
-                            <Icon name="add" />
-                            "Add 127.0.0.2… addresses"
-                        </button>
-                        <span class="hint">
-                            " These addresses are added without a \
-                             check. Safari does not resolve names under \
-                             .localhost: there, use addresses, where the node listens on all of \
-                             127.0.0.x (Linux does by itself on 0.0.0.0)."
-                        </span>
-                    </p>
-                </Show>
+                <div hidden=move || form.is_native()>
+                    <TextAreaField
+                        form
+                        field=path("lanes")
+                        label="All addresses of this node, one per line"
+                        value=extra_addresses
+                        set=move |text: String| {
+                            form.mark_addresses_user_edited(&url.get_untracked());
+                            write(&|n| n.extra_addresses.clone_from(&text));
+                        }
+                        hint="Addresses of the same node, used instead of the one above: list that one \
+                              too. A browser opens six HTTP/1.1 connections to each: with more \
+                              addresses, more requests can be in flight at once."
+                    />
+                    <Show when=move || can_add.get()>
+                        <p>
+                            <button type="button" class="button" on:click=move |_| add(LoopbackAliasKind::Names)>
+                                <Icon name="add" />
+                                "Add *.localhost addresses"
+                            </button>
+                            " "
+                            <button
+                                type="button"
+                                class="button"
+                                on:click=move |_| add(LoopbackAliasKind::Addresses)
+                            >
+                                <Icon name="add" />
+                                "Add 127.0.0.2… addresses"
+                            </button>
+                            <span class="hint">
+                                " These addresses are added without a \
+                                 check. Safari does not resolve names under \
+                                 .localhost: there, use addresses, where the node listens on all of \
+                                 127.0.0.x (Linux does by itself on 0.0.0.0)."
+                            </span>
+                        </p>
+                    </Show>
+                </div>
             </details>
         </div>
     }
@@ -460,7 +463,7 @@ fn TrustedOriginsField(form: PlanFormState) -> impl IntoView {
             <TextAreaField
                 form
                 field="cluster.trusted_origins"
-                label="Trusted origins, one a line"
+                label="Trusted origins, one per line"
                 value
                 set=move |text: String| form.edit_draft(|d| d.trusted_origins = text)
                 hint="Where else a leader may be, such as http://10.0.0.9:7101: the API key goes \

@@ -144,7 +144,9 @@ fn render_trial_step(step: TrialRequestResult, needs_id: bool) -> impl IntoView 
     .filter(|(_, text)| !text.is_empty())
     .collect();
     let failure_advice = step.failure.map(|error| {
-        let advice = if needs_preflight {
+        let advice = if expect_context::<EngineClient>().sends_natively() {
+            "“Check connections” shows more."
+        } else if needs_preflight {
             "Before it sends this, a browser sends the node a CORS preflight: the node must allow \
              what is listed under “preflight”, or a gateway must. “Check connections” shows more."
         } else {
@@ -152,7 +154,7 @@ fn render_trial_step(step: TrialRequestResult, needs_id: bool) -> impl IntoView 
              Access-Control-Allow-Origin. “Check connections” shows which."
         };
         view! {
-            <p class="hint">"The browser says: "{error}</p>
+            <p class="hint">"Error: "{error}</p>
             <p class="advice">{advice}</p>
         }
     });

@@ -5,6 +5,7 @@
 
 mod checkpoint;
 mod inputs;
+mod native;
 mod requests;
 mod watchdog;
 
@@ -18,6 +19,8 @@ use leptos::prelude::*;
 use self::checkpoint::acquire_run_locks;
 pub use self::checkpoint::{ProgressCheckpoint, run_lock_name, run_name_from_lock};
 pub use self::inputs::read_data_file;
+use self::native::NativeConnection;
+pub use self::native::NativeStart;
 use self::requests::AddressSearch;
 pub use self::requests::{CalibrationState, ConnectionCheckState, TrialState};
 use self::watchdog::WorkerWatchdog;
@@ -27,7 +30,7 @@ use crate::browser::listener::EventListener;
 use crate::browser::locks::WebLockGuard;
 use crate::browser::page_lifecycle::PageLifecycleWatcher;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
-use crate::browser::{document, environment};
+use crate::browser::{document, environment, native_engine};
 use fwit_analysis::experiment::Experiment;
 use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
@@ -37,6 +40,7 @@ use fwit_engine::load::capacity::CapacityOptions;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
+use fwit_worker_protocol::native::NativeStatus;
 use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest, ToWorker, WorkerQuery};
 
 /// The state of the engine.
@@ -78,6 +82,7 @@ pub struct RunStartOptions {
     pub begin_at_ms: Option<f64>,
     /// Search for the capacity, instead of running the plan as it is.
     pub capacity: Option<CapacityOptions>,
+    pub native: NativeStart,
 }
 
 /// The outcome of a run or experiment.
@@ -110,6 +115,10 @@ pub struct RunningExperiment {
 #[derive(Clone, Copy)]
 pub struct EngineClient {
     pub status: RwSignal<EngineStatus>,
+    /// `None` unless `fwit serve --native` serves this page.
+    pub native: RwSignal<Option<NativeStatus>>,
+    /// Whether the user has chosen the browser, although there is a native engine.
+    prefers_browser: RwSignal<bool>,
     /// The plan of the current or last run.
     pub plan: RwSignal<Option<Plan>>,
     /// The current or last experiment; `None` if it was a single run.
@@ -137,6 +146,9 @@ pub struct EngineClient {
 
 struct EngineClientInner {
     link: Option<WorkerLink>,
+    native: NativeConnection,
+    /// Whether the native engine has the current or last run.
+    is_native_run: bool,
     inbox: Rc<RefCell<SnapshotBuffer>>,
     scheduler: FrameScheduler,
     on_end: Option<RunFinishedCallback>,
@@ -184,6 +196,8 @@ impl EngineClient {
             EventListener::on_document("visibilitychange", move |_| again.request_frame());
         let inner = EngineClientInner {
             link: None,
+            native: NativeConnection::default(),
+            is_native_run: false,
             inbox,
             scheduler,
             on_end: None,
@@ -201,6 +215,8 @@ impl EngineClient {
         };
         EngineClient {
             status: RwSignal::new(EngineStatus::Idle),
+            native: RwSignal::new(native_engine::stored_token().map(|_| NativeStatus::default())),
+            prefers_browser: RwSignal::new(native::stored_browser_preference()),
             plan: RwSignal::new(None),
             experiment: RwSignal::new(None),
             live,
@@ -238,18 +254,13 @@ impl EngineClient {
         on_checkpoint: CheckpointCallback,
         on_end: RunFinishedCallback,
     ) -> Result<(), String> {
-        let RunStartOptions { begin_at_ms, capacity } = options;
-        let message = |start: Box<StartRequest>| {
-            ToWorker::Start(Box::new(StartRequest { begin_at_ms, capacity, ..*start }))
+        let RunStartOptions { begin_at_ms, capacity, native } = options;
+        let start = StartRequest {
+            begin_at_ms,
+            capacity,
+            ..self.new_start_request(serialization::plan_to_json(&plan), &plan, api_key)
         };
-        self.start_in_worker(
-            message,
-            serialization::plan_to_json(&plan),
-            plan,
-            api_key,
-            None,
-            on_end,
-        )?;
+        self.start_in_engine(start, native, plan, None, on_end)?;
         self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
         Ok(())
     }
@@ -261,6 +272,7 @@ impl EngineClient {
         self,
         experiment: &Experiment,
         periods: Vec<PeriodRecord>,
+        native: NativeStart,
         api_key: Option<String>,
         on_checkpoint: CheckpointCallback,
         on_end: RunFinishedCallback,
@@ -280,14 +292,12 @@ impl EngineClient {
             progress: None,
             interim_result: None,
         };
-        self.start_in_worker(
-            ToWorker::Experiment,
-            json,
-            plan,
-            api_key,
-            Some((running, resumed)),
-            on_end,
-        )?;
+        let mut start = self.new_start_request(json, &plan, api_key);
+        if let Some((id, started_at)) = resumed {
+            start.since_start_s = environment::seconds_since(&started_at).unwrap_or_default();
+            (start.run_id, start.started_at) = (id, started_at);
+        }
+        self.start_in_engine(start, native, plan, Some(running), on_end)?;
         self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
         Ok(())
     }
@@ -306,47 +316,71 @@ impl EngineClient {
         Ok(())
     }
 
-    fn start_in_worker(
+    fn new_start_request(
         self,
-        message: impl FnOnce(Box<StartRequest>) -> ToWorker,
         plan_json: String,
-        plan: Plan,
+        plan: &Plan,
         api_key: Option<String>,
-        experiment: Option<(RunningExperiment, Option<(String, String)>)>,
+    ) -> StartRequest {
+        StartRequest {
+            plan_json,
+            api_key,
+            inputs: self.take_inputs_for(plan),
+            run_id: environment::new_run_id(),
+            started_at: environment::now_rfc3339(),
+            environment: environment::describe_environment(),
+            calibration: self.calibration.with_untracked(|c| c.latest.clone()),
+            ..StartRequest::default()
+        }
+    }
+
+    fn start_in_engine(
+        self,
+        mut start: StartRequest,
+        native: NativeStart,
+        plan: Plan,
+        experiment: Option<RunningExperiment>,
         on_end: RunFinishedCallback,
     ) -> Result<(), String> {
         self.ensure_idle()?;
-        let (experiment, resumed) = experiment.unzip();
-        let (run_id, started_at) = resumed
-            .flatten()
-            .unwrap_or_else(|| (environment::new_run_id(), environment::now_rfc3339()));
-        let simulated = plan.cluster.sim.is_some();
-        let locks = if simulated { Vec::new() } else { acquire_run_locks(&run_id, &plan.name) };
-        let message = message(Box::new(StartRequest {
-            plan_json,
-            api_key,
-            inputs: self.take_inputs_for(&plan),
-            run_id: run_id.clone(),
-            started_at,
-            environment: environment::describe_environment(),
-            calibration: self.calibration.with_untracked(|c| c.latest.clone()),
-            begin_at_ms: None,
-            capacity: None,
-        }));
+        let is_native = !matches!(native, NativeStart::IfSelected) || self.runs_natively(&plan);
+        let (run_id, message) = match native {
+            NativeStart::Follow(run_id) => (run_id.clone(), ToWorker::Follow { run_id }),
+            NativeStart::Sweep(runs) => {
+                let first = runs.first().ok_or("The sweep has no runs.")?.id.clone();
+                start.sweep = runs;
+                (first, ToWorker::Start(start.into()))
+            }
+            _ if experiment.is_some() => (start.run_id.clone(), ToWorker::Experiment(start.into())),
+            _ => (start.run_id.clone(), ToWorker::Start(start.into())),
+        };
+        let locks = if plan.cluster.sim.is_some() {
+            Vec::new()
+        } else {
+            acquire_run_locks(&run_id, &plan.name)
+        };
+        self.inner.update_value(|inner| inner.is_native_run = is_native);
         self.send_message(message).map_err(|error| error.to_string())?;
-        let lifecycle = PageLifecycleWatcher::watch(move |disturbance, begins| {
-            // If the worker has terminated, the disturbance no longer matters.
-            let _ =
-                self.send_message(ToWorker::Disturbance { kind: disturbance, is_active: begins });
+        if is_native {
+            native::remember_followed_run(&run_id);
+        }
+        // A native load does not depend on the page.
+        let lifecycle = (!is_native).then(|| {
+            PageLifecycleWatcher::watch(move |disturbance, begins| {
+                // If the worker has terminated, the disturbance no longer matters.
+                let _ = self
+                    .send_message(ToWorker::Disturbance { kind: disturbance, is_active: begins });
+            })
         });
         self.inner.update_value(|inner| {
             *inner.inbox.borrow_mut() = SnapshotBuffer::default();
             inner.on_end = Some(on_end);
             inner.on_checkpoint = None;
             (inner.run_id, inner.locks) = (run_id, locks);
-            inner.lifecycle = Some(lifecycle);
+            inner.lifecycle = lifecycle;
             inner.unload_guard =
-                EventListener::on_window("beforeunload", |event| event.prevent_default());
+                EventListener::on_window("beforeunload", |event| event.prevent_default())
+                    .filter(|_| !is_native);
         });
         self.started_s.set_value(environment::monotonic_now_s());
         self.live.set(LiveSnapshot::default());
@@ -442,14 +476,24 @@ impl EngineClient {
         let has_link = self.inner.with_value(|inner| inner.link.is_some());
         if !has_link {
             let link = WorkerLink::spawn("fwit engine", move |message| {
-                self.handle_worker_message(message);
+                if message.is_err() {
+                    // The link can't be dropped inside one of its own listeners.
+                    leptos::task::spawn_local(async move { self.terminate_worker() });
+                }
+                if !self.is_native_run() {
+                    self.handle_worker_message(message);
+                }
             })?;
             self.inner.update_value(|inner| inner.link = Some(link));
         }
         Ok(())
     }
 
+    /// Sends a message to the engine of the current run.
     fn send_message(self, message: ToWorker) -> Result<(), WorkerLinkError> {
+        if self.is_native_run() {
+            return self.native_link().send(message);
+        }
         self.ensure_worker_started()?;
         self.inner.with_value(|inner| inner.link.as_ref().map_or(Ok(()), |link| link.send(message)))
     }
@@ -516,12 +560,7 @@ impl EngineClient {
             }
             Ok(FromWorker::Failed(failure)) => self.fail_current_run(failure),
             Ok(_) => {}
-            Err(error) => {
-                // The link can't be dropped here, because this runs inside one of its own
-                // listeners.
-                leptos::task::spawn_local(async move { self.terminate_worker() });
-                self.fail_current_run(error.to_string().into());
-            }
+            Err(error) => self.fail_current_run(error.to_string().into()),
         }
     }
 

@@ -24,7 +24,7 @@ mod theme;
 
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};
 pub use self::engine::{
-    ConnectionCheckState, EngineClient, EngineStatus, ProgressCheckpoint, RunOutcome,
+    ConnectionCheckState, EngineClient, EngineStatus, NativeStart, ProgressCheckpoint, RunOutcome,
     RunStartOptions, TrialState, read_data_file, run_lock_name, run_name_from_lock,
 };
 pub use self::experiment_form::ExperimentFormState;

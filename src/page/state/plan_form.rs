@@ -6,10 +6,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use leptos::prelude::*;
 
+use super::engine::EngineClient;
 use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
 use super::notices::NoticeQueue;
-use crate::browser::{document, prefs};
+use crate::browser::{document, native_engine, prefs};
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_page_forms::extra_addresses::{
     self, AddressSearchOutcome, AddressSearchOutcomes, AddressSearchTrigger,
@@ -53,6 +54,8 @@ pub struct PlanFormState {
     pub slow_demo_node: RwSignal<Option<(String, u32)>>,
     /// The draft from before a simulated cluster replaced it.
     own_cluster: StoredValue<Option<PlanDraft>>,
+    /// The settings in the address that `fwit demo --native` has printed.
+    own_link: StoredValue<Option<Route>>,
 }
 
 /// Returns a unique key for a node's row.
@@ -63,17 +66,18 @@ fn next_row_key() -> u32 {
 
 impl PlanFormState {
     /// Restores the draft from before a reload, or the last used plan, or uses the preset `quick`.
-    pub fn new() -> PlanFormState {
+    pub fn new(engine: EngineClient, url_has_token: bool) -> PlanFormState {
         let before = prefs::get_session_value(DRAFT_STORAGE_KEY)
             .and_then(|json| json::parse_json(json.as_bytes()).ok());
         let last =
             prefs::get_preference("plan").and_then(|json| serialization::parse_plan(&json).ok());
         // Visitors of a hosted page have no cluster yet.
         let simulates = last.is_none()
+            && native_engine::stored_token().is_none()
             && (!is_loopback_host(&document::page_host_and_port())
                 || document::meta_content("fwit-runs").is_some());
         let plan = last.or_else(|| preset_plan("quick").map(|plan| Plan { cleanup: true, ..plan }));
-        let first = before.unwrap_or_else(|| {
+        let mut first = before.unwrap_or_else(|| {
             let mut first = plan.as_ref().map(PlanDraft::from_plan).unwrap_or_default();
             // Replaces the name of a preset by one that describes the plan.
             edit_draft_updating_name(&mut first, |_| {});
@@ -82,7 +86,12 @@ impl PlanFormState {
             }
             first
         });
+        let native_faults = move || {
+            engine.native.get().filter(|_| engine.sends_natively()).map(|status| status.faults)
+        };
+        first.native = untrack(native_faults);
         let draft = RwSignal::new(first);
+        Effect::new(move |_| draft.write().native = native_faults());
         Effect::new(move |_| {
             prefs::set_session_value(DRAFT_STORAGE_KEY, &draft.with(json::to_compact_string));
         });
@@ -114,6 +123,9 @@ impl PlanFormState {
             may_probe: RwSignal::new(false),
             slow_demo_node: RwSignal::new(None),
             own_cluster: StoredValue::new(None),
+            own_link: StoredValue::new(
+                url_has_token.then(|| Route::parse(&document::location_hash())),
+            ),
         }
     }
 
@@ -249,7 +261,10 @@ impl PlanFormState {
         if let Ok(plan) = self.draft.with_untracked(PlanDraft::to_plan) {
             self.save_as_last_plan(&plan);
         }
-        if prefill.plan.is_some() || !prefill.nodes.is_empty() {
+        // CORS does not restrict the native engine, so a stranger's link must not make it send anything.
+        if native_engine::stored_token().is_some() {
+            self.may_probe.set(self.own_link.get_value() == Some(Route::Plan(prefill.clone())));
+        } else if prefill.plan.is_some() || !prefill.nodes.is_empty() {
             self.may_probe.set(true);
         }
         document::replace_hash("#/");
@@ -266,10 +281,20 @@ impl PlanFormState {
         });
     }
 
+    /// The plan, if it is valid and a browser sends it. Tracks it.
+    pub fn browser_plan(self) -> Option<Plan> {
+        self.draft.with(|draft| draft.native.is_none().then(|| draft.to_plan().ok())?)
+    }
+
+    /// Tracks the choice of the engine.
+    pub fn is_native(self) -> bool {
+        self.draft.read().native.is_some()
+    }
+
     /// Returns the plan to use in a search for extra addresses, and tracks it; `None` if no search
     /// is necessary.
     pub fn plan_for_address_search(self, trigger: AddressSearchTrigger) -> Option<Plan> {
-        let plan = self.draft.with(PlanDraft::to_plan).ok()?;
+        let plan = self.browser_plan()?;
         self.address_cache
             .with(|cache| extra_addresses::probe_plan_for_eligible_nodes(&plan, cache, trigger))
     }
@@ -332,7 +357,8 @@ impl PlanFormState {
         prefs::set_preference("plan", Some(&serialization::plan_to_json(plan)));
     }
 
-    fn replace_draft_and_reset_rows(self, draft: PlanDraft) {
+    fn replace_draft_and_reset_rows(self, mut draft: PlanDraft) {
+        draft.native = self.draft.read_untracked().native.clone();
         let rows = draft.nodes.iter().map(|_| next_row_key()).collect();
         self.validation.reset();
         self.draft.set(draft);

@@ -68,7 +68,7 @@ impl EngineClient {
         };
         static LATEST_CHECK_ID: AtomicU32 = AtomicU32::new(0);
         let check_id = LATEST_CHECK_ID.fetch_add(1, Ordering::Relaxed) + 1;
-        self.send_request(request, move |result| {
+        self.send_to_selected_engine(request, move |result| {
             // The form may have other nodes by now.
             if check_id == LATEST_CHECK_ID.load(Ordering::Relaxed)
                 && self.check.get_untracked() == ConnectionCheckState::Running
@@ -88,7 +88,7 @@ impl EngineClient {
             return;
         }
         self.trial.set(TrialState::Running);
-        self.send_request(
+        self.send_to_selected_engine(
             TryProtocol {
                 plan_json: serialization::plan_to_json(plan),
                 api_key,

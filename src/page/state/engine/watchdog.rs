@@ -7,7 +7,9 @@ use leptos::prelude::*;
 
 use super::{EngineClient, EngineStatus};
 use crate::browser::environment::monotonic_now_s;
+use crate::browser::worker_link::WorkerLinkError;
 use fwit_analysis::run::view::LiveRunPhase;
+use fwit_worker_protocol::ToWorker;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A gap between two polls longer than this means that the whole page was suspended (for example,
@@ -100,6 +102,10 @@ impl EngineClient {
             self.status.get_untracked(),
             EngineStatus::Idle | EngineStatus::Done(_) | EngineStatus::Failed(_)
         ) {
+            if self.is_native_run() {
+                let _ = self.send_message(ToWorker::Stop);
+                return self.handle_native_message(Err(WorkerLinkError::Disconnected));
+            }
             self.terminate_worker();
             self.finish_run(Err("The load worker stopped responding, so fwit ended it.".into()));
         }

@@ -28,9 +28,10 @@ fn checkpoint_saved_at(head: &str) -> Option<String> {
 }
 
 impl RunLibrary {
-    /// Resets the checkpoint counters for a new run.
-    pub fn reset_checkpoint_counters(self) {
-        self.inner.update_value(|inner| (inner.checkpoint_parts, inner.warned) = (0, false));
+    /// Prepares for the checkpoints of a run, which follow its `saved_parts`.
+    pub fn reset_checkpoint_counters(self, saved_parts: u32) {
+        self.inner
+            .update_value(|inner| (inner.checkpoint_parts, inner.warned) = (saved_parts, false));
     }
 
     /// Saves a checkpoint of the current run.

@@ -1,0 +1,120 @@
+//! Decides which plans get the key, the client certificate and the fault commands of the command
+//! line: only those whose origins are all named there. A page can't add to that list.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Result, anyhow, bail, ensure};
+use fwit_native_transport::clock::NativeClock;
+use fwit_native_transport::transport::NativeTransport;
+use fwit_plan::plan::{BaseUrl, Plan};
+use fwit_worker_protocol::native::NativeStatus;
+
+use crate::faults::ShellFaultInjector;
+use crate::flags::{BrowserFlags, NativeEngineFlags};
+use crate::native::{NativeClientConfig, add_trusted_origins};
+
+pub struct EngineCredentials {
+    pub faults: ShellFaultInjector,
+    origins: BTreeSet<BaseUrl>,
+    /// For plans that reach only `origins`.
+    privileged: NativeClientConfig,
+    anonymous: NativeClientConfig,
+}
+
+impl EngineCredentials {
+    pub fn from_flags(flags: &NativeEngineFlags) -> Result<EngineCredentials> {
+        let mut sender = flags.sender.clone();
+        let has_credentials = flags.key_env.is_some()
+            || sender.tls.certificate.client_cert.is_some()
+            || !sender.fault.is_empty();
+        ensure!(
+            !has_credentials || !flags.trust.is_empty(),
+            "name the nodes that --key-env, --client-cert and --fault are for: --trust https://10.0.0.1:2379,https://10.0.0.2:2379"
+        );
+        ensure!(
+            has_credentials || flags.trust.is_empty(),
+            "--trust is for --key-env, --client-cert and --fault: leave it out"
+        );
+        let parse = |text: &String| {
+            BaseUrl::parse(text)
+                .map(|url| url.without_path())
+                .map_err(|error| anyhow!("--trust: {error}"))
+        };
+        let faults = ShellFaultInjector::from_flags(&sender.fault, &sender.undo)?
+            .with_timeout(sender.fault_timeout);
+        faults.validate_commands()?;
+        let key = BrowserFlags { key_env: flags.key_env.clone(), ..BrowserFlags::default() };
+        let privileged = NativeClientConfig::new(&sender, &key)?.with_faults(faults.clone());
+        if !sender.tls.ca.is_empty() {
+            privileged.tls_config()?;
+        }
+        sender.tls.certificate = Default::default();
+        let mut anonymous = NativeClientConfig::new(&sender, &BrowserFlags::default())?;
+        anonymous.network.clock = privileged.network.clock;
+        Ok(EngineCredentials {
+            faults,
+            origins: flags.trust.iter().map(parse).collect::<Result<_>>()?,
+            privileged,
+            anonymous,
+        })
+    }
+
+    pub fn clock(&self) -> NativeClock {
+        self.privileged.network.clock
+    }
+
+    pub fn named_origins(&self) -> Vec<String> {
+        self.origins.iter().map(ToString::to_string).collect()
+    }
+
+    pub fn to_status(&self) -> NativeStatus {
+        NativeStatus {
+            faults: self.faults.list_faults(),
+            credential_origins: self.named_origins(),
+            load: None,
+        }
+    }
+
+    /// A transport sends nothing to an origin that its plan neither names nor trusts. A key from
+    /// the page takes precedence.
+    pub fn connect(
+        &self,
+        plans: &mut [&mut Plan],
+        api_key: &mut Option<String>,
+    ) -> Result<Vec<NativeTransport>> {
+        ensure!(
+            plans.iter().all(|plan| plan.cluster.sim.is_none()),
+            "Simulations run in the browser."
+        );
+        let reached = BTreeSet::from_iter(
+            plans.iter().flat_map(|plan| plan.cluster.allowed_api_key_origins()),
+        );
+        let uses_commands =
+            plans.iter().any(|plan| !plan.unsupported_fault_problems(|_| None).is_empty());
+        let config = match reached.difference(&self.origins).next() {
+            None => {
+                for plan in plans.iter_mut() {
+                    self.faults.validate_names(plan)?;
+                    if api_key.is_none() {
+                        add_trusted_origins(&mut plan.cluster, &self.named_origins())?;
+                    }
+                }
+                *api_key = api_key.take().or_else(|| self.privileged.api_key.clone());
+                &self.privileged
+            }
+            Some(other)
+                if !reached.is_disjoint(&self.origins)
+                    || uses_commands && !self.origins.is_empty() =>
+            {
+                bail!(
+                    "The credentials and commands of fwit's command line are not for {other}. Remove it from the plan, or start fwit with --trust {other} too."
+                )
+            }
+            Some(_) => &self.anonymous,
+        };
+        plans
+            .iter()
+            .map(|plan| config.transport_with_key(&plan.cluster, api_key.as_deref()))
+            .collect()
+    }
+}

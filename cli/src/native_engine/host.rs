@@ -1,0 +1,122 @@
+//! This process as the host of the page's tasks.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use fwit_analysis::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
+use fwit_analysis::run::view::{RunEndReason, RunFile};
+use fwit_engine::live_run::RunStartError;
+use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_native_transport::clock::NativeClock;
+use fwit_native_transport::runs::{NativeRun, execute_native_experiment, execute_native_run};
+use fwit_native_transport::transport::NativeTransport;
+use fwit_plan::plan::{ClusterConfig, Plan};
+use fwit_plan::secret::SecretMask;
+use fwit_quantities::units::Micros;
+use fwit_runner::experiment::ExperimentEnvironment;
+use fwit_tasks::TaskHost;
+use fwit_worker_protocol::{FromWorker, RunFailure};
+
+use super::credentials::EngineCredentials;
+use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
+use crate::native::{CpuMonitor, probe_first_node_error_text};
+use crate::run_metadata;
+
+pub struct NativeHost {
+    credentials: Rc<EngineCredentials>,
+    send: Box<dyn Fn(FromWorker)>,
+    checkpoints: RefCell<RunCheckpointWriter>,
+    cpu: CpuMonitor,
+    key_mask: RefCell<SecretMask>,
+}
+
+impl NativeHost {
+    pub fn new(
+        credentials: Rc<EngineCredentials>,
+        checkpoint: CheckpointFile,
+        send: impl Fn(FromWorker) + 'static,
+    ) -> NativeHost {
+        NativeHost {
+            credentials,
+            send: Box::new(send),
+            checkpoints: RunCheckpointWriter::new(checkpoint).into(),
+            cpu: CpuMonitor::default(),
+            key_mask: SecretMask::for_api_key(None).into(),
+        }
+    }
+}
+
+/// Runs work as a task of its own, so that a panic ends only that work.
+pub async fn isolate<T: 'static, E: From<String> + 'static>(
+    work: impl Future<Output = Result<T, E>> + 'static,
+) -> Result<T, E> {
+    let crashed =
+        |_| Err("fwit has an internal error. Its terminal shows the details.".to_string().into());
+    tokio::task::spawn_local(Box::pin(work)).await.unwrap_or_else(crashed)
+}
+
+impl TaskHost for NativeHost {
+    type Transport = NativeTransport;
+    type Clock = NativeClock;
+
+    fn send_message(&self, message: FromWorker) {
+        (self.send)(message);
+    }
+
+    fn clock(&self) -> NativeClock {
+        self.credentials.clock()
+    }
+
+    fn timestamp(&self, ago: Micros) -> String {
+        run_metadata::rfc3339_ago(Duration::from_micros(ago.0))
+    }
+
+    fn connect(
+        &self,
+        plans: &mut [&mut Plan],
+        api_key: &mut Option<String>,
+    ) -> Result<Vec<NativeTransport>, String> {
+        let transports = self.credentials.connect(plans, api_key);
+        self.key_mask.replace(SecretMask::for_api_key(api_key.as_deref()));
+        transports.map_err(|error| format!("{error:#}"))
+    }
+
+    async fn execute_run(
+        &self,
+        run: &NativeRun,
+        on_snapshot: &dyn Fn(&NativeRun),
+    ) -> Result<RunEndReason, RunStartError> {
+        execute_native_run(run, on_snapshot).await
+    }
+
+    async fn execute_experiment(
+        &self,
+        experiment: &Experiment,
+        environment: ExperimentEnvironment<'_, NativeTransport, NativeClock>,
+        on_event: &dyn Fn(ExperimentEvent<'_>),
+    ) -> Result<ExperimentOutcome, RunStartError> {
+        execute_native_experiment(experiment, environment, on_event).await
+    }
+
+    async fn explain_start_error(
+        &self,
+        error: RunStartError,
+        cluster: &ClusterConfig,
+        transport: &NativeTransport,
+    ) -> RunFailure {
+        if error != RunStartError::NoNodeResponds {
+            return error.into();
+        }
+        let detail = probe_first_node_error_text(transport, cluster, self.clock()).await;
+        format!("{error}{}", self.key_mask.borrow().apply(&detail)).into()
+    }
+
+    fn report_disturbances(&self, monitor: &mut DisturbanceMonitor, now: Micros) {
+        self.cpu.sample_utilization(monitor, now);
+    }
+
+    fn save_checkpoint(&self, run_so_far: &dyn Fn(usize) -> RunFile) {
+        self.checkpoints.borrow_mut().write_if_due(run_so_far);
+    }
+}

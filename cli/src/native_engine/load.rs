@@ -1,0 +1,227 @@
+//! A load that a page has started: a run, a sweep or an experiment. It continues without the page,
+//! and saves each result in a file.
+
+use std::cell::{Cell, RefCell};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use fwit_analysis::sweep::is_finished_sweep_run;
+use fwit_tasks::experiment::ExperimentTask;
+use fwit_tasks::load::RunTask;
+use fwit_tasks::{RunHandle, to_opened_run};
+use fwit_view_model::library::run_file_name;
+use fwit_worker_protocol::native::{NativeLoad, QueuedRun};
+use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest, ToWorker};
+
+use super::credentials::EngineCredentials;
+use super::host::{NativeHost, isolate};
+use super::socket::PageConnection;
+use crate::checkpoint::CheckpointFile;
+use crate::flags::SaveFlags;
+use crate::{native, run, run_metadata, terminal};
+
+const MAX_ID_BYTES: usize = 64;
+
+#[derive(Default)]
+pub struct PageLoad {
+    runs: Vec<QueuedRun>,
+    is_experiment: bool,
+    /// The last message of each run that has ended. The next run is the current one.
+    results: RefCell<Vec<FromWorker>>,
+    /// The current run's latest message of each kind that a page needs to catch up.
+    progress: RefCell<Vec<FromWorker>>,
+    handle: RefCell<Rc<RunHandle>>,
+    /// The page, and the index of the run that it follows.
+    follower: RefCell<Option<(PageConnection, usize)>>,
+    /// The number of results up to the last one that a page has got.
+    delivered: Cell<usize>,
+    is_stopped: Cell<bool>,
+    is_running: Cell<bool>,
+}
+
+impl PageLoad {
+    pub fn new(
+        start: &mut StartRequest,
+        is_experiment: bool,
+        page: PageConnection,
+    ) -> Result<PageLoad, RunFailure> {
+        let mut runs = std::mem::take(&mut start.sweep);
+        if runs.is_empty() {
+            runs.push(QueuedRun {
+                id: start.run_id.clone(),
+                plan_json: std::mem::take(&mut start.plan_json),
+                ..QueuedRun::default()
+            });
+        }
+        // An ID becomes part of a file's name.
+        let is_valid = |id: &str| {
+            (1..=MAX_ID_BYTES).contains(&id.len())
+                && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+        };
+        if !runs.iter().all(|run| is_valid(&run.id)) {
+            return Err(
+                format!("An ID must have 1 to {MAX_ID_BYTES} letters, digits and dashes.").into()
+            );
+        }
+        Ok(PageLoad {
+            runs,
+            is_experiment,
+            follower: Some((page, 0)).into(),
+            is_running: true.into(),
+            ..PageLoad::default()
+        })
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.is_running.get()
+    }
+
+    pub fn describe(&self) -> NativeLoad {
+        let has_page = self.follower.borrow().as_ref().is_some_and(|(page, _)| page.is_open());
+        let has_news = self.is_running() || self.delivered.get() < self.results.borrow().len();
+        NativeLoad {
+            runs: self.runs.clone(),
+            is_experiment: self.is_experiment,
+            is_unattended: has_news && !has_page,
+        }
+    }
+
+    pub fn is_followed_by(&self, page: &PageConnection) -> bool {
+        self.follower.borrow().as_ref().is_some_and(|(follower, _)| follower == page)
+    }
+
+    pub fn control(&self, message: ToWorker) {
+        self.is_stopped.update(|is_stopped| is_stopped || matches!(message, ToWorker::Stop));
+        self.handle.borrow().handle_message(message);
+    }
+
+    /// Sends a page the result of a run, or its progress from now on.
+    pub fn follow(&self, page: &PageConnection, run_id: String) {
+        let begun = self.results.borrow().len() + usize::from(self.is_running());
+        let Some(index) = self.runs.iter().take(begun).position(|run| run.id == run_id) else {
+            return page.send(&FromWorker::Failed("fwit did not start this run.".into()));
+        };
+        if let Some((before, _)) = self
+            .follower
+            .replace(Some((page.clone(), index)))
+            .filter(|(before, _)| before != page && self.is_running())
+        {
+            before.send(&FromWorker::Failed("The load continues in another tab.".into()));
+        }
+        if let Some(result) = self.results.borrow().get(index) {
+            self.delivered.set(index + 1);
+            return page.send(result);
+        }
+        self.progress.borrow().iter().for_each(|message| page.send(message));
+        self.control(ToWorker::Follow { run_id });
+    }
+
+    /// Returns whether a page follows the current run.
+    fn send(&self, message: &FromWorker) -> bool {
+        let follower = self.follower.borrow();
+        let follower = follower
+            .as_ref()
+            .filter(|(page, index)| page.is_open() && *index == self.results.borrow().len());
+        follower.inspect(|(page, _)| page.send(message)).is_some()
+    }
+
+    fn report_progress(&self, message: FromWorker, checkpoint: &CheckpointFile) {
+        self.send(&message);
+        if let FromWorker::ExperimentCheckpoint(so_far) = &message {
+            checkpoint.write(&so_far.view.id, &so_far.json);
+        }
+        if !matches!(message, FromWorker::Snapshot(_) | FromWorker::RunCheckpoint(_)) {
+            let mut progress = self.progress.borrow_mut();
+            progress
+                .retain(|older| std::mem::discriminant(older) != std::mem::discriminant(&message));
+            progress.push(message);
+        }
+    }
+
+    pub async fn execute(
+        self: Rc<Self>,
+        mut start: StartRequest,
+        credentials: Rc<EngineCredentials>,
+        folder: PathBuf,
+    ) {
+        (start.environment, start.calibration) = (native::describe_native_environment(), None);
+        for (index, QueuedRun { id, plan_json, .. }) in self.runs.iter().enumerate() {
+            let mut start = if index + 1 < self.runs.len() {
+                start.clone()
+            } else {
+                std::mem::take(&mut start)
+            };
+            (start.run_id, start.plan_json) = (id.clone(), plan_json.clone());
+            let checkpoint = CheckpointFile::new(&SaveFlags {
+                output: Some(folder.join("fwit.json")),
+                no_save: false,
+            });
+            let (load, file) = (self.clone(), checkpoint.clone());
+            let host = NativeHost::new(credentials.clone(), checkpoint.clone(), move |message| {
+                load.report_progress(message, &file)
+            });
+            let work = execute_task(host, start, self.is_experiment, self.handle.borrow().clone());
+            let result = isolate(work).await.unwrap_or_else(FromWorker::Failed);
+            let line = save_result(&result, &folder, &checkpoint)
+                .unwrap_or_else(|error| format!("{error:#}"));
+            terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(&line));
+            if self.send(&result) {
+                self.delivered.set(index + 1);
+            }
+            let continues = matches!(&result, FromWorker::Finished(run) if is_finished_sweep_run(&run.view.file));
+            self.results.borrow_mut().push(result);
+            self.progress.take();
+            self.handle.take();
+            if !continues || self.is_stopped.get() {
+                break;
+            }
+        }
+        self.is_running.set(false);
+    }
+}
+
+async fn execute_task(
+    host: NativeHost,
+    start: StartRequest,
+    is_experiment: bool,
+    handle: Rc<RunHandle>,
+) -> Result<FromWorker, RunFailure> {
+    Ok(if is_experiment {
+        FromWorker::ExperimentFinished(
+            ExperimentTask::from_request(start)?.execute(&host, &handle).await?,
+        )
+    } else {
+        let file = RunTask::from_request(start)?.execute(&host, &handle).await?;
+        FromWorker::Finished(Box::new(to_opened_run(&file)))
+    })
+}
+
+/// Never replaces a file. Returns a line for the terminal.
+fn save_result(
+    result: &FromWorker,
+    folder: &Path,
+    checkpoint: &CheckpointFile,
+) -> anyhow::Result<String> {
+    let (name, id, json) = match result {
+        FromWorker::Finished(run) => (&run.view.file.name, &run.view.file.id, &run.json),
+        FromWorker::ExperimentFinished(experiment) => {
+            (&experiment.view.name, &experiment.view.id, &experiment.json)
+        }
+        FromWorker::Failed(failure) => {
+            return Ok(format!("A load failed. {}", failure.messages.join(" ")));
+        }
+        _ => return Ok(String::new()),
+    };
+    let unused_name = run_file_name(name, &run_metadata::new_run_id()?);
+    let path = Some(folder.join(run_file_name(name, id)))
+        .filter(|path| !path.exists())
+        .unwrap_or_else(|| folder.join(&unused_name));
+    let line = format!("Saved as {}", path.display());
+    run::save_result(
+        &SaveFlags { output: Some(path), no_save: false },
+        checkpoint,
+        &unused_name,
+        json,
+    )?;
+    Ok(line)
+}
