@@ -27,6 +27,7 @@ mod import;
 mod intervals;
 mod labels;
 mod library;
+mod lighter_load;
 mod live;
 mod live_controls;
 mod notices;

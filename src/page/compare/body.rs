@@ -103,6 +103,9 @@ pub(super) fn ComparisonBody(
                 let options = FilterOptions::for_comparison(&run_views(&runs), common);
                 view! { <FilterBar filters options>{computation_status(filtered, intervals)}</FilterBar> }.into_any()
             }
+            PageControl::LighterLoad => {
+                crate::page::lighter_load::lighter_load_button(&run_views(&runs))
+            }
             PageControl::Grouping if runs.len() > 2 => grouping_bar(grouping),
             PageControl::PairOperations => super::operation_pairing::operation_pairing_menus(&runs),
             _ => ().into_any(),

@@ -51,6 +51,7 @@ pub fn render_control(
             .ok()
             .map(|plan| view! { <NearReadsExperimentButton plan /> })
             .into_any(),
+        PageControl::LighterLoad => crate::page::lighter_load::lighter_load_button(&[view]),
         PageControl::Remedies => render_warning_remedies(view),
         PageControl::ImporterChoice => {
             let interpretations = view.file.source.as_ref().map(|source| source.readings.clone());

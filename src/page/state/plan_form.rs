@@ -27,6 +27,7 @@ use fwit_view_model::page::plan_form::{
     next_unused_node_name, sort_problems_in_form_order, use_own_cluster, use_simulated_cluster,
 };
 use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_view_model::run::browser_limit::with_default_browser_load;
 
 /// The session storage key of the draft, so that it survives a reload.
 const DRAFT_STORAGE_KEY: &str = "draft";
@@ -65,7 +66,7 @@ fn next_row_key() -> u32 {
 }
 
 impl PlanFormState {
-    /// Restores the draft from before a reload, or the last used plan, or uses the preset `quick`.
+    /// Restores the draft from before a reload, or the last used plan, or starts with a default.
     pub fn new(engine: EngineClient, url_has_token: bool) -> PlanFormState {
         let before = prefs::get_session_value(DRAFT_STORAGE_KEY)
             .and_then(|json| json::parse_json(json.as_bytes()).ok());
@@ -76,7 +77,13 @@ impl PlanFormState {
             && native_engine::stored_token().is_none()
             && (!is_loopback_host(&document::page_host_and_port())
                 || document::meta_content("fwit-runs").is_some());
-        let plan = last.or_else(|| preset_plan("quick").map(|plan| Plan { cleanup: true, ..plan }));
+        // A link that fills in the form keeps the load that it has always meant.
+        let is_linked = matches!(Route::parse(&document::location_hash()), Route::Plan(prefill) if !prefill.is_empty());
+        let is_light = !is_linked && native_engine::stored_token().is_none();
+        let plan = last.or_else(|| {
+            let plan = Plan { cleanup: true, ..preset_plan("quick")? };
+            Some(if is_light { with_default_browser_load(plan) } else { plan })
+        });
         let mut first = before.unwrap_or_else(|| {
             let mut first = plan.as_ref().map(PlanDraft::from_plan).unwrap_or_default();
             // Replaces the name of a preset by one that describes the plan.

@@ -17,6 +17,14 @@ const MAX_LISTED_CHECKS: usize = 70;
 /// A longer list would push the charts off the first screen.
 const MAX_EXPANDED_CHECKS: usize = 3;
 
+/// What comes before the headline if the browser limited one of the runs.
+pub(super) fn browser_limit_blocks(runs: &[&RunView]) -> Vec<Block> {
+    let Some(line) = crate::run::browser_limit::describe_browser_limit(runs) else {
+        return Vec::new();
+    };
+    vec![note_block(ColorTone::Warn, line, Vec::new()), Block::Control(PageControl::LighterLoad)]
+}
+
 /// Splits notes into the warnings, folded into one line, and the others.
 pub(super) fn split_warnings(blocks: Vec<Block>) -> (Option<Block>, Vec<Block>) {
     let (mut warnings, mut others) = (Vec::new(), Vec::new());
@@ -137,7 +145,7 @@ fn health_note(run: &RunView, has_headline: bool) -> Block {
         HealthVerdict::Healthy if !run.is_simulated() => ColorTone::Good,
         _ => ColorTone::Plain,
     };
-    let (prefix, line) = messages::health_label_and_reason(health, run.is_simulated());
+    let (prefix, line) = messages::run_health_label_and_reason(run);
     let rest = |reason: &String| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
     let warnings = health.limits.iter().chain(&health.timing_warnings);
     let mut reasons: Vec<Block> = warnings.map(rest).map(text_block).collect();

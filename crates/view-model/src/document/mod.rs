@@ -56,7 +56,9 @@ impl Document {
             return;
         }
         self.title += &format!(", {scope}");
-        if let Some(Block::Text(_, headline)) = self.lead.first_mut() {
+        if let Some(Block::Text(_, headline)) =
+            self.lead.iter_mut().find(|block| matches!(block, Block::Text(..)))
+        {
             headline.insert_str(0, &format!("At {scope}: "));
         }
     }
@@ -269,6 +271,8 @@ pub enum PageControl {
     NearReads,
     /// Suggests fixes for an overloaded browser.
     Remedies,
+    /// Offers a load that the browser can send.
+    LighterLoad,
     /// Offers other importers for another tool's file.
     ImporterChoice,
     /// The filter bar.

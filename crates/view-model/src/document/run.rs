@@ -208,7 +208,8 @@ fn first_screen_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
         }
         None => (verdict.headline, verdict.cause),
     };
-    let mut blocks = vec![Block::Text(TextStyle::Verdict, first)];
+    let mut blocks = lead::browser_limit_blocks(&[run]);
+    blocks.push(Block::Text(TextStyle::Verdict, first));
     blocks.extend(second.map(|text| Block::Text(TextStyle::Lead, text)));
     blocks.extend(rolling::rolling_table(run));
     let mut notes = lead::status_notes(run);

@@ -27,10 +27,11 @@ pub fn run_summary(run: &RunView) -> RunSummary {
         .filter(|_| !verdict.states_only_medians)
         .into_iter()
         .chain(verdict.cause);
-    let mut findings = Vec::from_iter(findings.map(text_block));
+    let mut findings =
+        [lead::browser_limit_blocks(&[run]), findings.map(text_block).collect()].concat();
     findings.extend(rolling::rolling_table(run));
     let health = &run.file.health;
-    let (label, reason) = messages::health_label_and_reason(health, run.is_simulated());
+    let (label, reason) = messages::run_health_label_and_reason(run);
     let is_distorted = health.verdict != HealthVerdict::Healthy || run.is_simulated();
     let has_fault_verdict = crate::run::verdict::fault_headline(run).is_some();
     let is_repeated = |line: &&String| {

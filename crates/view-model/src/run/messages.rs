@@ -305,6 +305,21 @@ pub fn health_label_and_reason(
     (label, first.unwrap_or_else(|| meaning.to_string()))
 }
 
+/// Like [`health_label_and_reason`]. Closing other programs does not help a browser at its limit.
+pub fn run_health_label_and_reason(run: &RunView) -> (&'static str, String) {
+    let (label, reason) = health_label_and_reason(&run.file.health, run.is_simulated());
+    let is_overloaded = run.file.health.limits.is_empty()
+        && super::browser_limit::describe_browser_limit(&[run]).is_some();
+    (
+        label,
+        if is_overloaded {
+            "Requests were delayed on the computer that sent them.".into()
+        } else {
+            reason
+        },
+    )
+}
+
 /// One cause and one action for all warnings about the load generator's own delays, which a busy
 /// computer triggers together.
 pub fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static str> {
@@ -317,7 +332,7 @@ pub fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static s
         Some("The tab was hidden during the run. Keep it visible and run again.")
     } else {
         Some(
-            "The computer that sent the load was busy or paused. Close other programs and run again.",
+            "The computer that sent the load was busy or paused. Lower the load, or close other programs.",
         )
     }
 }

@@ -1,5 +1,6 @@
 //! Text and tables for the parts of one run's result.
 
+pub mod browser_limit;
 pub mod browser_overhead;
 pub mod browser_table;
 pub mod capacity;

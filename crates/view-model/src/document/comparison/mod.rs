@@ -143,9 +143,15 @@ fn comparison_first_screen(input: ComparisonInput) -> Document {
 }
 
 pub fn comparison_document(input: ComparisonInput) -> Document {
-    if let Some(grouping) = input.grouping.filter(|grouping| !grouping.is_by_single_run) {
-        return groups::groups_document(input, grouping);
-    }
+    let mut document = match input.grouping.filter(|grouping| !grouping.is_by_single_run) {
+        Some(grouping) => groups::groups_document(input, grouping),
+        None => single_runs_document(input),
+    };
+    document.lead.splice(..0, super::lead::browser_limit_blocks(input.whole_runs));
+    document
+}
+
+fn single_runs_document(input: ComparisonInput) -> Document {
     let mut document = comparison_first_screen(input);
     let has_many_runs = input.runs.len() > 2;
     let ops: Vec<_> = input.runs.iter().map(|run| run.op_names()).collect();

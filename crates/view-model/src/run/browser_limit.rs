@@ -1,0 +1,132 @@
+//! Recognizes runs whose load the browser could not send, and finds a load that it can.
+
+use fwit_analysis::run::view::RunView;
+use fwit_plan::plan::{LoadModel, Plan, validate_plan};
+use fwit_quantities::units::Micros;
+use fwit_run_file::warning::WarningKind;
+
+/// Two slow cores send this many requests per second beside a local cluster. Delays at a lower rate
+/// come from other programs.
+const EASY_RATE_PER_S: f64 = 120.0;
+/// The form's first load, whose rate stays below [`EASY_RATE_PER_S`].
+const DEFAULT_CLIENTS: u32 = 12;
+const DEFAULT_MODEL: LoadModel =
+    LoadModel::Closed { think: Micros(80_000), jitter: Micros(40_000) };
+/// A lighter load has at most this fraction of the rate at which the browser was the limit.
+const LIGHTER_FRACTION: f64 = 0.25;
+/// With more errors, requests queue up because of the nodes.
+const MAX_ERROR_SHARE: f64 = 0.2;
+
+pub fn with_default_browser_load(mut plan: Plan) -> Plan {
+    (plan.load.clients, plan.load.model) = (DEFAULT_CLIENTS, DEFAULT_MODEL);
+    plan
+}
+
+/// How the browser limited a run, if it did. A capacity search names its own bottleneck.
+fn find_browser_limit(run: &RunView) -> Option<&'static str> {
+    use WarningKind::{ConnectionLimit, CpuPressure, LateTimers, SendDelay};
+    let has = |kind| run.file.health.warnings.iter().any(|warning| warning.kind == kind);
+    if !run.is_browser_run()
+        || run.file.capacity.is_some()
+        || run.total.error_share() > MAX_ERROR_SHARE
+    {
+        None
+    } else if run.total.rate_per_s > EASY_RATE_PER_S
+        && [LateTimers, SendDelay, CpuPressure].into_iter().any(has)
+    {
+        Some("it could not keep up with the load")
+    } else {
+        has(ConnectionLimit).then_some("clients waited for its connections")
+    }
+}
+
+/// `None` unless the browser limited one of these runs.
+pub fn describe_browser_limit(runs: &[&RunView]) -> Option<String> {
+    let causes = Vec::from_iter(runs.iter().filter_map(|run| find_browser_limit(run)));
+    let which = match (causes.len(), runs.len()) {
+        (_, 1) => "this run".into(),
+        (2, 2) => "both runs".into(),
+        (limited, all) => format!("{limited} of {all} runs"),
+    };
+    Some(format!(
+        "The browser limited {which}: {}. The figures may describe it rather than the cluster. \
+         “fwit serve --native” sends far more.",
+        causes.first()?
+    ))
+}
+
+/// The runs' plans, all slowed down alike so that they stay comparable. Closed loads keep their
+/// clients, and get a longer think time. `None` if the browser limited no run.
+pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
+    let limited = runs.iter().filter(|run| find_browser_limit(run).is_some());
+    let reached = limited.map(|run| run.total.rate_per_s).reduce(f64::min)?;
+    let target = (LIGHTER_FRACTION * reached).max(1.0);
+    let plan =
+        |run: &&RunView| validate_plan(&run.file.plan).ok().filter(|_| run.file.source.is_none());
+    let mut plans: Vec<Plan> = runs.iter().map(plan).collect::<Option<_>>()?;
+    let clients = plans.iter().map(|plan| plan.load.clients).max()?;
+    let offered =
+        runs.iter().filter_map(|run| run.file.plan.load.rate_per_s).fold(target, f64::max);
+    for plan in &mut plans {
+        match &mut plan.load.model {
+            LoadModel::Closed { think, jitter } => {
+                // The jitter keeps the clients from sending in bursts.
+                let pause = Micros::from_millis((1_000.0 * f64::from(clients) / target).ceil());
+                (*think, *jitter) = (*think + pause, *jitter + Micros(pause.0 / 2));
+            }
+            LoadModel::Open { .. } if !plan.load.stages.is_empty() => return None,
+            LoadModel::Open { rate_per_s, .. } => {
+                *rate_per_s = (*rate_per_s * target / offered).ceil()
+            }
+        }
+    }
+    Some(plans)
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_plan::plan::preset_plan;
+    use fwit_plan::plan::serialization::to_plan_file;
+    use fwit_run_file::warning::WarningLevel;
+
+    use super::*;
+    use crate::document::run::first_screen_document;
+    use crate::document::{Block, RunFilters};
+
+    fn run_with(kind: WarningKind, rate_per_s: f64) -> RunView {
+        let mut run = sample_run_view("a", 1.0);
+        run.file.plan = to_plan_file(&preset_plan("quick").unwrap());
+        run.file.health.add_warning(WarningLevel::Warning, kind, "Late.");
+        run.total.rate_per_s = rate_per_s;
+        run
+    }
+
+    fn highest_rate(plan: &Plan) -> f64 {
+        let LoadModel::Closed { think, jitter } = plan.load.model else { panic!("an open load") };
+        f64::from(plan.load.clients) / (think.as_secs() + jitter.as_secs() / 2.0)
+    }
+
+    #[test]
+    fn a_result_begins_with_the_limit_only_if_its_own_load_explains_the_delays() {
+        let begins_with_limit = |run: &RunView| matches!(&first_screen_document(run, RunFilters::default()).lead[0], Block::Note(note) if note.line.starts_with("The browser limited this run"));
+        let mut overloaded = run_with(WarningKind::CpuPressure, 400.0);
+        assert!(begins_with_limit(&overloaded));
+        assert!(begins_with_limit(&run_with(WarningKind::ConnectionLimit, 15.0)));
+        assert!(!begins_with_limit(&run_with(WarningKind::CpuPressure, 15.0)));
+        assert!(!begins_with_limit(&run_with(WarningKind::RateNotSustained, 400.0)));
+        overloaded.file.environment.insert("client".into(), "native".into());
+        assert!(!begins_with_limit(&overloaded));
+    }
+
+    #[test]
+    fn compared_runs_get_the_same_lighter_load() {
+        let runs =
+            [&run_with(WarningKind::LateTimers, 400.0), &run_with(WarningKind::TooShort, 900.0)];
+        assert!(describe_browser_limit(&runs).unwrap().contains("1 of 2 runs"));
+        let plans = lighter_plans(&runs).unwrap();
+        assert_eq!(plans[0].load, plans[1].load);
+        assert!((50.0..=100.0).contains(&highest_rate(&plans[0])));
+        assert!(highest_rate(&with_default_browser_load(plans[0].clone())) <= EASY_RATE_PER_S);
+    }
+}
