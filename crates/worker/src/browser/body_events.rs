@@ -1,6 +1,6 @@
 //! Events from the body of a response, read with `fetch`, which can send headers. The body either
 //! does not end (a sequence of JSON values, or server-sent events), or it ends when there is
-//! something new (a long poll). The JavaScript part is `body_stream.js`.
+//! something new (a long poll). The JavaScript part is `fetch.js`.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -16,12 +16,12 @@ use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitt
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_quantities::units::Micros;
 
-// The kinds of events of body_stream.js. Any other kind is a failure.
+// The kinds of events of fetch.js. Any other kind is a failure.
 const EVENT_OPENED: u8 = 0;
 const EVENT_CHUNK: u8 = 1;
 const EVENT_COMPLETE: u8 = 3;
 
-#[wasm_bindgen(module = "/src/browser/body_stream.js")]
+#[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {
     type BodyStream;
     #[wasm_bindgen(constructor)]

@@ -42,6 +42,25 @@ function isNamedHttp(url) {
   return host !== undefined && !/^[\d.]+$|^\[|(^|\.)localhost$/.test(host);
 }
 
+const NEEDS_ADDRESS_SPACE = globalThis.origin?.startsWith("https:") && "targetAddressSpace" in Request.prototype;
+// By origin, once it has responded.
+const addressSpaces = new Map();
+
+// From an https page, Chromium reaches an http host by its name only if the request declares where
+// that name leads.
+function fetchInAddressSpace(url, options) {
+  if (!NEEDS_ADDRESS_SPACE || !isNamedHttp(url)) return fetch(url, options);
+  const { origin } = new URL(url);
+  const send = async (targetAddressSpace) => {
+    const response = await fetch(url, { ...options, targetAddressSpace });
+    addressSpaces.set(origin, targetAddressSpace);
+    return response;
+  };
+  const known = addressSpaces.get(origin);
+  // A request with the wrong space is not sent, so the host gets at most one of the two.
+  return known ? send(known) : send("local").catch(() => send("loopback"));
+}
+
 function randomHex(bytes) {
   const random = crypto.getRandomValues(new Uint8Array(bytes));
   return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -53,7 +72,6 @@ export class JsFetchClient {
   // `hintHeader`, and the request in `idHeader`. With `traces`, each request begins a trace.
   constructor(done, hintHeader, idHeader, traces) {
     this.done = done;
-    this.isSecure = globalThis.origin?.startsWith("https:");
     this.hintHeader = hintHeader;
     this.idHeader = idHeader;
     this.traces = traces;
@@ -75,7 +93,7 @@ export class JsFetchClient {
     // The browser captures a stack trace for each fetch. After this await it has only one frame.
     await undefined;
     try {
-      const response = await fetch(url, {
+      const response = await fetchInAddressSpace(url, {
         method: METHODS[method],
         headers,
         body: extras?.[0] ?? body,
@@ -87,8 +105,6 @@ export class JsFetchClient {
         credentials: "omit",
         // Saves a header, and the nodes need not know the page's address.
         referrerPolicy: "no-referrer",
-        // Lets Chromium reach an http host in the local network by its name.
-        targetAddressSpace: this.isSecure && isNamedHttp(url) ? "local" : undefined,
       });
       if (response.type === "opaqueredirect") {
         // The browser exposes no details of a redirect that it does not follow.
@@ -137,5 +153,57 @@ export class JsFetchClient {
   abort(slot) {
     this.controllers[slot]?.abort();
     this.controllers[slot] = undefined;
+  }
+}
+
+// Reads a streaming or long-polling response body chunk by chunk.
+export class BodyStream {
+  // `onEvent(kind, text)` kinds: 0 opened; 1 a chunk; 2 failed, with the reason; 3 complete, with
+  // the value of the response header `positionHeader`.
+  constructor(url, post, headers, body, lastEventId, positionHeader, onEvent) {
+    this.onEvent = onEvent;
+    this.controller = new AbortController();
+    this.read(url, post, headers, body, lastEventId, positionHeader);
+  }
+
+  async read(url, post, planHeaders, body, lastEventId, positionHeader) {
+    try {
+      const headers = new Headers(planHeaders);
+      if (lastEventId) headers.set("Last-Event-ID", lastEventId);
+      const response = await fetchInAddressSpace(url, {
+        method: post ? "POST" : "GET",
+        headers,
+        body,
+        signal: this.controller.signal,
+        cache: "no-store",
+        // The API key must only be sent to the plan's own nodes.
+        redirect: "error",
+        credentials: "omit",
+        referrerPolicy: "no-referrer",
+      });
+      // 304: there is nothing new.
+      if (!response.ok && !(positionHeader !== undefined && response.status === 304)) {
+        this.onEvent(2, `HTTP ${response.status}`);
+        this.controller.abort();
+        return;
+      }
+      this.onEvent(0, "");
+      const decoder = new TextDecoder();
+      for (const reader = response.body?.getReader(); reader; ) {
+        const { done, value } = await reader.read();
+        if (done) break;
+        this.onEvent(1, decoder.decode(value, { stream: true }));
+      }
+      // Report the position last, so that an interrupted response is requested again.
+      this.onEvent(3, (positionHeader && response.headers.get(positionHeader)) || "");
+    } catch (error) {
+      this.onEvent(2, error?.message ?? "");
+    }
+  }
+
+  // Ignore events after close.
+  close() {
+    this.onEvent = () => {};
+    this.controller.abort();
   }
 }
