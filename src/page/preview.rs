@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use fwit_analysis::run::link::decode_run_link;
-use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::summary::build_first_screen_view;
 use fwit_analysis::run::time_buckets::{CommonTimeAxis, bucket_width_s, build_time_buckets};
 use fwit_analysis::run::view::{RunFile, RunView};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunSource};
@@ -72,7 +72,7 @@ fn views_with_selected_buckets(files: &[RunFile], state: &ResultViewState) -> Ve
     let selection = |file| state.selection.shifted_by(axis.origin_s(file));
     let widths = files.iter().map(|file| bucket_width_s(file, selection(file).seconds));
     let width_s = widths.max().unwrap_or(1);
-    let mut views: Vec<RunView> = files.iter().map(build_run_view).collect();
+    let mut views: Vec<RunView> = files.iter().map(build_first_screen_view).collect();
     for (view, file) in views.iter_mut().zip(files) {
         if !state.selection.is_whole_run() || view.buckets.width_s != width_s {
             view.buckets = build_time_buckets(file, &selection(file), width_s);

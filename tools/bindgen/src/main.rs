@@ -19,6 +19,8 @@ fn main() -> Result<()> {
         .out_name(&name.to_string_lossy())
         .web(true)?
         .typescript(false)
+        .remove_name_section(true)
+        .remove_producers_section(true)
         // The second file of a split module imports the first one's function table.
         .keep_lld_exports(true)
         .generate_output()

@@ -27,8 +27,62 @@ use fwit_stats::survival::{self, CensoredEstimate};
 
 /// Computes the view of a run.
 pub fn build_run_view(file: &RunFile) -> RunView {
-    let mut warnings = Vec::new();
     let measured = Measurements::from_run(file);
+    let (view, times) = build_overview(file, &measured);
+    let (used, nodes) = (&view.ops, node_names(file));
+    let cells = used.iter().flat_map(|(op, _)| {
+        nodes.iter().map(|node| measured_row(file, &measured, Some(op), Some(node)))
+    });
+    let mut view = RunView {
+        intervals: super::intervals::single_run_intervals(file, &times),
+        by_op_node: cells.filter(|row| row.issued > 0).collect(),
+        op_seconds: series_by_operation(file, used),
+        node_seconds: time_series::series_by_node(file),
+        histograms: build_log_histograms(&measured, used),
+        heat: time_series::build_heat_map(file, &times),
+        slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),
+        ..view
+    };
+    add_percentile_curves(file, &measured, &mut view);
+    super::exact_figures::apply_exact_figures(file, &mut view);
+    view
+}
+
+/// Computes only what a result's first screen shows, so that a link's first chart needs less code
+/// and time.
+pub fn build_first_screen_view(file: &RunFile) -> RunView {
+    let measured = Measurements::from_run(file);
+    let (mut view, _) = build_overview(file, &measured);
+    if view.seconds.is_empty() {
+        add_percentile_curves(file, &measured, &mut view);
+    }
+    super::exact_figures::apply_exact_figures(file, &mut view);
+    view
+}
+
+fn node_names(file: &RunFile) -> Vec<&str> {
+    file.nodes.iter().map(|node| node.name.as_str()).collect()
+}
+
+fn measured_row(
+    file: &RunFile,
+    measured: &Measurements,
+    op: Option<&str>,
+    node: Option<&str>,
+) -> StatsRow {
+    let length_s = file.window.measured_s;
+    let row = build_stats_row(measured, RunPhase::Measured, &Measure::ALL, op, node, length_s);
+    apply_reported_figures(file, row)
+}
+
+fn add_percentile_curves(file: &RunFile, measured: &Measurements, view: &mut RunView) {
+    [view.cluster_curves, view.response_curves] = [Measure::Cluster, Measure::Response]
+        .map(|measure| percentile_curves(file, measured, measure, &view.ops, &node_names(file)));
+}
+
+/// Also returns the cluster latencies of each second.
+fn build_overview(file: &RunFile, measured: &Measurements) -> (RunView, Vec<SparseHistogram>) {
+    let mut warnings = Vec::new();
     let known = index_by_name(file.operations.iter().map(|o| o.name.as_str()));
     let used: Vec<(String, OperationKind)> = file
         .operations
@@ -51,12 +105,8 @@ pub fn build_run_view(file: &RunFile) -> RunView {
             warnings.push(format!("“{op}” has counts, but this run has no such operation."));
         }
     }
-    let row = |op: Option<&str>, node: Option<&str>| {
-        let length_s = file.window.measured_s;
-        let row = build_stats_row(&measured, RunPhase::Measured, &Measure::ALL, op, node, length_s);
-        apply_reported_figures(file, row)
-    };
-    let nodes: Vec<&str> = file.nodes.iter().map(|n| n.name.as_str()).collect();
+    let row = |op: Option<&str>, node: Option<&str>| measured_row(file, measured, op, node);
+    let nodes = node_names(file);
     let total = row(None, None);
     let headlines = headline_warnings::run_headline_warnings(file, &total);
     let sums: Vec<OperationSecondStats> =
@@ -65,52 +115,39 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         file.series.seconds.iter().zip(&sums).map(|(cell, sum)| build_second_view(cell, sum));
     let seconds = seconds.collect();
     let times: Vec<SparseHistogram> = sums.into_iter().map(|sum| sum.cluster).collect();
-    let mut view = RunView {
-        file: RunFile {
-            checks: crate::checks::evaluate_checks(file),
-            leadership: file.leadership.clone().map(|history| LeadershipHistory {
-                gaps: super::outages::write_gaps_of_cluster(file),
-                ..history
-            }),
-            ..file.without_measurements()
-        },
+    let head = RunFile {
+        checks: crate::checks::evaluate_checks(file),
+        leadership: file.leadership.clone().map(|history| LeadershipHistory {
+            gaps: super::outages::write_gaps_of_cluster(file),
+            ..history
+        }),
+        ..file.without_measurements()
+    };
+    let view = RunView {
         by_kind: [OperationKind::Read, OperationKind::Write]
-            .map(|kind| (kind, summarize_operation_kind(&measured, &used, kind)))
+            .map(|kind| (kind, summarize_operation_kind(measured, &used, kind)))
             .into_iter()
             .filter(|(_, summary)| summary.count_including_censored() > 0)
             .collect(),
         total,
-        intervals: super::intervals::single_run_intervals(file, &times),
         by_op: used.iter().map(|(op, _)| row(Some(op), None)).collect(),
         by_node: with_last_hops_of_older_file(
             file,
             nodes.iter().map(|node| row(None, Some(node))).collect(),
         ),
-        by_op_node: used
-            .iter()
-            .flat_map(|(op, _)| nodes.iter().map(|node| row(Some(op), Some(node))))
-            .filter(|r| r.issued > 0)
-            .collect(),
         buckets: build_time_buckets(file, &RunSelection::default(), bucket_width_s(file, None)),
         outages: super::outages::find_outages(file),
-        op_seconds: series_by_operation(file, &used),
-        node_seconds: time_series::series_by_node(file),
         seconds,
-        cluster_curves: percentile_curves(file, &measured, Measure::Cluster, &used, &nodes),
-        response_curves: percentile_curves(file, &measured, Measure::Response, &used, &nodes),
-        histograms: build_log_histograms(&measured, &used),
-        heat: time_series::build_heat_map(file, &times),
         headlines,
         inconclusive_reason: super::useless_responses::describe_useless_operation(file),
         clients: build_client_views(file, &used),
         latency_groups: super::latency_groups::latency_groups_of_run(file),
-        slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),
         event_impacts: super::event_impact::compute_event_impacts(file),
         ops: used,
         warnings,
+        ..RunView::new(head)
     };
-    super::exact_figures::apply_exact_figures(file, &mut view);
-    view
+    (view, times)
 }
 
 /// Builds a table row: the sums of an operation, a node, both, or all, over a window of this

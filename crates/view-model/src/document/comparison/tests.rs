@@ -1,10 +1,11 @@
 //! Tests of what a comparison shows first.
 
 use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::operation_aliases::OperationAliases;
 use fwit_analysis::run::sample::sample_run_file;
 use fwit_analysis::run::select::ComparedPart;
-use fwit_analysis::run::summary::build_run_view;
+use fwit_analysis::run::summary::{build_first_screen_view, build_run_view};
 use fwit_analysis::run::view::{
     LeaderSpan, LeadershipHistory, OperationKind, RunFile, TimelineEvent, TimelineEventKind,
     WriteGap,
@@ -236,4 +237,23 @@ fn warns_of_different_tests_and_shows_durations_under_a_second() {
     let (_, text) =
         differences(&document).into_iter().find(|(label, _)| label == "Duration").unwrap();
     assert_eq!(text, "200 ms → 400 ms");
+}
+
+#[test]
+fn a_preview_has_the_same_first_screen_as_the_whole_view() {
+    let links = [
+        include_str!("../../../../../tests/fixtures/formats/link-1.txt"),
+        include_str!("../../../../../tests/fixtures/formats/link-2.txt"),
+    ];
+    let mut files = links.map(|link| decode_run_link(link.trim()).unwrap()).to_vec();
+    files.push(RunFile { series: Default::default(), ..files[1].clone() });
+    for file in files {
+        let [preview, whole] =
+            [build_first_screen_view(&file), build_run_view(&file)].map(|view| {
+                let document =
+                    crate::document::run::first_screen_document(&view, Default::default());
+                (format!("{:?}", document.lead), chart_texts(&document))
+            });
+        assert_eq!(preview, whole);
+    }
 }
