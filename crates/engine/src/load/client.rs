@@ -102,15 +102,17 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let round_trip = shared.max_rtt.get().min(shared.plan.load.warmup);
         let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
         shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
+        let mut due = shared.clock.now();
         loop {
             if shared.auth().login().is_some() {
                 Box::pin(shared.auth().wait_for_token()).await;
+                due = shared.clock.now();
             }
             if !shared.request_limit.allows_more() {
                 return;
             }
             shared.request_limit.record_begin();
-            self.execute_request(shared.clock.now()).await;
+            self.execute_request(due).await;
             if shared.permits.is_closed_to_new_requests() {
                 return;
             }
@@ -127,7 +129,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 let RunWindows { measured_from: from, measured_to: to, .. } = shared.windows.get();
                 self.pauses.record_pause(next, until, cause, (from, to));
             }
-            shared.clock.sleep_until(next.max(until)).await;
+            // Without a pause, one reading of the clock is enough.
+            due = think_start;
+            if next.max(until) > think_start {
+                shared.clock.sleep_until(next.max(until)).await;
+                due = shared.clock.now();
+            }
         }
     }
 
