@@ -34,7 +34,7 @@ fn parameters(name: &str, is_authority: bool) -> (CertificateParams, KeyPair) {
 
 /// Starts a server that accepts only certificates of its authority. Returns its URL, and a folder
 /// with a plan, certificates and keys. The client's certificate has an intermediate authority.
-fn start_server() -> (String, TempDir) {
+pub fn start_server() -> (String, TempDir) {
     let folder = TempDir::new().unwrap();
     let write = |name: &str, text: String| fs::write(folder.path().join(name), text).unwrap();
     let (params, key) = parameters("root", true);

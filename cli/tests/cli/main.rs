@@ -21,6 +21,8 @@ mod insi;
 mod interruptions;
 mod manual_examples;
 mod native;
+#[cfg(unix)]
+mod native_engine;
 mod own_api;
 mod shell;
 #[cfg(unix)]

@@ -37,6 +37,7 @@ mod keyboard;
 mod library;
 mod link;
 mod load;
+mod native;
 mod newcomer;
 mod nodes;
 mod order;

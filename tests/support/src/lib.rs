@@ -6,6 +6,7 @@ pub mod faulty_server;
 pub mod hashed_run;
 pub mod insi;
 pub mod linearizability;
+pub mod native_server;
 pub mod redirecting_api;
 pub mod rest_api;
 pub mod simulated;

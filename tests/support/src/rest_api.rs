@@ -23,6 +23,20 @@ pub const CREDENTIALS: &str = "alice:correct-horse";
 /// Every token begins with this.
 pub const TOKEN_PREFIX: &str = "t0ken-";
 
+const CORS_HEADERS: &str = "Access-Control-Allow-Origin: *\r\nAccess-Control-Allow-Methods: *\r\n\
+    Access-Control-Allow-Headers: *, Authorization\r\nAccess-Control-Expose-Headers: Location\r\n\
+    Timing-Allow-Origin: *\r\n";
+
+/// A plan whose two clients read this path.
+pub fn read_plan(url: &str, path: &str, seconds: u32) -> Value {
+    let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": path } });
+    let protocol = json!({ "title": "API", "operations": [get], "status": { "request": { "method": "GET", "path": "/status" } } });
+    json!({
+        "cluster": { "dialect": "custom", "custom": protocol, "nodes": [{ "name": "n1", "url": url }] },
+        "load": { "entities": 2, "warmup_s": 0, "duration_s": seconds },
+    })
+}
+
 /// Log in, create, read and delete, as a user would write it. `url` is the server's.
 pub fn curl_commands(url: &str) -> String {
     format!(
@@ -65,6 +79,7 @@ pub struct ApiState {
     pub items: BTreeMap<String, Value>,
     pub requests: Vec<ApiRequest>,
     pub respond_instead: Option<Override>,
+    pub omits_cors: bool,
     /// The time at which each token expires.
     tokens: BTreeMap<String, Micros>,
     last_id: u64,
@@ -212,10 +227,9 @@ fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Inst
             .map(|path| format!("Location: {path}\r\n"))
             .unwrap_or_default();
         let body = body_text(&body);
+        let cors = if state.lock().unwrap().omits_cors { "" } else { CORS_HEADERS };
         let response = format!(
-            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}Access-Control-Allow-Origin: *\r\n\
-             Access-Control-Allow-Methods: *\r\nAccess-Control-Allow-Headers: *, Authorization\r\n\
-             Access-Control-Expose-Headers: Location\r\nTiming-Allow-Origin: *\r\n\r\n{body}",
+            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}{cors}\r\n{body}",
             body.len()
         );
         stream.write_all(response.as_bytes()).ok()?;
