@@ -51,6 +51,8 @@ enum ProofMethod {
     Packages,
     /// A script in `studies/scripts/`, which receives the path of the built `fwit` binary.
     Script(&'static str),
+    /// `native.sh`, with the study of the page's native mode.
+    NativeSpeed,
 }
 
 /// A study's name and its arguments.
@@ -186,12 +188,12 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
     },
     ValidationProof {
         name: "native",
-        description: "requests per second, and per second of CPU, of `fwit run --native`, wrk, oha and k6; \
-                its latencies at a server that knows them \
+        description: "requests per second, and per second of CPU, of `fwit run --native`, the page's two \
+                modes, wrk, oha and k6; memory; latencies at a server that knows them \
                 (docs/performance.md)",
-        duration: "5 min",
+        duration: "20 min",
         method: ProofMethod::Sequence(&[
-            ProofMethod::Script("native.sh"),
+            ProofMethod::NativeSpeed,
             ProofMethod::Script("accuracy.sh"),
         ]),
         ci_studies: None,
@@ -446,17 +448,33 @@ fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
                 },
             )
         }
-        ProofMethod::Script(name) => {
-            let build = ["build", "--release", "--locked", "--package"];
-            let packages = ["fwit", "--package", "fwit-cluster"];
-            process::run_checked(cargo_command().args(build).args(packages))?;
-            let script = workspace::root_dir()?.join("studies/scripts").join(name);
-            process::echo_and_run(
-                Command::new(script).arg(workspace::target_dir()?.join("release/fwit")),
-            )
+        ProofMethod::Script(name) => process::echo_and_run(&mut build_for_script(name)?),
+        ProofMethod::NativeSpeed => {
+            let mut script = build_for_script("native.sh")?;
+            crate::build::build_page(fwit_builder::PageBuildProfile::Page)?;
+            process::run_checked(workspace_cargo_command("build").args([
+                "--test",
+                "tidy",
+                "--bin",
+                "native_page",
+            ]))?;
+            script.env("FWIT_NATIVE_PAGE", workspace::debug_binary_path("native_page")?);
+            process::echo_and_run(e2e::set_e2e_env(
+                &mut script,
+                &crate::browser::ChromeInstallation::find_or_install()?,
+            )?)
         }
         ProofMethod::Studies(list) => run_studies(list),
     }
+}
+
+/// Builds the release binaries, and returns the command of a script in `studies/scripts/`.
+fn build_for_script(name: &str) -> Result<Command> {
+    let packages = ["--package", "fwit", "--package", "fwit-cluster"];
+    process::run_checked(cargo_command().args(["build", "--release", "--locked"]).args(packages))?;
+    let mut script = Command::new(workspace::root_dir()?.join("studies/scripts").join(name));
+    script.arg(workspace::target_dir()?.join("release/fwit"));
+    Ok(script)
 }
 
 /// Runs a `cargo test` command. Cargo succeeds if a filter matches no test, for example after a
