@@ -30,7 +30,7 @@ const CORS_HEADERS: &str = "Access-Control-Allow-Origin: *\r\nAccess-Control-All
 /// A plan whose two clients read this path.
 pub fn read_plan(url: &str, path: &str, seconds: u32) -> Value {
     let get = json!({ "name": "get", "kind": "read", "key": "any", "request": { "method": "GET", "path": path } });
-    let protocol = json!({ "title": "API", "operations": [get], "status": { "request": { "method": "GET", "path": "/status" } } });
+    let protocol = json!({ "title": "API", "operations": [get] });
     json!({
         "cluster": { "dialect": "custom", "custom": protocol, "nodes": [{ "name": "n1", "url": url }] },
         "load": { "entities": 2, "warmup_s": 0, "duration_s": seconds },
