@@ -158,7 +158,7 @@ impl PageLoad {
             });
             let (load, file) = (self.clone(), checkpoint.clone());
             let host = NativeHost::new(credentials.clone(), checkpoint.clone(), move |message| {
-                load.report_progress(message, &file)
+                load.report_progress(message, &file);
             });
             let work = execute_task(host, start, self.is_experiment, self.handle.borrow().clone());
             let result = isolate(work).await.unwrap_or_else(FromWorker::Failed);

@@ -123,7 +123,7 @@ impl Session {
                 reply::<TryProtocol>(page, number, async { Err(RunHandle::BUSY_MESSAGE.into()) });
             }
             QueryRequest::TryProtocol(request) => {
-                reply::<TryProtocol>(page, number, trial::run_trial(host, request))
+                reply::<TryProtocol>(page, number, trial::run_trial(host, request));
             }
             // The page's own worker responds to all others.
             _ => page.close(),
