@@ -182,3 +182,14 @@ fn latencies_of_sysbench_with_a_rate_include_the_queue() {
         text.replace("Initializing random", "Target transaction rate: 50/sec\nInitializing random");
     assert_eq!(correction(&with_rate), OmissionCorrection::Corrected);
 }
+
+#[test]
+fn sysbench_with_a_checkpoint_is_one_run_of_the_time_after_it() {
+    let runs = import(&read_fixture("sysbench-checkpoint").repeat(2));
+    assert_eq!(runs.len(), 2);
+    for run in runs {
+        // The sum of the printed reads, writes and fsyncs per second.
+        assert!((build_run_view(&run).total.rate_per_s / 15_517.75 - 1.0).abs() < 0.01);
+        assert_eq!(run.concurrency.clients, 1);
+    }
+}

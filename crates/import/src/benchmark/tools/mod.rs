@@ -84,7 +84,13 @@ pub(super) fn split_runs<'a>(text: &str, lines: &'a [Line]) -> Vec<(&'static Too
         Vec::from_iter(tools.iter().map(|tool| [tool.signature, tool.starts].map(Pattern::new)));
     // For each program, where its next run begins if its results follow.
     let (mut pending, mut starts) = (vec![None; tools.len()], Vec::<(usize, usize)>::new());
+    let mut is_in_checkpoint = false;
     for (index, line) in lines.iter().enumerate() {
+        // sysbench prints complete results at each checkpoint, and then continues the run.
+        if is_in_checkpoint || line.text.ends_with("] Checkpoint report:") {
+            is_in_checkpoint = !line.text.starts_with(SYSBENCH.signature);
+            continue;
+        }
         for (tool, [signature, start]) in patterns.iter().enumerate() {
             if pending[tool].is_none() && start.matches(line) && !k6::is_after_results(line) {
                 pending[tool] = Some(index);

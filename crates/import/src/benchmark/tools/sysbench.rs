@@ -14,7 +14,7 @@ pub(in crate::benchmark) const SYSBENCH: Tool = Tool {
     markers: &["Threads fairness:", "Running the test with following options:"],
     signature: "Threads fairness:",
     starts: r"sysbench \d|Running the test with|SQL statistics:|General statistics:",
-    settings: r"sysbench \d|Number of (threads|IO requests):|Report intermediate|Target transaction rate:|Warmup time:|Warming up|Prime numbers limit:|(block|total) size:|\d+ files, |\S+ total file size|Block size |Read/Write ratio|Periodic FSYNC|\[ \d+s \]",
+    settings: r"sysbench \d|Number of (threads|IO requests):|Report (intermediate|checkpoint)|Target transaction rate:|Warmup time:|Warming up|Prime numbers limit:|(block|total) size:|\d+ files, |\S+ total file size|Block size |Read/Write ratio|Periodic FSYNC|\[ \d+s \]",
     details: r"(read|write|other|total|reconnects|min|max|sum|events per second|events/s \(eps\)|Total operations):|(read|written), MiB/s:|\S+ MiB transferred|(events|execution time) \(avg/stddev\):|[\d.]+ \|",
     has_several_tests: false,
     read: read_sysbench,
@@ -24,7 +24,11 @@ fn read_sysbench(lines: Lines<'_>) -> Result<ToolRun, String> {
     let rate =
         |name: &str, pattern: &str| Some(MetricValue::rate(name, lines.take_number(pattern)?));
     let events = lines.take_number(r"total number of events: (\d+)").unwrap_or_default();
-    let seconds = lines.take_number(r"(?:total time|time elapsed): ([\d.]+)s").filter(|s| *s > 0.0);
+    // A checkpoint resets all figures except the total time.
+    let times = lines.take_all(r"(?:total time|time elapsed): ([\d.]+)s");
+    let mut times = times.iter().rev().filter_map(|found| parse_decimal(found[0]));
+    let (end_s, checkpoint_s) = (times.next(), times.next());
+    let seconds = end_s.map(|s| s - checkpoint_s.unwrap_or_default()).filter(|s| *s > 0.0);
     let per_second = rate("transactions", r"transactions: \d+ \(([\d.]+) per sec")
         .or_else(|| Some(MetricValue::rate("events per second", events / seconds?)));
     let tail = lines.take_all(r"((\d+)th percentile): ([\d.]+)").pop();
@@ -42,6 +46,11 @@ fn read_sysbench(lines: Lines<'_>) -> Result<ToolRun, String> {
         [events, per_second.as_ref().map_or(0.0, |rate| rate.value)],
     );
     if let Some(draft) = &mut draft {
+        if let Some(s) = checkpoint_s {
+            draft.warn(format!(
+                "These figures cover only the time after the last checkpoint, at {s:.0} s."
+            ));
+        }
         let test = lines
             .find("(SQL|CPU|File|Running memory) (?:statistics|speed|operations)")
             .map(|found| found[0].trim_start_matches("Running "));
