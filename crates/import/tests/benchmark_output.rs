@@ -193,3 +193,10 @@ fn sysbench_with_a_checkpoint_is_one_run_of_the_time_after_it() {
         assert_eq!(run.concurrency.clients, 1);
     }
 }
+
+#[test]
+fn the_mean_of_pgbench_includes_failures_if_it_says_so() {
+    let text = read_fixture("pgbench-including-failures");
+    let includes = |text: &str| build_run_view(&import(text)[0]).latencies_include_failures();
+    assert!(includes(&text) && !includes(&text.replace("(including failures)", "")));
+}

@@ -83,6 +83,8 @@ fn read_pgbench(lines: Lines<'_>) -> Result<ToolRun, String> {
         ] {
             draft.environment.extend(text(pattern).map(|value| (name.into(), value)));
         }
+        let includes_failures = totals.find(r"latency average.*\(including failures\)").is_some();
+        let timed = if includes_failures { processed + failed } else { processed };
         let reported = |count: f64, us| ReportedLatency {
             count: count as u64,
             mean_us: mean_us(us),
@@ -97,10 +99,10 @@ fn read_pgbench(lines: Lines<'_>) -> Result<ToolRun, String> {
             reported(counts[0], mean).add_for_operation(draft, op_node);
         }
         if scripts.len() > 1 {
-            reported(processed, mean).add_for_whole_run(draft);
+            reported(timed, mean).add_for_whole_run(draft);
         } else {
             let op_node = add_script(draft, &test, counts);
-            reported(processed, mean).add_for_sole_operation(draft, op_node);
+            reported(timed, mean).add_for_sole_operation(draft, op_node);
         }
         if let Some(late) =
             totals.find(r"number of transactions above the (\S+) ms latency limit: ([1-9]\d*)")
@@ -109,6 +111,15 @@ fn read_pgbench(lines: Lines<'_>) -> Result<ToolRun, String> {
                 "{} transactions exceeded the latency limit of {} ms. They count as successful.",
                 late[1], late[0]
             ));
+        }
+        if let Some(retried) = totals.find(r"number of transactions retried: ([1-9]\d*)") {
+            draft.add_uncounted_failures(
+                "retried errors",
+                format!(
+                    "pgbench retried {} transactions. Only their last attempt counts.",
+                    retried[0]
+                ),
+            );
         }
         if lines.find(".*Run was aborted").is_some() {
             draft.add_uncounted_failures(
