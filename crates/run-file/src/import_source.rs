@@ -13,6 +13,9 @@ pub const UNCOUNTED_FAILURES: &str = "uncounted failures";
 /// The entry of an imported run's environment that says why its count and duration are not known.
 pub const ASSUMED_DURATION: &str = "assumed duration";
 
+/// The entry of an imported run's environment with the step of its latencies, if that is coarse.
+pub const LATENCY_STEP_US: &str = "latencies rounded to, µs";
+
 /// Another tool's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportSource {

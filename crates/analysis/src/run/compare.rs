@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::columns::StatColumn;
 use super::intervals::have_same_settings;
-use super::like_for_like::{WorkDifference, is_beyond_each_operation};
+use super::like_for_like::{WorkDifference, is_beyond_each_operation, is_within_rounding};
 use super::view::{LatencyGroupsView, Measure, RunView, StatsRow, SubscriberResults};
 use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 
@@ -448,6 +448,11 @@ fn neutralize_changes_of_other_work(
                     && metric.unit == ValueUnit::Micros =>
                 {
                     ", including failed requests".into()
+                }
+                None if metric.unit == ValueUnit::Micros
+                    && is_within_rounding([0.0, change.difference], &[runs[0], runs[run]]) =>
+                {
+                    ", but within the rounding of the files".into()
                 }
                 None if is_common_percentile
                     && metric.values[run].zip(metric.values[0]).is_some_and(|(b, a)| {

@@ -2,6 +2,7 @@
 //! kinds of responses. Otherwise a lower latency does not mean a faster system.
 
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::import_source::LATENCY_STEP_US;
 use fwit_stats::repeats::geometric_mean;
 use serde::Serialize;
 
@@ -203,4 +204,12 @@ fn mixes_differ(runs: [&[&StatsRow]; 2]) -> bool {
     }
     moved >= MIN_MIX_DIFFERENCE
         || !runs[0].iter().any(|row| runs[1].iter().any(|other| other.op == row.op))
+}
+
+/// Whether the rounding in one of these runs' files could explain the difference of two latencies.
+pub fn is_within_rounding([a_us, b_us]: [f64; 2], runs: &[&RunView]) -> bool {
+    let steps = runs
+        .iter()
+        .filter_map(|run| run.file.environment.get(LATENCY_STEP_US)?.parse::<f64>().ok());
+    steps.reduce(f64::max).is_some_and(|step| a_us != b_us && (a_us - b_us).abs() <= step)
 }

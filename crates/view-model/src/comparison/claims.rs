@@ -4,7 +4,7 @@ use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::compare::{MetricAcrossRuns, RunComparison};
 use fwit_analysis::run::like_for_like::{
-    OutcomeShift, ResponseClass, WorkDifference, is_beyond_each_operation,
+    OutcomeShift, ResponseClass, WorkDifference, is_beyond_each_operation, is_within_rounding,
 };
 use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunView};
 
@@ -169,7 +169,7 @@ pub fn comparison_claims(
         claims.push(Claim::NotComparable(ClaimedMetric::Latency(LatencyScope::All)));
     }
     claims.extend(candidates.iter().map(|candidate| match is_pair {
-        true => change_claim(candidate, &comparison.work_differences[1]),
+        true => change_claim(candidate, runs, &comparison.work_differences[1]),
         false => ranking_claim(candidate, comparison, runs, &ranked),
     }));
     claims.extend((more > 0).then_some(Claim::MoreOperations(more)));
@@ -239,7 +239,7 @@ fn outcome_claims(comparison: &RunComparison, runs: &[&RunView]) -> Vec<Claim> {
     first.into_iter().chain(errors).map(|shift| Claim::Outcomes { run: 1, shift }).collect()
 }
 
-fn change_claim(candidate: &Candidate, difference: &WorkDifference) -> Claim {
+fn change_claim(candidate: &Candidate, runs: &[&RunView], difference: &WorkDifference) -> Claim {
     let metric = candidate.metric.clone();
     let (Some(before), Some(after)) =
         (candidate.values[0].filter(|value| *value > 0.0), candidate.values[1])
@@ -256,7 +256,9 @@ fn change_claim(candidate: &Candidate, difference: &WorkDifference) -> Claim {
         (shift.rise() > 0.0) == looks_better
             && (metric.is_latency() || looks_better || shift.class != ResponseClass::Errors)
     };
-    if after != before && difference.shifts.iter().any(confounds) {
+    if after != before && difference.shifts.iter().any(confounds)
+        || metric.is_latency() && is_within_rounding([before, after], runs)
+    {
         return Claim::NotComparable(metric);
     }
     Claim::Change { metric, values: [before, after], certainty: candidate.certainty(1) }

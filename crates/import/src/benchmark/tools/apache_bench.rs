@@ -104,6 +104,9 @@ fn add_results(
     let (precise, coarse): (Vec<_>, Vec<_>) = rows
         .filter_map(|(_, row)| Some((parse_decimal(row[0])?, parse_decimal(row[1])?)))
         .partition(|(_, ms)| *ms >= MIN_PRECISE_MS);
+    if coarse.is_empty() && precise.iter().any(|(_, ms)| *ms < 2.0 * MIN_PRECISE_MS) {
+        super::note_coarse_latencies(draft, US_PER_MS);
+    }
     if !coarse.is_empty() {
         draft.warn("Percentiles below 5 ms were left out, because ApacheBench rounds them to whole milliseconds.");
     }

@@ -100,7 +100,7 @@ fn read_summary(tool: &'static str, lines: Lines<'_>) -> ToolRun {
             draft.warn("Only the first million responses are listed. The counts and the duration are of those.");
         }
         if mean.is_some_and(|us| us < 1e3) && lines.find(r"Average: \S+ secs").is_some() {
-            draft.warn("Its latencies are rounded to 0.1 ms, which is coarse for such short ones.");
+            super::note_coarse_latencies(draft, 100.0);
         }
     }
     ToolRun {

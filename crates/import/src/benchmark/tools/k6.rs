@@ -175,7 +175,7 @@ fn read_k6(lines: Lines<'_>) -> ToolRun {
             );
         }
         if lines.find(r".*http_req_duration\.+: .*=0\.0\ds").is_some() {
-            draft.warn("Its latencies are rounded to 10 ms, which is coarse for such short ones.");
+            super::note_coarse_latencies(draft, 10_000.0);
         }
     }
     ToolRun { values, failed_share, draft, ..ToolRun::default() }

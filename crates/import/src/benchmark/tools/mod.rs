@@ -12,7 +12,7 @@ mod pgbench;
 mod redis;
 mod sysbench;
 
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
+use fwit_run_file::import_source::{LATENCY_STEP_US, LatencyDetail, OmissionCorrection};
 
 use super::metric::MetricValue;
 use super::text::{Line, Lines, Pattern, split_lines};
@@ -218,6 +218,14 @@ fn new_draft(
     });
     draft.duration_s = Some(count / rate);
     (1e-6..1e8).contains(&(count / rate)).then_some(draft)
+}
+
+fn note_coarse_latencies(draft: &mut RunDraft, step_us: f64) {
+    draft.environment.push((LATENCY_STEP_US.into(), step_us.to_string()));
+    draft.warn(format!(
+        "Its latencies are rounded to {} ms, which is coarse for such short ones.",
+        step_us / US_PER_MS
+    ));
 }
 
 /// A latency in whole µs. One that was rounded to zero is unknown.

@@ -1,6 +1,8 @@
 //! The typical values of each group, and their changes from the baseline of its row.
 
-use fwit_analysis::run::like_for_like::{WorkDifference, is_beyond_each_operation};
+use fwit_analysis::run::like_for_like::{
+    WorkDifference, is_beyond_each_operation, is_within_rounding,
+};
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
@@ -123,6 +125,7 @@ impl<'a> GroupTable<'a> {
                         || metric.is_latency()
                             && metric.operation().is_none()
                             && is_beyond_each_operation(b / a, [&pair[0], &pair[1]], measure)
+                        || metric.is_latency() && is_within_rounding([a, b], &pair.concat())
                         || work.latencies_include_failures && metric.is_latency();
                     cells[group].metrics[index].change = Some(GroupChange {
                         ratio: b / a,

@@ -7,6 +7,7 @@ mod tables;
 mod tests;
 mod tiles;
 
+use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::compare::{MetricAcrossRuns, RealOrSimulated, RunComparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervals, MIN_SECONDS_FOR_INTERVAL, have_same_settings,
@@ -36,7 +37,7 @@ use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
-use fwit_run_file::import_source::{ASSUMED_DURATION, UNCOUNTED_FAILURES};
+use fwit_run_file::import_source::{ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES};
 
 pub use self::groups::group_charts_block;
 
@@ -135,7 +136,13 @@ fn comparison_first_screen(input: ComparisonInput) -> Document {
     ];
     let facts = [
         format!("baseline: {}", names.first().map_or("", String::as_str)),
-        format!("{} {} latency", percentile_label(percentile), comparison.measure.name()),
+        format!(
+            "{} {} latency",
+            crate::comparison::claims::latency_metric(comparison, None, percentile)
+                .filter(|metric| metric.id == StatColumn::Mean.id())
+                .map_or(percentile_label(percentile), |_| "mean".into()),
+            comparison.measure.name()
+        ),
         selection_label(input.selection),
     ];
     let facts = facts.into_iter().filter(|fact| !fact.is_empty()).collect();
@@ -206,6 +213,9 @@ fn list_warnings(input: ComparisonInput) -> Vec<String> {
         input
             .quoted_names_where(|run| run.file.environment.contains_key(ASSUMED_DURATION))
             .map(|names| format!("the count and the duration are assumed in {names}")),
+        input
+            .quoted_names_where(|run| run.file.environment.contains_key(LATENCY_STEP_US))
+            .map(|names| format!("latencies are coarsely rounded in {names}")),
     ];
     let uncounted_kinds = std::collections::BTreeSet::from_iter(
         whole_runs.iter().filter_map(|run| run.file.environment.get(UNCOUNTED_FAILURES)),

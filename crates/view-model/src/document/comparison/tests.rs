@@ -257,3 +257,15 @@ fn a_preview_has_the_same_first_screen_as_the_whole_view() {
         assert_eq!(preview, whole);
     }
 }
+
+#[test]
+fn a_difference_within_the_rounding_of_a_file_is_no_change() {
+    let mut rounded = run(true, 10, 30, 0);
+    rounded.environment.insert(LATENCY_STEP_US.into(), "10000".into());
+    let document = compare(&[run(true, 7, 10, 0), rounded], &RunSelection::default());
+    assert!(
+        headline(&document).contains("read latency not comparable, write latency 3"),
+        "{}",
+        headline(&document)
+    );
+}
