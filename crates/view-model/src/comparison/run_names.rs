@@ -83,6 +83,8 @@ fn distinct_name_parts(names: &[&str]) -> Vec<String> {
     let parts: Vec<Vec<char>> = names.iter().map(|name| distinct(name).chars().collect()).collect();
     let shared = |a: &[char], b: &[char]| a.iter().zip(b).take_while(|(a, b)| a == b).count();
     let prefix = parts.iter().map(|part| shared(part, &parts[0])).min().unwrap_or_default();
+    // Removing a few characters gains nothing, and may cut a number.
+    let prefix = if prefix < 4 { 0 } else { prefix };
     let shorten = |part: &Vec<char>| {
         let skipped = part.len().saturating_sub(MAX_NAME_CHARS).min(prefix);
         let mut short: Vec<char> = part.iter().copied().skip(skipped).collect();
