@@ -52,6 +52,8 @@ pub fn is_secret_name(name: &str) -> bool {
         "key" => before(i).is_some_and(|before| !NON_SECRET_QUALIFIERS.contains(&before)),
         "assertion" => before(i).is_none_or(|before| before == "client"),
         "token" => before(i).is_none_or(|before| !NON_SECRET_QUALIFIERS.contains(&before)),
+        // Paging cursors of OData.
+        "skiptoken" | "deltatoken" => false,
         "jwt" | "pass" | "passphrase" | "pwd" | "passwd" | "sig" | "session" => true,
         word => {
             word.starts_with("auth")
@@ -213,6 +215,7 @@ mod tests {
             "key",
             "Idempotency-Key",
             "page_token",
+            "$skiptoken",
             "pageToken",
             "monkey",
             "sort_key",
