@@ -415,6 +415,19 @@ fn plan_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
     differences.into_iter().map(convert).collect()
 }
 
+/// A server that is started for each run often gets a new port from the system.
+fn without_ephemeral_port(url: &str) -> String {
+    const FIRST_EPHEMERAL_PORT: u16 = 10_000;
+    url.split_inclusive([':', '/', ' '])
+        .scan(false, |is_port, part| {
+            let number = part.trim_end_matches(['/', ' ']);
+            let is_ephemeral = std::mem::replace(is_port, part.ends_with(':'))
+                && number.parse().is_ok_and(|port: u16| port >= FIRST_EPHEMERAL_PORT);
+            Some(if is_ephemeral { part.replacen(number, "*", 1) } else { part.into() })
+        })
+        .collect()
+}
+
 fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
     let url = |run: &RunView| {
         let mut urls = Vec::from_iter(
@@ -423,7 +436,15 @@ fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
         urls.sort_unstable();
         run.file.source.as_ref().map(|_| urls.join(" "))
     };
-    let mut dimensions = vec![stated_by(runs, DimensionKind::Setting, "url", &url)];
+    let mut urls = stated_by(runs, DimensionKind::Setting, "url", &url);
+    if urls.level_count() == runs.len() && runs.len() > 3 {
+        urls = Dimension::new(
+            urls.kind,
+            "url",
+            urls.values.iter().map(|url| without_ephemeral_port(url)).collect(),
+        );
+    }
+    let mut dimensions = vec![urls];
     for name in IMPORTED_SETTINGS {
         dimensions.push(
             stated_by(runs, DimensionKind::Setting, name, &|run| {
@@ -435,4 +456,10 @@ fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
         );
     }
     dimensions
+}
+
+#[cfg(test)]
+#[test]
+fn only_ephemeral_ports_are_ignored() {
+    assert_eq!(without_ephemeral_port("a:41234/40000 b:8080"), "a:*/40000 b:8080");
 }

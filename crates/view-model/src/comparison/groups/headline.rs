@@ -5,6 +5,7 @@ use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::units::capitalize;
 use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
 
+use super::layout::Grouping;
 use super::metrics::MetricKind;
 use super::table::{GroupChange, GroupTable};
 use crate::number_format::{format_count_with_noun, format_percent};
@@ -14,6 +15,8 @@ const MAX_SENTENCES: usize = 3;
 const OPERATION_WEIGHT: f64 = 0.25;
 const MAX_LISTED: usize = 3;
 const HIGH_ERROR_SHARE: f64 = 0.01;
+/// A change or a throughput of at least this share of the largest one counts as similar to it.
+const SIMILAR_SHARE: f64 = 0.9;
 
 /// The most serious comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,6 +101,8 @@ pub fn groups_headline(table: &GroupTable) -> String {
         }
         _ => Some("No other difference was found".into()),
     });
+    sentences.extend(table.describe_incomplete_rows().filter(|_| !findings.is_empty()));
+    sentences.extend(table.suggest_repeats().filter(|_| !findings.is_empty()));
     sentences.join(". ") + "."
 }
 
@@ -136,6 +141,23 @@ impl GroupTable<'_> {
                         FindingKind::Faster
                     }
         })
+    }
+
+    fn rests_only_on(
+        &self,
+        finding: &Finding,
+        row: usize,
+        is_kind: fn(&MetricKind) -> bool,
+    ) -> bool {
+        let mut evidence = self.evidence(row, finding.group, finding.kind).peekable();
+        evidence.peek().is_some() && evidence.all(|(metric, _)| is_kind(&self.metrics[metric].kind))
+    }
+
+    pub fn concerns_only_tail(&self, finding: &Finding) -> bool {
+        finding
+            .rows
+            .iter()
+            .all(|row| self.rests_only_on(finding, *row, |kind| *kind == MetricKind::TailLatency))
     }
 
     fn classify(&self, row: usize, group: usize) -> Vec<FindingKind> {
@@ -282,10 +304,11 @@ impl GroupTable<'_> {
             }),
         };
         let row = rows.iter().copied().max_by(|a, b| size(a).total_cmp(&size(b)))?;
-        let most = if rows.len() > 1 {
-            format!(", most at {}", self.grouping.rows[row].label)
-        } else {
-            String::new()
+        let is_even = rows.iter().all(|other| size(other) >= SIMILAR_SHARE * size(&row));
+        let most = match (rows.len(), is_even) {
+            (1, _) => String::new(),
+            (_, true) => format!(", for example at {}", self.grouping.rows[row].label),
+            (_, false) => format!(", most at {}", self.grouping.rows[row].label),
         };
         let changes = self.describe_changes(
             row,
@@ -321,12 +344,29 @@ impl GroupTable<'_> {
             FindingKind::Slower | FindingKind::Faster => {
                 let verbs = if self.is_of_capacities() {
                     ["sustains more", "sustains less"]
+                } else if self.concerns_only_tail(finding) {
+                    ["has a lower tail latency", "has a higher tail latency"]
                 } else {
                     ["is faster", "is slower"]
                 };
                 let verb = verbs[usize::from(*kind == FindingKind::Slower)];
+                // The main table shows no proven change in such rows.
+                let narrow = Vec::from_iter(rows.iter().filter(|other| {
+                    **other != row
+                        && self.rests_only_on(finding, **other, |kind| {
+                            matches!(kind, MetricKind::LatencyOfOperation(_))
+                        })
+                }));
+                let limit = match narrow[..] {
+                    [] => String::new(),
+                    [only] => format!(
+                        " (at {} only in single operations)",
+                        self.grouping.rows[*only].label
+                    ),
+                    _ => format!(" (in {} rows only in single operations)", narrow.len()),
+                };
                 format!(
-                    "{}{scope}{most}: {changes}{}",
+                    "{}{scope}{limit}{most}: {changes}{}",
                     if is_other_side {
                         format!("But it {verb}")
                     } else {
@@ -385,6 +425,35 @@ impl GroupTable<'_> {
         )
     }
 
+    fn describe_incomplete_rows(&self) -> Option<String> {
+        let Grouping { names, rows, .. } = self.grouping;
+        let gaps = Vec::from_iter(rows.iter().flat_map(|row| {
+            row.runs
+                .iter()
+                .zip(names)
+                .filter(|(runs, _)| runs.is_empty())
+                .map(move |(_, name)| (name, &row.label))
+        }));
+        match gaps[..] {
+            [] => None,
+            [(name, label)] => Some(format!("There is no run of {name} at {label}")),
+            _ => Some(format!("{} cells have no run", gaps.len())),
+        }
+    }
+
+    /// For single runs whose rows are named by bare numbers.
+    fn suggest_repeats(&self) -> Option<String> {
+        let Grouping { across, rows, .. } = self.grouping;
+        let name = self.grouping.repeats_options().find(|name| Some(*name) == across.as_ref())?;
+        rows.iter()
+            .all(|row| {
+                row.label.parse::<u32>().is_ok() && row.runs.iter().all(|runs| runs.len() < 2)
+            })
+            .then(|| {
+                format!("If the rows are repeats, choose that under Repeats (--repeats {name})")
+            })
+    }
+
     fn describe_high_errors(&self) -> Option<String> {
         let shares = self.cells.iter().zip(&self.grouping.rows).flat_map(|(cells, row)| {
             cells.iter().filter_map(move |cell| Some((cell.error_share?, row)))
@@ -432,6 +501,20 @@ impl GroupTable<'_> {
         );
         if !ends.is_empty() {
             text += &format!("; {} was {}", self.metrics[0].name, ends.join(" and "));
+        }
+        let curve = Vec::from_iter(known(rate).filter(|(row, _)| {
+            rows[*row].position.is_some() && rows[*row].facet == rows[peak.0].facet
+        }));
+        let is_near_peak = |value: f64| value >= SIMILAR_SHARE * peak.1;
+        let knee = curve.iter().find(|(row, value)| *row < peak.0 && is_near_peak(*value));
+        let fall = curve.last().filter(|(_, value)| !is_near_peak(*value));
+        let shape = Vec::from_iter(
+            [("was already", knee), ("fell to", fall)]
+                .into_iter()
+                .filter_map(|(verb, point)| Some(format!("{verb} {}", at(rate, *point?)))),
+        );
+        if !shape.is_empty() {
+            text += &format!(". The {} {}", self.metrics[rate].name, shape.join(", and "));
         }
         Some(text)
     }

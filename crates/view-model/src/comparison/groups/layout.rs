@@ -56,6 +56,9 @@ pub struct Grouping {
     /// The dimension that the user has declared as repeats.
     #[serde(skip)]
     pub repeats: Option<String>,
+    /// The number of runs that are left out because they duplicate another.
+    #[serde(skip)]
+    pub copies: usize,
     /// Why the user's choice was not followed.
     #[serde(skip)]
     pub problem: Option<String>,
@@ -158,6 +161,7 @@ impl Grouping {
             });
         }
         Grouping {
+            copies: runs.len() - rows.iter().flat_map(|row| &row.runs).map(Vec::len).sum::<usize>(),
             by: by.name,
             across: across.map(|across| across.name.clone()),
             names,

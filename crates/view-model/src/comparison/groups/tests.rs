@@ -192,3 +192,27 @@ fn one_disturbed_run_hides_no_change_in_another_row() {
     let named = Vec::from_iter(table.describe_disturbed_cells());
     assert!(named.len() == 1 && named[0].contains("v1 at 2 clients"), "{named:?}");
 }
+
+#[test]
+fn headline_names_a_worse_tail_and_a_missing_cell() {
+    let mut runs = sweep(0, [0.0; 5], [0.8; 5]);
+    runs[15..].iter_mut().flat_map(|run| &mut run.total.cluster.at_us[1..]).for_each(|us| *us *= 4);
+    let text = headline(&group(&runs), &runs);
+    assert!(
+        text.starts_with("v2 has a higher tail latency than v1 throughout, for example"),
+        "{text}"
+    );
+    runs.retain(|run| run.file.plan.load.clients != 8 || run.file.plan.seed < 15);
+    assert!(headline(&group(&runs), &runs).ends_with("There is no run of v2 at 8 clients."));
+}
+
+#[test]
+fn headline_of_one_curve_names_saturation_and_overload() {
+    let runs = [(1, 100.0), (4, 395.0), (16, 400.0), (64, 250.0)]
+        .map(|(clients, rate)| run(clients, [1.0, 1.0, rate]));
+    let text = headline(&group(&runs), &runs);
+    assert!(
+        text.ends_with("was already 395/s at 4 clients, and fell to 250/s at 64 clients."),
+        "{text}"
+    );
+}

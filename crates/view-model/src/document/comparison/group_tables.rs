@@ -51,6 +51,9 @@ fn metric_cell(table: &GroupTable, cells: &[GroupCell], index: usize) -> TableCe
         }
         (true, _) if (change.ratio > 1.0) == metric.is_latency() => (ColorTone::Bad, "worse ●"),
         (true, _) => (ColorTone::Good, "better ●"),
+        _ if change.interval.is_some_and(|[low, high]| low > 1.0 || high < 1.0) => {
+            (ColorTone::Plain, "◐")
+        }
         (_, Some(_)) => (ColorTone::Plain, "○"),
         _ => (ColorTone::Plain, ""),
     };

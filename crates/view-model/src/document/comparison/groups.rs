@@ -11,7 +11,9 @@ use super::{
 use crate::charts::groups::ChartedGroups;
 use crate::comparison::compared_runs::MAX_COMPARED_RUNS;
 use crate::comparison::differences::{RunDifference, describe_leaders, join_values, list_problems};
-use crate::comparison::groups::{Dimension, GroupTable, Grouping, MetricKind, groups_headline};
+use crate::comparison::groups::{
+    Dimension, GroupTable, Grouping, MetricKind, groups_headline, list_findings,
+};
 use crate::document::{
     Block, ChartSync, CheckStatus, Document, MAIN_CHART_HEIGHT, PageControl, TextStyle,
     charts_block, hint_block, new_section, note_block,
@@ -40,6 +42,12 @@ pub(super) fn groups_document(input: ComparisonInput, grouping: &Grouping) -> Do
     };
     let table = GroupTable::new(grouping, runs, comparison.measure, input.percentile);
     let mut headline = groups_headline(&table);
+    for RunDifference { label, text, tone } in list_side_effects(grouping) {
+        if tone == ColorTone::Warn {
+            headline +=
+                &format!(" The groups also differ in {label} ({text}), which affects the results.");
+        }
+    }
     if let Some(missing) = missing {
         headline += &format!(" These runs have no {}.", percentile_label(missing));
     }
@@ -66,8 +74,8 @@ pub(super) fn groups_document(input: ComparisonInput, grouping: &Grouping) -> Do
     let mut charts = charts.into_iter();
     lead.extend(charts.next());
     let legend = match is_of_capacities {
-true => "Capacities are estimates. ● beyond noise · ○ not proven · no mark: not known. Changes have their 95 % confidence interval.".into(),
-false => format!("Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. ● beyond the noise between runs, corrected for all rows and metrics · ○ not proven · no mark: fewer than {MIN_REPEATS_FOR_INTERVAL} repeats") };
+true => "Capacities are estimates. ● beyond noise · ◐ ○ not proven · no mark: not known. Changes have their 95 % confidence interval.".into(),
+false => format!("Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. ● beyond the noise between runs, corrected for all rows and metrics · ◐ possible, but not proven after that correction · ○ within noise · no mark: fewer than {MIN_REPEATS_FOR_INTERVAL} repeats · – no run, or too few requests") };
     lead.extend([
         main_table(&table),
         hint_block(input.ignored_nodes_note()),
@@ -172,10 +180,15 @@ fn facet_charts(charted: ChartedGroups, runs: &[&RunView]) -> Block {
         find(|kind| *kind == MetricKind::TailLatency),
         find(|kind| matches!(kind, MetricKind::Throughput | MetricKind::Capacity)),
     ];
-    let (main, block) =
-        ([latency, rate].into_iter().filter(|metrics| !metrics.is_empty()), |charts| {
-            charts_block(MAIN_CHART_HEIGHT, ChartSync::None, charts)
-        });
+    let has_tail_finding =
+        list_findings(table).iter().any(|finding| table.concerns_only_tail(finding));
+    let (main, block) = (
+        [latency, rate]
+            .into_iter()
+            .chain(has_tail_finding.then_some(tail))
+            .filter(|metrics| !metrics.is_empty()),
+        |charts| charts_block(MAIN_CHART_HEIGHT, ChartSync::None, charts),
+    );
     if table.is_of_capacities() && rows.len() == 1 {
         return block(vec![charted.capacity_curves(runs), charted.dot_plot(rate)]);
     }
@@ -203,8 +216,8 @@ fn facet_charts(charted: ChartedGroups, runs: &[&RunView]) -> Block {
     Block::Alternatives(crate::document::CHART_VIEWS_LABEL, views)
 }
 
-/// What else differs between the compared groups, and what went wrong in single runs.
-fn list_differences(input: ComparisonInput, grouping: &Grouping) -> Vec<RunDifference> {
+/// What else differs between the compared groups.
+fn list_side_effects(grouping: &Grouping) -> Vec<RunDifference> {
     const MAX_VALUES_CHARS: usize = 70;
     let groups = Vec::from_iter(
         grouping
@@ -230,14 +243,19 @@ fn list_differences(input: ComparisonInput, grouping: &Grouping) -> Vec<RunDiffe
             },
         })
     };
-    let settings = Vec::from_iter(
+    Vec::from_iter(
         grouping
             .dimensions
             .iter()
             .flat_map(Dimension::members)
             .filter(|dimension| dimension.name != grouping.by)
             .filter_map(side_effect),
-    );
+    )
+}
+
+/// The side effects, and what went wrong in single runs.
+fn list_differences(input: ComparisonInput, grouping: &Grouping) -> Vec<RunDifference> {
+    let settings = list_side_effects(grouping);
     let mut problems = list_problems(input.whole_runs, &input.names());
     problems.retain(|_| input.whole_runs.iter().any(|run| run.file.capacity.is_none()));
     let leaders = Vec::from_iter(input.whole_runs.iter().map(|run| describe_leaders(run)));
@@ -265,6 +283,10 @@ fn list_differences(input: ComparisonInput, grouping: &Grouping) -> Vec<RunDiffe
 fn caveats_note(input: ComparisonInput, table: &GroupTable) -> Option<Block> {
     let mut caveats = list_warnings(input);
     caveats.extend(table.describe_disturbed_cells().take(MAX_LISTED_DIFFERENCES));
+    if let copies @ 1.. = table.grouping.copies {
+        caveats
+            .push(format!("{} left out", format_count_with_noun(copies as u64, "duplicate run")));
+    }
     let is_behind = |RunView { file, total, .. }: &RunView| {
         let sent = total.rate_per_s / (1.0 - total.error_share());
         file.capacity.is_none()
