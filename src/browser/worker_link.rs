@@ -155,6 +155,7 @@ impl WorkerLink {
     pub fn connect_to_native_engine(
         on_message: impl Fn(Result<FromWorker, WorkerLinkError>) + 'static,
     ) -> WorkerLink {
+        #[expect(clippy::disallowed_methods, reason = "only the user's actions add messages")]
         let (sender, outgoing) = mpsc::unbounded();
         let shared = WorkerLinkInner::new(Channel::Socket(sender));
         let (link, callback): (_, MessageCallback) = (Rc::downgrade(&shared), Rc::new(on_message));

@@ -52,9 +52,9 @@ fn App() -> impl IntoView {
     let hash_listener = EventListener::on_window("hashchange", move |_| {
         // A new token belongs to another process, which may have another build of the page.
         if native_engine::take_token_from_url() {
-            document::reload()
+            document::reload();
         } else {
-            route.sync_from_url()
+            route.sync_from_url();
         }
     });
     let key_listener = EventListener::on_window("keydown", move |event| {

@@ -76,7 +76,7 @@ pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
             }
             LoadModel::Open { .. } if !plan.load.stages.is_empty() => return None,
             LoadModel::Open { rate_per_s, .. } => {
-                *rate_per_s = (*rate_per_s * target / offered).ceil()
+                *rate_per_s = (*rate_per_s * target / offered).ceil();
             }
         }
     }

@@ -101,7 +101,7 @@ impl EngineClient {
     pub(super) fn native_link(self) -> Rc<WorkerLink> {
         self.inner.with_value(|inner| inner.native.link.clone()).unwrap_or_else(|| {
             let link = Rc::new(WorkerLink::connect_to_native_engine(move |message| {
-                self.handle_native_message(message)
+                self.handle_native_message(message);
             }));
             self.inner.update_value(|inner| inner.native.link = Some(link.clone()));
             link
