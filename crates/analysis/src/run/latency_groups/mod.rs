@@ -4,6 +4,7 @@
 //! Known labels are considered first, then the requests' histograms, then the clients' means. If
 //! there is only one group, the text says so and why.
 
+mod by_node;
 mod descriptions;
 pub mod view;
 
@@ -182,7 +183,15 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
         ("other operations", DataAccessKind::Other),
     ] {
         let means = client_means(&input.clients, kind);
-        let Ok(found) = cluster_clients(&means) else { continue };
+        let found = cluster_clients(&means).ok();
+        if split.is_none()
+            && found.as_ref().is_none_or(|found| found.latency_groups.len() < 2)
+            && let Some(groups) = by_node::split_by_node(&input.clients, kind)
+        {
+            split = Some((operations, kind, groups));
+            continue;
+        }
+        let Some(found) = found else { continue };
         let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
         let latency_groups = found.latency_groups.len();
         evidence.push(descriptions::build_grouping_evidence(operations, clients, &found));

@@ -174,3 +174,26 @@ fn the_clock_step_is_read_from_the_environment() {
         (100.0, 1_000.0, 0.0, 0.0)
     );
 }
+
+#[test]
+fn few_noisy_requests_show_a_slow_node_but_rarely_invent_one() {
+    let count_found = |leader_us: f64, per_node: usize| {
+        (0..200)
+            .filter(|seed| {
+                let mut random = RandomStream::new(*seed, "noise", 0);
+                let mut clients = clients_on_nodes(
+                    &[("n1", leader_us), ("n2", 1e3), ("n3", 1e3)]
+                        .map(|(node, us)| (per_node, node, us, 1e3)),
+                );
+                for op in clients.iter_mut().flat_map(|client| &mut client.ops) {
+                    (op.count, op.mean_us) = (5, random.lognormal(op.mean_us, 0.5));
+                }
+                find_latency_groups(&LatencyGroupInput { clients, ..Default::default() })
+                    .has_multiple_groups()
+            })
+            .count()
+    };
+    for per_node in [4, 17] {
+        assert!(count_found(1e4, per_node) >= 190 && count_found(1e3, per_node) <= 6);
+    }
+}
