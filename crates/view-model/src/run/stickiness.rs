@@ -11,6 +11,7 @@ use crate::number_format::format_count_with_noun;
 /// Groups that differ by less are left to the tab Clients.
 const MIN_GROUP_RATIO: f64 = 1.5;
 const MAX_DESCRIBED_GROUPS: usize = 3;
+const MAX_NAMED_NODES: usize = 4;
 
 pub fn mean_of_kind_us(group: &LatencyGroup, kind: OperationKind) -> Option<f64> {
     if kind == OperationKind::Read { group.read_us } else { group.write_us }
@@ -40,7 +41,7 @@ pub fn dividing_kind(run: &RunView) -> Option<OperationKind> {
 /// ` on the leader`. Empty if its nodes have clients of other groups too, and so explain nothing.
 pub fn describe_place(run: &RunView, group: &LatencyGroup) -> String {
     let others = || run.latency_groups.groups.iter().filter(|other| *other != group);
-    let names = Vec::from_iter(
+    let mut names = Vec::from_iter(
         group.nodes.iter().map(|(name, _)| name.as_str()).filter(|name| !name.is_empty()),
     );
     match group.role.as_deref() {
@@ -52,9 +53,17 @@ pub fn describe_place(run: &RunView, group: &LatencyGroup) -> String {
             String::new()
         }
         Some("leader") => " on the leader".into(),
-        Some(_) if others().all(|other| other.role != group.role) => " on followers".into(),
-        _ if names.len() <= 2 => format!(" on {}", names.join(" and ")),
-        _ => format!(" on {} nodes", names.len()),
+        Some(_) if others().all(|other| other.role.as_deref() == Some("leader")) => {
+            " on followers".into()
+        }
+        _ if names.len() > MAX_NAMED_NODES => format!(" on {} nodes", names.len()),
+        _ => {
+            names.sort_unstable();
+            format!(
+                " on {}",
+                names.join(" and ").replacen(" and ", ", ", names.len().saturating_sub(2))
+            )
+        }
     }
 }
 
@@ -82,38 +91,49 @@ pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<Stri
         run.latency_groups.groups.iter().enumerate().map(describe).collect::<Option<Vec<_>>>()?;
     let has_all_clients = run.latency_groups.of_client.iter().all(Option::is_some);
     ((1..=MAX_DESCRIBED_GROUPS).contains(&parts.len()) && is_steady(run) && has_all_clients)
-        .then(|| parts.join(", and "))
+        .then(|| parts.join(", and ").replacen(", and ", ", ", parts.len().saturating_sub(2)))
 }
 
-/// Why the leader's clients are slower: its distance, or the time that it takes itself.
+/// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
 pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
-    let (fast, slow) = (
-        run.latency_groups.groups.first()?,
-        run.latency_groups
-            .groups
-            .last()
-            .filter(|slow| describe_place(run, slow) == " on the leader")?,
-    );
-    let rtt_us = |group: &LatencyGroup| {
-        run.file
-            .nodes
-            .iter()
-            .find(|node| group.nodes.first().is_some_and(|(name, _)| *name == node.name))?
-            .rtt_us
+    let (fast, slow) = (run.latency_groups.groups.first()?, run.latency_groups.groups.last()?);
+    if describe_place(run, slow).is_empty() {
+        return None;
+    }
+    let rtts = |group: &LatencyGroup| {
+        let rtt = |(name, _): &(String, u32)| {
+            run.file.nodes.iter().find(|node| *name == node.name)?.rtt_us.map(Micros)
+        };
+        group.nodes.iter().map(rtt).collect::<Option<Vec<_>>>()
     };
-    let (near, far) = (Micros(rtt_us(fast)?), Micros(rtt_us(slow)?));
-    Some(
-        match 2.0 * far.since(near).0 as f64
-            > mean_of_kind_us(slow, kind)? - mean_of_kind_us(fast, kind)?
-        {
-            true => {
-                format!("The leader is farther away: its round-trip time is {far}, against {near}.")
-            }
-            false => format!(
-                "The leader itself responds more slowly; distance does not explain it. Its round-trip time is {far}, against {near}."
-            ),
-        },
-    )
+    let (near, far) = (rtts(fast)?.into_iter().max()?, rtts(slow)?);
+    let gap_us = mean_of_kind_us(slow, kind)? - mean_of_kind_us(fast, kind)?;
+    let far_count = far.iter().filter(|rtt| 2.0 * rtt.since(near).0 as f64 > gap_us).count();
+    let is_leader = slow.role.as_deref() == Some("leader");
+    let (subject, bound) = match &slow.nodes[..] {
+        _ if is_leader => ("The leader".into(), ""),
+        [(name, _)] => (format!("Node {name}"), ""),
+        _ => ("Each of the slow clients' nodes".into(), "at least "),
+    };
+    let rtts = format!("round-trip time is {bound}{}, against {near}", far.iter().min()?);
+    let is_redirected = run.by_op.iter().any(|row| {
+        row.redirected > row.issued / 20
+            && run
+                .file
+                .operations
+                .iter()
+                .any(|op| op.kind == kind && Some(&op.name) == row.op.as_ref())
+    });
+    match far_count {
+        count if count == far.len() => Some(format!("{subject} is farther away: its {rtts}.")),
+        1.. => None,
+        _ if is_leader || !is_redirected => Some(format!(
+            "{subject} responds more slowly; distance does not explain it. Its {rtts}."
+        )),
+        _ => (fast.role.as_deref() == Some("leader")).then(|| {
+            "Followers redirect these requests to the leader, which adds a round trip.".into()
+        }),
+    }
 }
 
 fn has_known_leader(run: &RunView) -> bool {
@@ -121,7 +141,7 @@ fn has_known_leader(run: &RunView) -> bool {
 }
 
 /// Whether no node made a client move, so that followers kept their clients.
-fn nothing_redirects(run: &RunView) -> bool {
+pub(crate) fn nothing_redirects(run: &RunView) -> bool {
     let file = &run.file;
     file.plan.has_leader()
         && file.source.is_none()

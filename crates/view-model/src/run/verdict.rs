@@ -281,7 +281,7 @@ fn describe_distant_leader(
         let scope = match (longer(OperationKind::Read), longer(OperationKind::Write)) {
             (true, false) => "Of a read, ",
             (false, true) => "Of a write, ",
-            _ => "Of that, ",
+            _ => "Of the median latency, ",
         };
         format!("{scope}{leader_rtt} is the round trip to {name}, the leader{others}.")
     } else {
