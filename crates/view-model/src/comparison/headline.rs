@@ -13,7 +13,9 @@ use super::run_names::without_repeat_number;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::percentile_label;
 use crate::run::selection::selection_label;
-use crate::run::stickiness::{describe_cause, describe_client_groups, dividing_kind};
+use crate::run::stickiness::{
+    describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
+};
 use fwit_analysis::run::select::RunSelection;
 
 /// `runs` are the parts of `whole_runs` that `selection` names, and `comparison` was computed from
@@ -47,8 +49,8 @@ pub fn comparison_headline(
     text + &scope + &describe_worst_problem(&names, whole_runs).unwrap_or_default()
 }
 
-/// The headline of two whole runs if the clients of one fall into latency groups, and the cause if
-/// it is known.
+/// The headline of two whole runs if the clients of one fall into latency groups or stickiness had
+/// no effect, and the line below it.
 pub fn latency_groups_headline(
     comparison: &RunComparison,
     runs: &[&RunView],
@@ -56,6 +58,14 @@ pub fn latency_groups_headline(
     let is_like_for_like = runs.len() == 2
         && comparison.work_differences[1] == Default::default()
         && !runs.iter().any(|run| has_failed_check(run));
+    if is_like_for_like
+        && runs[0].is_sticky() != runs[1].is_sticky()
+        && runs.iter().all(|run| nothing_redirects(run))
+    {
+        let changes =
+            comparison_headline(comparison, runs, runs, &RunSelection::default(), Percentile::P50);
+        return Some(("Nothing redirected, so stickiness had no effect.".into(), changes + "."));
+    }
     let (divided, kind) = runs
         .iter()
         .find_map(|run| Some((run, dividing_kind(run)?)))
@@ -220,11 +230,23 @@ fn describe_worst_problem(names: &[&str], runs: &[&RunView]) -> Option<String> {
         [_, subject] if subject == name => format!(", and {noun}"),
         _ => format!(". “{name}” {verb} {noun}"),
     };
+    let several =
+        |count: usize| if runs.len() == 2 { "Both runs".into() } else { format!("{count} runs") };
+    if let count @ 2.. = runs.iter().filter(|run| has_failed_check(run)).count() {
+        return Some(format!(". {} have a failed check", several(count)));
+    }
     if let Some((name, _)) = named().rfind(|(_, run)| has_failed_check(run)) {
         return Some(describe(name, "has", "a failed check".into()));
     }
     let outages = named().filter_map(|(name, run)| Some((name, longest_outage(run)?)));
-    let (name, outage) = outages.max_by_key(|(_, outage)| outage.duration())?;
+    let (name, outage) = outages.clone().max_by_key(|(_, outage)| outage.duration())?;
+    if let count @ 2.. = outages.count() {
+        return Some(format!(
+            ". {} had outages, of up to {}",
+            several(count),
+            outage.describe_duration()
+        ));
+    }
     let article = if outage.is_writes_only { "a" } else { "an" };
     Some(describe(
         name,

@@ -163,6 +163,8 @@ fn headline_reports_failed_requests_and_checks() {
     {
         (counts.unavailable, counts.issued) = (3 * counts.ok, 4 * counts.ok);
     }
+    let both = compare(&[broken.clone(), broken.clone()], &RunSelection::default());
+    assert!(headline(&both).ends_with("Both runs have a failed check"));
     let document = compare(&[run(true, 100, 100, 20), broken], &RunSelection::default());
     let text = headline(&document);
     assert!(
