@@ -1,6 +1,8 @@
 //! The traffic diagrams of results, comparisons and the live view.
 
-use fwit_analysis::run::view::{LiveSnapshot, NodeRecord, Percentile, RunView, StatsRow};
+use fwit_analysis::run::view::{
+    LiveSnapshot, NodeRecord, OperationKind, Percentile, RunView, StatsRow,
+};
 use fwit_chart::colour::ColourName;
 use fwit_chart::traffic::{TrafficChart, TrafficNode};
 use fwit_quantities::units::Micros;
@@ -11,6 +13,7 @@ use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::run::client_selection::sticky_or_home_node;
 use crate::run::node_status::is_unresponsive;
+use crate::run::stickiness::nothing_redirects;
 
 fn row_of(run: &RunView, node: &NodeRecord) -> StatsRow {
     run.by_node
@@ -49,12 +52,22 @@ fn first_and_served(run: &RunView) -> Option<Vec<[f64; 2]>> {
     )
 }
 
+/// Whether followers accepted writes. Clients can't see what those pass on to the leader.
+pub(super) fn may_forward(run: &RunView) -> bool {
+    nothing_redirects(run) && run.by_kind.iter().any(|(kind, _)| *kind == OperationKind::Write)
+}
+
 fn stable_leader(run: &RunView) -> Option<usize> {
     run.file
         .nodes
         .iter()
         .position(|node| node.leads == Some(true))
         .filter(|_| run.file.leadership.iter().all(|history| history.elections().is_empty()))
+}
+
+fn has_led(run: &RunView, node: &NodeRecord) -> bool {
+    let mut spans = run.file.leadership.iter().flat_map(|history| &history.spans);
+    spans.any(|span| span.node.as_ref() == Some(&node.name))
 }
 
 /// `None` if the leader is unknown or has changed.
@@ -83,10 +96,12 @@ fn traffic_nodes(
     details: &dyn Fn(&NodeRecord) -> (usize, Vec<String>),
 ) -> Vec<TrafficNode> {
     let total: f64 = counts.iter().map(|[_, served]| served).sum();
+    let verb = if may_forward(run) { "receives" } else { "serves" };
     let describe = |(node, [first, served]): (&NodeRecord, &[f64; 2])| {
         let (role, (clients, mut facts)) = (
             match node.leads {
                 Some(true) => " · leader",
+                Some(false) if has_led(run, node) => " · ex-leader",
                 Some(false) => " · follower",
                 None => "",
             },
@@ -107,7 +122,7 @@ fn traffic_nodes(
             },
             labels: [
                 format!(
-                    "{}{role} · serves {:.0}\u{202f}%",
+                    "{}{role} · {verb} {:.0}\u{202f}%",
                     shorten_name(&node.name),
                     100.0 * served / total.max(1.0)
                 ),
@@ -169,12 +184,18 @@ pub(super) fn traffic_block(
         let run = if follows_filter { runs[index] } else { whole };
         let details = |node: &NodeRecord| {
             let row = row_of(run, node);
-            // These are the requests that were sent to it first.
-            let scope = if row.redirected > 0 { " with redirects" } else { "" };
+            // The row has the requests that were sent to it first, so redirects
+            // would add the leader's time.
             let median = row.cluster.percentile_us_if_enough_samples(Percentile::P50);
+            let redirected = (row.redirected > row.issued / 20).then(|| {
+                format!(
+                    "redirects {:.0}\u{202f}%",
+                    100.0 * row.redirected as f64 / row.issued as f64
+                )
+            });
             let facts = [
                 node.rtt_us.map(|us| format!("RTT {}", Micros(us))),
-                median.map(|us| format!("p50 {}{scope}", Micros(us))),
+                redirected.or(median.map(|us| format!("p50 {}", Micros(us)))),
                 describe_cpu(whole, node, whole.file.window.warmup_s),
             ];
             (

@@ -6,7 +6,7 @@ use fwit_quantities::units::format_three_significant_digits;
 use super::ComparisonInput;
 use crate::comparison::change::Certainty;
 use crate::comparison::claims::{Claim, ClaimedMetric, LatencyScope, comparison_claims};
-use crate::document::traffic::share_served_by_leader;
+use crate::document::traffic::{may_forward, share_served_by_leader};
 use crate::document::{Block, MetricTile};
 use crate::number_format::format_ms;
 use crate::page::view_state::percentile_label;
@@ -49,7 +49,11 @@ pub(super) fn before_and_after_tiles(input: ComparisonInput) -> Block {
         .zip(share_served_by_leader(after))
         .filter(|_| selection.seconds.is_none() && selection.nodes.is_empty());
     tiles.extend(shares.map(|(before, after)| MetricTile {
-        name: "Served by the leader",
+        name: if whole_runs.iter().any(|run| may_forward(run)) {
+            "Sent to the leader"
+        } else {
+            "Served by the leader"
+        },
         value: format!("{:.0} → {:.0}", 100.0 * before, 100.0 * after),
         unit: "%",
         note: String::new(),
