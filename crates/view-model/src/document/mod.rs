@@ -308,15 +308,17 @@ fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> 
 /// Combines notes into one line: the most serious one, with the others among its reasons.
 fn fold_notes(mut notes: Vec<StatusNote>) -> Option<Block> {
     notes.sort_by_key(|note| (note.tone != ColorTone::Bad, note.health.is_none()));
-    // Inaccurate timing affects every number, so the line always names it.
-    let timing = notes
-        .iter()
-        .skip(1)
-        .find(|note| note.health.is_some())
-        .map(|note| format!(" {}", note.prefix));
+    // Inaccurate timing affects every number, and the checks decide the result, so the line always
+    // names both.
+    let essentials =
+        String::from_iter(notes.iter().skip(1).map(|note| match note.reasons.first() {
+            _ if note.health.is_some() => format!(" {}", note.prefix),
+            Some(Block::Check(..)) => format!(" {}", note.line),
+            _ => String::new(),
+        }));
     let mut notes = notes.into_iter();
     let mut first = notes.next()?;
-    first.line.extend(timing);
+    first.line += &essentials;
     if notes.len() > 0 {
         first.line += &format!(" ({} more)", notes.len());
         first.is_expanded = false;
