@@ -169,15 +169,7 @@ fn percent_encode_unless(text: Cow<'_, str>, is_allowed: fn(char) -> bool) -> Co
 
 /// Decodes `%41` to `A`. Invalid escapes stay as they are.
 pub fn percent_decode(text: &str) -> String {
-    let mut parts = text.split('%');
-    let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
-    for part in parts {
-        match part.split_at_checked(2).map(|(code, rest)| (u8::from_str_radix(code, 16), rest)) {
-            Some((Ok(byte), rest)) => bytes.extend([byte].into_iter().chain(rest.bytes())),
-            _ => bytes.extend([b'%'].into_iter().chain(part.bytes())),
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
+    percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
 
 /// Whether a value would not stay a segment of a path: `/items/..` and `/items/` name something

@@ -1,5 +1,6 @@
 //! References within a document.
 
+use fwit_plan::protocol::percent_decode;
 use serde_json::Value;
 
 /// Maximum length of a chain of references.
@@ -18,22 +19,6 @@ pub(super) fn resolve_ref<'a>(document: &'a Value, value: &'a Value) -> &'a Valu
         }
     }
     value
-}
-
-/// Decodes `%7B`: a `$ref` is a part of a URL.
-fn percent_decode(text: &str) -> String {
-    let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
-    while let [first, after @ ..] = rest {
-        let digit = |b: &u8| char::from(*b).to_digit(16);
-        let code = match after {
-            [high, low, ..] if *first == b'%' => digit(high).zip(digit(low)),
-            _ => None,
-        };
-        let byte = code.and_then(|(high, low)| u8::try_from(high * 16 + low).ok());
-        bytes.push(byte.unwrap_or(*first));
-        rest = if byte.is_some() { &after[2..] } else { after };
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// Notes on the other files to which a document refers.

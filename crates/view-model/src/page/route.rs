@@ -7,6 +7,7 @@ use std::fmt;
 
 use fwit_plan::plan::{BaseUrl, MAX_NODES};
 use fwit_plan::protocol::encode_query_value;
+use fwit_plan::protocol::percent_decode;
 
 use crate::comparison::compared_runs::ComparedRuns;
 use crate::comparison::groups::GroupingChoice;
@@ -301,31 +302,6 @@ fn format_prefill_query(prefill: &PlanPrefill) -> String {
         pairs.push(format!("dialect={}", encode_query_value(protocol)));
     }
     if pairs.is_empty() { String::new() } else { format!("?{}", pairs.join("&")) }
-}
-
-/// Decodes percent-encoding. Invalid escapes are kept, and invalid UTF-8 is replaced.
-fn percent_decode(text: &str) -> String {
-    let bytes = text.as_bytes();
-    let mut out = Vec::with_capacity(bytes.len());
-    let mut i = 0;
-    while i < bytes.len() {
-        let escape = (bytes[i] == b'%')
-            .then(|| bytes.get(i + 1..i + 3))
-            .flatten()
-            .and_then(|hex| std::str::from_utf8(hex).ok())
-            .and_then(|hex| u8::from_str_radix(hex, 16).ok());
-        match escape {
-            Some(byte) => {
-                out.push(byte);
-                i += 3;
-            }
-            None => {
-                out.push(bytes[i]);
-                i += 1;
-            }
-        }
-    }
-    String::from_utf8_lossy(&out).into_owned()
 }
 
 #[cfg(test)]
