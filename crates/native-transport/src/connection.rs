@@ -10,6 +10,7 @@ use futures_util::StreamExt as _;
 use futures_util::future::Either;
 use futures_util::stream::FuturesUnordered;
 use fwit_engine::environment::TransportError;
+use fwit_process::format_error_chain;
 use fwit_quantities::sample::HttpVersion;
 use http_body_util::Full;
 use hyper::body::Incoming;
@@ -225,17 +226,6 @@ pub(crate) fn is_unprocessed(error: &hyper::Error) -> bool {
 
 pub(crate) fn to_transport_error(error: &hyper::Error) -> TransportError {
     TransportError(format_error_chain(error))
-}
-
-/// An error's message, followed by those of its causes.
-pub(crate) fn format_error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(next) = cause {
-        text += &format!(": {next}");
-        cause = next.source();
-    }
-    text
 }
 
 /// An open connection without a request.

@@ -9,6 +9,7 @@ use futures_util::{SinkExt as _, StreamExt as _};
 use fwit_engine::environment::{Clock as _, EventStream, EventStreamItem, TransportError};
 use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
+use fwit_process::format_error_chain;
 use http_body_util::{BodyExt as _, Full};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{Method, Request, StatusCode};
@@ -17,7 +18,7 @@ use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::body::BodyTextReader;
-use crate::connection::{self, HttpConnection, format_error_chain, to_transport_error};
+use crate::connection::{self, HttpConnection, to_transport_error};
 use crate::headers;
 use crate::http_client::ThreadHttpClient;
 

@@ -1,5 +1,5 @@
-//! Process control that fwit's native programs share: process groups, shell commands, and the
-//! statistics in `/proc`.
+//! Process control that fwit's native programs share: process groups, shell commands, the
+//! statistics in `/proc`, and the text of system errors.
 //!
 //! Timeouts and the handling of a command's output are out of scope, because they differ between
 //! the callers.
@@ -16,4 +16,15 @@ pub fn is_root() -> bool {
     return rustix::process::geteuid().is_root();
     #[cfg(not(unix))]
     false
+}
+
+/// An error's message, followed by those of its causes.
+pub fn format_error_chain(error: &dyn std::error::Error) -> String {
+    let mut text = error.to_string();
+    let mut cause = error.source();
+    while let Some(next) = cause {
+        text += &format!(": {next}");
+        cause = next.source();
+    }
+    text
 }

@@ -1,12 +1,12 @@
 //! One browser, driven through WebDriver. Every command has a time limit.
 
-use std::error::Error;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use fantoccini::error::{CmdError, ErrorStatus, NewSessionError, WebDriver};
 use fantoccini::wd::{Capabilities, TimeoutConfiguration};
 use fantoccini::{Client, ClientBuilder};
 use fwit_analysis::run::merge::ClockOffset;
+use fwit_process::format_error_chain;
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -282,15 +282,4 @@ fn session_error_message(error: NewSessionError) -> String {
 fn driver_error_summary(error: &WebDriver) -> String {
     let line = error.message.lines().find(|line| !line.trim().is_empty());
     line.map_or_else(|| error.error(), |line| line.trim().to_string())
-}
-
-/// An error's message, followed by those of its causes.
-fn format_error_chain(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text = format!("{text}: {error}");
-        cause = error.source();
-    }
-    text
 }
