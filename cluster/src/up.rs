@@ -10,7 +10,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::Context;
-use fwit_http_server::listen::port_in_use_message;
+use fwit_http_server::listen::{PORT_FLAGS, port_in_use_message};
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::control::{self, PingResponse};
@@ -98,13 +98,13 @@ fn ensure_ports_free(cluster: &ClusterFlags) -> anyhow::Result<()> {
         for port in cluster.extra_port_range(id).chain([public, cluster.peer_address(id)?.port()]) {
             anyhow::ensure!(
                 TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok(),
-                port_in_use_message(port)
+                port_in_use_message(port, PORT_FLAGS)
             );
         }
         if let Err(error) = TcpListener::bind((Ipv6Addr::LOCALHOST, public)) {
             anyhow::ensure!(
                 error.kind() != std::io::ErrorKind::AddrInUse,
-                port_in_use_message(public)
+                port_in_use_message(public, PORT_FLAGS)
             );
         }
     }

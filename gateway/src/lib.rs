@@ -16,7 +16,6 @@ pub mod client_certificate;
 pub mod flags;
 pub mod key;
 pub mod leader;
-pub mod listen;
 pub mod proxy;
 pub mod response;
 pub mod run;

@@ -5,19 +5,17 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use anyhow::Context;
-use axum::Router;
 use axum::http::Request;
+use fwit_http_server::listen::{self, HEADER_READ_TIMEOUT, ListenScope};
 use fwit_http_server::page::{static_file_router, with_page_headers_and_null_route};
 use fwit_http_server::shutdown::shutdown_signal;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
-use hyper_util::service::TowerToHyperService;
 use tokio::net::TcpListener;
 
 use crate::access::{AccessPolicy, http_origin};
 use crate::flags::{GatewayFlags, NodeConfig};
 use crate::key::GatewayApiKey;
-use crate::listen::{self, HEADER_READ_TIMEOUT, ListenScope};
 use crate::proxy::{GatewayState, ProxiedNode};
 use crate::tls;
 use crate::upstream::UpstreamClient;
@@ -108,7 +106,7 @@ async fn serve_until_shutdown(
     }
     if let Some((router, port_listeners)) = page {
         for listener in port_listeners {
-            tokio::spawn(serve_page(listener, router.clone()));
+            tokio::spawn(listen::serve_http(listener, router.clone()));
         }
     }
     let stopped = shutdown_signal(flags.exit_on_stdin_eof).context("signals")?;
@@ -131,12 +129,6 @@ fn serve_node(
                 Ok::<_, Infallible>(response)
             }
         })
-    })
-}
-
-fn serve_page(listener: TcpListener, router: Router) -> impl Future<Output = ()> + Send {
-    listen::serve_connections(listener, HEADER_READ_TIMEOUT, move |_| {
-        TowerToHyperService::new(router.clone())
     })
 }
 

@@ -1,89 +1,156 @@
-//! Opens and serves ports.
+//! Opens ports and serves them.
 
+use std::convert::Infallible;
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::Context;
-use axum::serve::Listener;
+use axum::body::Body;
+use axum::http::{Request, Response};
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
+use hyper::service::Service;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::net::TcpListener;
 
-/// Time limit for the headers of a request, from the start of the connection or the previous
-/// response. Connections of slow and idle clients are closed after that. Responses and WebSockets
-/// have no time limit.
-const HEADER_READ_TIMEOUT: Duration = Duration::from_secs(30);
+/// Also applies while a connection is idle, so it is longer than browsers keep unused connections.
+pub const HEADER_READ_TIMEOUT: Duration = Duration::from_secs(60);
+/// The gateway responds with 431 at a much lower limit.
+const MAX_HEADER_BUFFER_BYTES: usize = 256 << 10;
 
-/// Opens a port on 127.0.0.1, and the same port on \[::1\] if the machine has IPv6. Port 0 chooses
-/// a free one.
+/// The addresses to listen on.
+#[derive(Debug, Clone, Copy)]
+pub enum ListenScope {
+    /// On `[::1]` and this many addresses, from 127.0.0.1 on.
+    Loopback(u8),
+    /// On `[::1]` and all IPv4 addresses.
+    AllInterfaces,
+}
+
+/// Binds a port on all requested addresses. Addresses that the system does not have are skipped,
+/// except for 127.0.0.1, which is required. Port 0 chooses a free port.
 ///
 /// # Errors
-/// When another program uses the port on either address, or the system refuses it.
-pub async fn bind_loopback_v4_and_v6(port: u16) -> anyhow::Result<Vec<TcpListener>> {
-    // A port that is free on one address can be in use on the other. With port 0, try other ports.
+/// Another program uses the port, or the system denies access to it.
+pub async fn bind_port(
+    port: u16,
+    flag_name: &str,
+    scope: ListenScope,
+) -> anyhow::Result<Vec<TcpListener>> {
+    // A port that is free on one address can be in use on another. With port 0, try other ports.
     let mut tries = if port == 0 { 20 } else { 1 };
     loop {
         tries -= 1;
-        let v4 = bind_address(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
-        let port = v4.local_addr()?.port();
-        match TcpListener::bind((Ipv6Addr::LOCALHOST, port)).await {
-            Ok(v6) => return Ok(vec![v4, v6]),
-            Err(error) if error.kind() != io::ErrorKind::AddrInUse => return Ok(vec![v4]),
+        match bind_all_addresses(port, flag_name, scope).await {
             Err(_) if tries > 0 => {}
-            Err(_) => anyhow::bail!(port_in_use_message(port)),
+            result => return result,
         }
     }
 }
 
-/// Opens a port on one address.
-///
-/// # Errors
-/// When another program uses the port, or the system refuses it.
+async fn bind_all_addresses(
+    port: u16,
+    flag_name: &str,
+    scope: ListenScope,
+) -> anyhow::Result<Vec<TcpListener>> {
+    let (first, addresses) = match scope {
+        ListenScope::Loopback(addresses) => (Ipv4Addr::LOCALHOST, addresses),
+        ListenScope::AllInterfaces => (Ipv4Addr::UNSPECIFIED, 1),
+    };
+    let first = bind_if_present((first, port).into(), flag_name).await?;
+    let port = first.context("this system has no 127.0.0.1")?;
+    let number = port.local_addr()?.port();
+    let mut listeners = vec![port];
+    let more = (2..=addresses).map(|address| IpAddr::from([127, 0, 0, address]));
+    for address in more.chain([Ipv6Addr::LOCALHOST.into()]) {
+        listeners.extend(bind_if_present((address, number).into(), flag_name).await?);
+    }
+    Ok(listeners)
+}
+
+/// The flags that choose the port of a page or a node.
+pub const PORT_FLAGS: &str = "--port (the demo has --cluster-port too)";
+
+/// Opens a port on 127.0.0.1, and on \[::1\] if the machine has IPv6.
+pub async fn bind_loopback_v4_and_v6(port: u16) -> anyhow::Result<Vec<TcpListener>> {
+    bind_port(port, PORT_FLAGS, ListenScope::Loopback(1)).await
+}
+
 pub async fn bind_address(address: SocketAddr) -> anyhow::Result<TcpListener> {
+    bind_if_present(address, PORT_FLAGS)
+        .await?
+        .with_context(|| format!("cannot listen on {address}: this machine has no such address"))
+}
+
+pub fn port_in_use_message(port: u16, flag_name: &str) -> String {
+    format!("port {port} is taken by another program; choose another with {flag_name}")
+}
+
+/// Opens a port on one address. `None` if the system does not have the address.
+async fn bind_if_present(
+    address: SocketAddr,
+    flag_name: &str,
+) -> anyhow::Result<Option<TcpListener>> {
     match TcpListener::bind(address).await {
-        Ok(listener) => Ok(listener),
+        Ok(listener) => Ok(Some(listener)),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
-            anyhow::bail!(port_in_use_message(address.port()))
+            anyhow::bail!(port_in_use_message(address.port(), flag_name))
         }
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            anyhow::bail!(
+                "port {} requires elevated privileges; choose another with {flag_name}",
+                address.port()
+            )
+        }
+        Err(_) if address.ip() != IpAddr::V4(Ipv4Addr::LOCALHOST) => Ok(None),
         Err(error) => Err(error).with_context(|| format!("cannot listen on {address}")),
     }
 }
 
-/// The error text for a port that is in use.
-pub fn port_in_use_message(port: u16) -> String {
-    format!(
-        "port {port} is taken by another program: give another one (--port; the demo has --cluster-port too)"
-    )
+/// Serves a port for as long as the process runs. `service` is called for each connection, with the
+/// local address of that connection.
+pub async fn serve_connections<S>(
+    listener: TcpListener,
+    header_timeout: Duration,
+    service: impl Fn(IpAddr) -> S,
+) where
+    S: Service<Request<Incoming>, Response = Response<Body>, Error = Infallible> + Send + 'static,
+    S::Future: Send,
+{
+    loop {
+        let Ok((stream, _)) = listener.accept().await else {
+            // Perhaps there are too many open files. Wait until some are closed.
+            tokio::time::sleep(Duration::from_millis(20)).await;
+            continue;
+        };
+        let Ok(local) = stream.local_addr() else { continue };
+        // Without TCP_NODELAY, a small response can be delayed.
+        let _ = stream.set_nodelay(true);
+        let connection = http1::Builder::new()
+            .timer(TokioTimer::new())
+            .header_read_timeout(header_timeout)
+            .max_buf_size(MAX_HEADER_BUFFER_BYTES)
+            .serve_connection(TokioIo::new(stream), service(local.ip()))
+            .with_upgrades();
+        tokio::spawn(async move {
+            // A client that disconnects is not an error here.
+            let _ = connection.await;
+        });
+    }
 }
 
-/// Serves a port for as long as the process runs.
+/// Serves a router for as long as the process runs.
 pub async fn serve_http(listener: TcpListener, router: axum::Router) {
     serve_with_header_timeout(listener, router, HEADER_READ_TIMEOUT).await;
 }
 
-/// Like [`serve_http`], with this time limit for headers. `axum::serve` has none.
-async fn serve_with_header_timeout(
-    mut listener: TcpListener,
-    router: axum::Router,
-    header_timeout: Duration,
-) {
-    let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(header_timeout);
+/// `axum::serve` has no such timeout.
+async fn serve_with_header_timeout(listener: TcpListener, router: axum::Router, timeout: Duration) {
     // Prepare the router once, not for each request.
     let service = TowerToHyperService::new(router.with_state(()));
-    loop {
-        // axum's `accept` continues after an error.
-        let (stream, _) = Listener::accept(&mut listener).await;
-        // Without TCP_NODELAY, a small response can be delayed.
-        let _ = stream.set_nodelay(true);
-        let connection = server.serve_connection(TokioIo::new(stream), service.clone());
-        tokio::spawn(async move {
-            // Ignore connections that break or time out.
-            let _ = connection.with_upgrades().await;
-        });
-    }
+    serve_connections(listener, timeout, move |_| service.clone()).await;
 }
 
 #[cfg(test)]
