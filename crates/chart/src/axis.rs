@@ -391,7 +391,8 @@ pub fn draw_label_badge(
 }
 
 /// Approximate bounds of a label in pixels: left, top, right, bottom. For the tests of all charts.
-pub fn estimate_label_bounds(l: &TextLabel) -> [f64; 4] {
+#[cfg(test)]
+pub(crate) fn estimate_label_bounds(l: &TextLabel) -> [f64; 4] {
     let w = estimate_text_width(&l.text, l.size);
     let x = match l.anchor {
         TextAnchor::Start => l.position.x,

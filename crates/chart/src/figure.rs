@@ -124,7 +124,8 @@ impl CursorReadout {
         format!("{}: {}", self.position_label, values.join(", "))
     }
 
-    pub fn value_for_series(&self, series: usize) -> Option<&str> {
+    #[cfg(test)]
+    pub(crate) fn value_for_series(&self, series: usize) -> Option<&str> {
         self.values.iter().find(|v| v.series == Some(series)).map(|v| v.value.as_str())
     }
 }

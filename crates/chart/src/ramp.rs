@@ -63,7 +63,8 @@ impl RgbColor {
     }
 
     /// Contrast between the two colours, 1 to 21 (WCAG 2.2, relative luminance).
-    pub fn contrast_ratio(self, other: Self) -> f64 {
+    #[cfg(test)]
+    pub(crate) fn contrast_ratio(self, other: Self) -> f64 {
         let lum = |c: Self| {
             let [r, g, b] = c.to_linear_rgb();
             0.2126 * r + 0.7152 * g + 0.0722 * b + 0.05
@@ -73,7 +74,8 @@ impl RgbColor {
     }
 
     /// Distance of the two colours in OKLab; about 0.02 is just visible.
-    pub fn perceptual_distance(self, other: Self) -> f64 {
+    #[cfg(test)]
+    pub(crate) fn perceptual_distance(self, other: Self) -> f64 {
         let (a, b) = (self.to_oklab(), other.to_oklab());
         a.iter().zip(b).map(|(x, y)| (x - y).powi(2)).sum::<f64>().sqrt()
     }

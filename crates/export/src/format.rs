@@ -110,15 +110,6 @@ impl ExportFormat {
         }
     }
 
-    /// Whether the format depends on the operation, and on the measure, of an [`ExportSelection`].
-    pub fn uses_op_and_measure(self) -> (bool, bool) {
-        match self {
-            ExportFormat::HdrPercentiles => (true, true),
-            ExportFormat::HdrLog => (false, true),
-            _ => (false, false),
-        }
-    }
-
     /// Why this run can't be exported in this format, in a sentence. `None` if it can. Only the
     /// view is needed, so that menus can call this.
     pub fn unavailable_reason(self, run: &RunView) -> Option<String> {
@@ -149,8 +140,7 @@ impl ExportFormat {
     }
 }
 
-/// The operation and latency to export, for formats that contain only one
-/// ([`ExportFormat::uses_op_and_measure`]).
+/// The operation and latency to export, for formats that contain only one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportSelection {
     /// The operation; `None` for all operations together.

@@ -35,7 +35,7 @@ fn export_in_all_formats(
 ) -> Vec<(ExportFormat, Result<String, ExportError>)> {
     let mut out = Vec::new();
     for format in ExportFormat::ALL {
-        let measures = if format.uses_op_and_measure().1 {
+        let measures = if matches!(format, ExportFormat::HdrPercentiles | ExportFormat::HdrLog) {
             available_measures(&[&view.total])
         } else {
             vec![Measure::Cluster]

@@ -348,11 +348,6 @@ impl VerificationResult {
         self.reads.iter().map(|r| r.stale).sum()
     }
 
-    /// Keys and reads with a value whose write was refused.
-    pub fn visible_refused_write_count(&self) -> u64 {
-        self.reads.iter().map(|r| r.refused).fold(self.refused, u64::saturating_add)
-    }
-
     /// Keys and increments whose acknowledged writes are gone.
     pub fn lost_write_count(&self) -> u64 {
         self.missing.saturating_add(self.outdated).saturating_add(self.counters.lost)

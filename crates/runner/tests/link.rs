@@ -18,7 +18,7 @@ fn link_preserves_tables_and_verdicts() {
     let back = decode_run_link(&link).unwrap();
     println!("{} characters; left out: {:?}", link.len(), back.left_out);
     let (before, after) = (build_run_view(&file), build_run_view(&back));
-    assert!(before.is_complete_fwit_recording() && !after.is_complete_fwit_recording());
+    assert!(before.file.left_out.is_empty() && !after.file.left_out.is_empty());
     let same = |a: &StatsRow, b: &StatsRow| {
         let counts = |row: &StatsRow| (row.issued, row.outcomes, row.redirected, row.completed);
         assert_eq!(counts(a), counts(b));

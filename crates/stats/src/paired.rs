@@ -27,7 +27,8 @@ pub struct LogRatioInterval {
 
 impl LogRatioInterval {
     /// Whether 0 (no difference) is outside.
-    pub fn excludes_zero(&self) -> bool {
+    #[cfg(test)]
+    pub(crate) fn excludes_zero(&self) -> bool {
         self.low > 0.0 || self.high < 0.0
     }
 

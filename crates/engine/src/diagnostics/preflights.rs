@@ -20,7 +20,8 @@ use fwit_stats::random::RandomStream;
 /// How long a preflight is cached if the node does not send `Access-Control-Max-Age`.
 pub const DEFAULT_PREFLIGHT_AGE: Micros = Micros(5_000_000);
 /// The longest time for which Chromium caches a preflight.
-pub const MAX_PREFLIGHT_AGE: Micros = PreflightCacheLimits::CHROMIUM.max_age;
+#[cfg(test)]
+pub(crate) const MAX_PREFLIGHT_AGE: Micros = PreflightCacheLimits::CHROMIUM.max_age;
 /// Maximum number of requests that a forecast simulates, because it is repeated at every edit of
 /// the plan. If they end before the measured window, the second half of them counts instead.
 const MAX_SIMULATED_REQUESTS: u64 = 20_000;

@@ -83,12 +83,6 @@ impl Recorder {
         &self.redirect
     }
 
-    /// Number of requests with this outcome, including those of the warm-up.
-    pub fn total_with_outcome(&self, outcome: RequestOutcome) -> u64 {
-        let windows = [RunPhase::Warmup, RunPhase::Measured];
-        windows.map(|window| self.counts_in_window(window).outcomes[outcome.index()]).iter().sum()
-    }
-
     /// Mean number of active clients over the measured window up to `now`; 0 in the open model.
     pub fn mean_active_clients(&self, now: Micros) -> f64 {
         self.active_window.mean_until(now.min(self.measured_to))

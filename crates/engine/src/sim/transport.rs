@@ -72,7 +72,8 @@ impl SimTransport {
     }
 
     /// Whether both use the same cluster.
-    pub fn shares_cluster_with(&self, other: &SimTransport) -> bool {
+    #[cfg(test)]
+    pub(crate) fn shares_cluster_with(&self, other: &SimTransport) -> bool {
         Rc::ptr_eq(&self.inner, &other.inner)
     }
 

@@ -246,7 +246,11 @@ fn refused_writes_that_took_effect_are_found_except_in_browsers() {
         cluster.state.reject_every.set(20);
         cluster.state.is_browser.set(browser);
         let (view, found) = run_and_verify(items_protocol_plan(), &cluster);
-        assert_eq!(found.visible_refused_write_count() == 0, browser, "{found:?}");
+        assert_eq!(
+            found.refused == 0 && found.reads.iter().all(|reads| reads.refused == 0),
+            browser,
+            "{found:?}"
+        );
         assert_eq!(
             overall_status(&view.file.checks) != CheckStatus::Failed,
             browser,

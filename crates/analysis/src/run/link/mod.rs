@@ -77,13 +77,6 @@ pub enum LinkError {
     TooLong,
 }
 
-impl RunView {
-    /// Whether the run has all data that fwit records. Runs from other tools and from links do not.
-    pub fn is_complete_fwit_recording(&self) -> bool {
-        self.file.source.is_none() && self.file.left_out.is_empty()
-    }
-}
-
 /// The content of a link, before it is packed.
 #[derive(Serialize, Deserialize)]
 struct LinkPayload {
