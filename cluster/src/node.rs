@@ -100,7 +100,7 @@ pub struct NodeInner {
 
 impl std::fmt::Debug for NodeInner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Node").field("id", &self.id).finish_non_exhaustive()
+        f.debug_struct("NodeInner").field("id", &self.id).finish_non_exhaustive()
     }
 }
 

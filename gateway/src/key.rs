@@ -16,7 +16,7 @@ pub struct GatewayApiKey {
 
 impl fmt::Debug for GatewayApiKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Key({}: ***)", self.name)
+        write!(f, "GatewayApiKey({}: ***)", self.name)
     }
 }
 
@@ -78,7 +78,7 @@ mod tests {
     fn key_is_redacted_from_text_debug_output_and_headers() {
         let key = bearer_key("s3cret+/=").unwrap();
         assert_eq!(key.redact("a s3cret+/= b s3cret%2B%2F%3D"), "a … b …");
-        assert_eq!(format!("{key:?}"), "Key(authorization: ***)");
+        assert_eq!(format!("{key:?}"), "GatewayApiKey(authorization: ***)");
         let mut headers = HeaderMap::new();
         key.add_to_headers(&mut headers);
         assert_eq!(headers[AUTHORIZATION], "Bearer s3cret+/=");

@@ -20,7 +20,7 @@ struct SchedulerState {
 
 impl std::fmt::Debug for FrameScheduler {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("FramePump")
+        f.debug_struct("FrameScheduler")
             .field("pending", &self.inner.pending.get())
             .finish_non_exhaustive()
     }

@@ -12,7 +12,7 @@ pub struct EventListener {
 
 impl std::fmt::Debug for EventListener {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Listener").field("kind", &self.event_type).finish_non_exhaustive()
+        f.debug_struct("EventListener").field("kind", &self.event_type).finish_non_exhaustive()
     }
 }
 

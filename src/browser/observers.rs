@@ -13,7 +13,7 @@ pub struct ResizeWatcher {
 
 impl std::fmt::Debug for ResizeWatcher {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Resize").finish_non_exhaustive()
+        f.debug_struct("ResizeWatcher").finish_non_exhaustive()
     }
 }
 
@@ -49,7 +49,7 @@ pub struct MutationWatcher {
 
 impl std::fmt::Debug for MutationWatcher {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Mutations").finish_non_exhaustive()
+        f.debug_struct("MutationWatcher").finish_non_exhaustive()
     }
 }
 

@@ -141,7 +141,7 @@ pub struct ChartTable<'a> {
 
 impl std::fmt::Debug for ChartTable<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Table")
+        f.debug_struct("ChartTable")
             .field("headers", &self.headers)
             .field("len", &self.len)
             .finish_non_exhaustive()

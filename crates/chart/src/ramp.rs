@@ -87,7 +87,11 @@ pub struct ColorRamp(Box<[RgbColor; 256]>);
 
 impl std::fmt::Debug for ColorRamp {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("Ramp").field(&self.0[1]).field(&self.0[128]).field(&self.0[255]).finish()
+        f.debug_tuple("ColorRamp")
+            .field(&self.0[1])
+            .field(&self.0[128])
+            .field(&self.0[255])
+            .finish()
     }
 }
 

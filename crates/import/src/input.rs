@@ -28,7 +28,7 @@ pub struct ImportInput<'a> {
 
 impl std::fmt::Debug for ImportInput<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Input").field("name", &self.name).finish_non_exhaustive()
+        f.debug_struct("ImportInput").field("name", &self.name).finish_non_exhaustive()
     }
 }
 

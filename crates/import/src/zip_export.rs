@@ -38,7 +38,7 @@ pub struct ZipPacker {
 
 impl std::fmt::Debug for ZipPacker {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Packer").field("files", &self.names.len()).finish_non_exhaustive()
+        f.debug_struct("ZipPacker").field("files", &self.names.len()).finish_non_exhaustive()
     }
 }
 

@@ -57,7 +57,7 @@ impl BrowserSettings {
 impl fmt::Debug for BrowserSettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // Omits the API key, so that it is never logged.
-        f.debug_struct("Settings")
+        f.debug_struct("BrowserSettings")
             .field("place", &self.source)
             .field("browsers", &self.browsers)
             .field("page", &self.page)

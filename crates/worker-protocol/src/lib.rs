@@ -312,7 +312,7 @@ pub struct StartRequest {
 impl std::fmt::Debug for StartRequest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         // The API key must not appear in any log.
-        f.debug_struct("Start").field("run_id", &self.run_id).finish_non_exhaustive()
+        f.debug_struct("StartRequest").field("run_id", &self.run_id).finish_non_exhaustive()
     }
 }
 

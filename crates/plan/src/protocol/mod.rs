@@ -115,7 +115,7 @@ struct LeaderDiscovery {
 
 impl fmt::Debug for Protocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Dialect").field(&self.name).finish()
+        f.debug_tuple("Protocol").field(&self.name).finish()
     }
 }
 

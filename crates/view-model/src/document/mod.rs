@@ -251,7 +251,7 @@ pub struct ChartPanel {
 
 impl std::fmt::Debug for ChartPanel {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Picture").field("height", &self.height).finish_non_exhaustive()
+        f.debug_struct("ChartPanel").field("height", &self.height).finish_non_exhaustive()
     }
 }
 

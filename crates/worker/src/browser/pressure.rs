@@ -17,7 +17,7 @@ pub struct CpuPressureObserver {
 
 impl std::fmt::Debug for CpuPressureObserver {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Pressure").finish_non_exhaustive()
+        f.debug_struct("CpuPressureObserver").finish_non_exhaustive()
     }
 }
 
