@@ -16,7 +16,7 @@ use crate::native::{self, NativeClientConfig};
 use crate::progress::ProgressReporter;
 use crate::targets::Target;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
-use crate::{gate, run, show, simulate};
+use crate::{gate, save, show, simulate};
 
 /// Searches for the capacity, shows the result and saves it.
 ///
@@ -34,8 +34,8 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
     let request = CapacityOptions { limit: flags.limit, at_most: flags.at_most, length };
     let (plan, search) =
         request.prepare_search(plan).map_err(|error| anyhow!("--limit: {error}"))?;
-    run::check_outputs_writable(&flags.sim_and_save.save, [&None, &None])?;
-    run::check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
+    save::check_outputs_writable(&flags.sim_and_save.save, [&None, &None])?;
+    save::check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
     let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
     let progress = ProgressReporter::new();
     let interrupt = InterruptFlag::install_handler(progress.line_printer(), || (), || ())?;
@@ -67,7 +67,7 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view);
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
-    let saved = run::save_result(
+    let saved = save::save_result(
         &flags.sim_and_save.save,
         &checkpoint,
         &name,
@@ -78,7 +78,7 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         sheet.add_blank_line();
         sheet.add_paragraph(TerminalTone::Strong, &capacity::capacity_summary(result));
     }
-    let saved = run::print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
+    let saved = save::print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
     if flags.json {
         let mut fields = gate::run_json_fields(&run.view, saved.as_deref());
         fields["capacity"] = serde_json::json!(result);

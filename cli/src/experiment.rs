@@ -20,7 +20,7 @@ use crate::flags::ExperimentFlags;
 use crate::interrupt::InterruptFlag;
 use crate::native::{self, NativeClientConfig};
 use crate::progress::ProgressReporter;
-use crate::run::{check_outputs_writable, check_stdout_conflict, print_result, save_result};
+use crate::save::{check_outputs_writable, check_stdout_conflict, print_result, save_result};
 use crate::targets::{Target, is_url_list};
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{browsers, gate, show, simulate};

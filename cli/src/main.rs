@@ -43,6 +43,7 @@ mod progress;
 mod protocol;
 mod run;
 mod run_metadata;
+mod save;
 mod serve;
 mod show;
 mod simulate;

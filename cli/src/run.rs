@@ -1,8 +1,6 @@
 //! `fwit run`, `fwit check` and `fwit plan`: run a load, then show, save and evaluate the result.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::json;
 use fwit_plan::plan::serialization;
@@ -12,10 +10,13 @@ use fwit_view_model::library::run_file_name;
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::files::{self, LoadedRun};
-use crate::flags::{CheckFlags, PlanFlags, RunFlags, SaveFlags};
+use crate::flags::{CheckFlags, PlanFlags, RunFlags};
 use crate::gate::{self, BaselineRules};
 use crate::native::NativeClientConfig;
 use crate::plan_runner::PlanRunner;
+use crate::save::{
+    check_outputs_writable, check_stdout_conflict, print_sheet, save_result, write_saved_path,
+};
 use crate::targets::Target;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, show};
@@ -111,74 +112,6 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
     written.map(|()| exit)
 }
 
-/// Makes sure that all files can be written, before hours of measuring.
-pub fn check_outputs_writable(save_flags: &SaveFlags, others: [&Option<PathBuf>; 2]) -> Result<()> {
-    let output = save_flags.output.clone().unwrap_or_else(|| PathBuf::from("run.fwit.json"));
-    let output = (!save_flags.no_save).then_some(&output);
-    output
-        .into_iter()
-        .chain(others.into_iter().flatten())
-        .try_for_each(|path| files::check_writable(path).context("the result cannot be saved"))
-}
-
-/// Saves the result where the flags specify. If that fails, saves it in the system's temporary
-/// folder and returns an error that says so.
-pub fn save_result(
-    save_flags: &SaveFlags,
-    checkpoint: &CheckpointFile,
-    name: &str,
-    text: &str,
-) -> Result<Option<PathBuf>> {
-    if save_flags.no_save {
-        return Ok(None);
-    }
-    let path = save_flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
-    if let Err(error) = files::write_result(&path, text) {
-        let fallback_path = std::env::temp_dir().join(name);
-        files::write_output(&fallback_path, text).context("the result is not saved")?;
-        checkpoint.remove();
-        bail!("{error:#}. The result is in {} instead", fallback_path.display());
-    }
-    checkpoint.remove();
-    Ok(Some(path).filter(|path| path.as_os_str() != "-"))
-}
-
-/// Prints the result and where it is saved, and returns that path. The text goes to standard error
-/// if the file or the JSON of `--json` goes to standard output.
-///
-/// # Errors
-/// When the result is not `saved`. It is printed all the same.
-pub fn print_result(
-    save_flags: &SaveFlags,
-    json: bool,
-    mut sheet: TerminalTextBuilder,
-    saved: Result<Option<PathBuf>>,
-) -> Result<Option<PathBuf>> {
-    write_saved_path(&mut sheet, &saved);
-    print_sheet(save_flags, json, sheet)?;
-    saved
-}
-
-fn write_saved_path(sheet: &mut TerminalTextBuilder, saved: &Result<Option<PathBuf>>) {
-    if let Ok(Some(path)) = saved {
-        sheet.add_blank_line();
-        let text = match cfg!(feature = "page") {
-            true => format!("Saved as {}. `fwit open` shows its charts.", path.display()),
-            false => format!("Saved as {}. For charts, drop it on fwit's page.", path.display()),
-        };
-        sheet.add_paragraph(TerminalTone::Faint, &text);
-    }
-}
-
-fn print_sheet(save_flags: &SaveFlags, json: bool, sheet: TerminalTextBuilder) -> Result<()> {
-    if json || save_flags.output.as_deref() == Some(Path::new("-")) {
-        terminal::print_stderr_line(sheet.into_text().trim_end());
-    } else {
-        terminal::print_stdout(&sheet.into_text())?;
-    }
-    Ok(())
-}
-
 /// Evaluates the checks of a saved run.
 pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
     let mut run = files::open_single_run(&flags.run)?;
@@ -205,13 +138,4 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
         terminal::print_stdout(&sheet.into_text())?;
     }
     Ok(exit)
-}
-
-/// Rejects `--json` together with `-o -`: standard output must contain only the JSON.
-pub fn check_stdout_conflict(json: bool, save_flags: &SaveFlags) -> Result<()> {
-    anyhow::ensure!(
-        !json || save_flags.output.as_deref() != Some(Path::new("-")),
-        "--json and `-o -` both need standard output: name a file for -o"
-    );
-    Ok(())
 }

@@ -23,7 +23,7 @@ use crate::flags::{RunFlags, SaveFlags};
 use crate::gate::{self, BaselineRules};
 use crate::plan_runner::PlanRunner;
 use crate::terminal::{self, TerminalTextBuilder};
-use crate::{compare, run, run_metadata, show};
+use crate::{compare, run_metadata, save, show};
 
 /// `None` with `--no-save`. File names have unique IDs, so an existing folder keeps its files.
 pub struct ResultFolder(pub Option<PathBuf>);
@@ -43,7 +43,7 @@ impl ResultFolder {
                 .with_context(|| format!("cannot create {}", path.display()))?;
         }
         let folder = ResultFolder((!flags.no_save).then_some(path));
-        run::check_outputs_writable(&folder.flags_for("fwit"), reports)?;
+        save::check_outputs_writable(&folder.flags_for("fwit"), reports)?;
         Ok(folder)
     }
 
@@ -68,7 +68,7 @@ impl ResultFolder {
         text: &str,
     ) -> Result<Option<PathBuf>> {
         let name = run_file_name(&format!("{:02} {name}", index + 1), id);
-        run::save_result(&self.flags_for(&name), checkpoint, &name, text)
+        save::save_result(&self.flags_for(&name), checkpoint, &name, text)
     }
 }
 
@@ -160,7 +160,7 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         .override_if_interrupted(runner.interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::document::write_document(&mut sheet, &document, |_| ());
-    run::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.0))?;
+    save::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.0))?;
     gate::write_document_reports(
         [&flags.gate.junit, &flags.gate.markdown],
         &plan.name,

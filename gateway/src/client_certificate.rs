@@ -31,12 +31,25 @@ pub struct ClientCertificate {
     was_requested: AtomicBool,
 }
 
+/// The certificates in the PEM file of a flag. There is at least one.
+pub(crate) fn read_certificates(
+    flag: &str,
+    file: &Path,
+) -> anyhow::Result<Vec<CertificateDer<'static>>> {
+    let place = format!("{flag} {}", file.display());
+    let found: Vec<_> = CertificateDer::pem_file_iter(file)
+        .and_then(Iterator::collect)
+        .with_context(|| format!("{place}: can't be read as PEM"))?;
+    ensure!(!found.is_empty(), "{place}: contains no certificate (-----BEGIN CERTIFICATE-----)");
+    Ok(found)
+}
+
 impl ClientCertificateFlags {
     /// # Errors
     /// When a file can't be read, or the key does not belong to the certificate.
     pub fn load(&self) -> Result<Arc<ClientCertificate>> {
         let Some(file) = &self.client_cert else { return Ok(Arc::default()) };
-        let chain = crate::tls::read_certificates("--client-cert", file)?;
+        let chain = read_certificates("--client-cert", file)?;
         let key_file = self.client_key.as_ref().unwrap_or(file);
         let key = load_certified_key(chain, key_file)
             .with_context(|| format!("--client-key {}", key_file.display()))?;

@@ -1,6 +1,6 @@
 //! Which certificates of nodes are accepted.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
@@ -8,14 +8,13 @@ use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_name;
 use rustls::crypto::{CryptoProvider, ring};
-use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
 };
 
-use crate::client_certificate::ClientCertificate;
+use crate::client_certificate::{ClientCertificate, read_certificates};
 
 /// The rustls error for a certificate that is its own CA, as most self-signed ones are (`openssl
 /// req -x509`).
@@ -43,19 +42,6 @@ pub fn build_client_config(
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_client_cert_resolver(certificate))
-}
-
-/// The certificates in the PEM file of a flag. There is at least one.
-pub(crate) fn read_certificates(
-    flag: &str,
-    file: &Path,
-) -> anyhow::Result<Vec<CertificateDer<'static>>> {
-    let place = format!("{flag} {}", file.display());
-    let found: Vec<_> = CertificateDer::pem_file_iter(file)
-        .and_then(Iterator::collect)
-        .with_context(|| format!("{place}: can't be read as PEM"))?;
-    ensure!(!found.is_empty(), "{place}: contains no certificate (-----BEGIN CERTIFICATE-----)");
-    Ok(found)
 }
 
 /// Accepts certificates signed by an authority of the system or of `--ca`, and the certificates of

@@ -52,7 +52,7 @@ use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::unavailable::missing_feature_error;
-use crate::{browsers, gate, run, show};
+use crate::{browsers, gate, save, show};
 
 pub use self::bisect::run_bisect;
 pub use self::guard::run_guard;
@@ -153,9 +153,9 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let client_config = NativeClientConfig::new(&flags.tls.to_native_flags(), &flags.browsers)?
         .with_checkpoint(&checkpoint)
         .with_faults(SignalFaultInjector);
-    run::check_stdout_conflict(flags.json, &flags.save)?;
+    save::check_stdout_conflict(flags.json, &flags.save)?;
     if sweep.is_none() {
-        run::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
+        save::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
     }
     let (progress, stop) =
         (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
@@ -179,7 +179,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let (ab_run, file, mut view) = context.compare(builds, plan.as_ref(), Vec::new())?;
     ab_run.stop_builds(view.problem.is_none());
     progress.finish_and_clear();
-    let saved = run::save_result(
+    let saved = save::save_result(
         &flags.save,
         &checkpoint,
         &run_file_name(&view.name, &view.id),
@@ -192,7 +192,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view);
     let written = flags.verdict.write_reports(&view);
-    let saved = run::print_result(&flags.save, flags.json, sheet, saved);
+    let saved = save::print_result(&flags.save, flags.json, sheet, saved);
     let summary = experiment_summary::summary_line(&view);
     print_summary_line(
         &summary,

@@ -27,7 +27,7 @@ use crate::experiment_summary::{result_json, summary_line};
 use crate::flags::AbFlags;
 use crate::sweep::{ResultFolder, incomplete_check};
 use crate::terminal::{self, TerminalTextBuilder};
-use crate::{gate, run, show};
+use crate::{gate, save, show};
 
 const RESERVED_VARIABLES: [&str; 7] = ["HOST", "NODES", "PORT", "DATA", "SIDE", "PERIOD", "RESULT"];
 const MAX_METRIC_COLUMNS: usize = 5;
@@ -185,7 +185,7 @@ impl AbSweep {
         );
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::document::write_document(&mut sheet, &document, |_| ());
-        run::print_result(&flags.save, flags.json, sheet, Ok(self.folder.0))?;
+        save::print_result(&flags.save, flags.json, sheet, Ok(self.folder.0))?;
         print_summary_line(&answer, flags.json)?;
         gate::write_document_reports(
             [&flags.verdict.junit, &flags.verdict.markdown],

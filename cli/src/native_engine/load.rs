@@ -18,7 +18,7 @@ use super::host::{NativeHost, isolate};
 use super::socket::PageConnection;
 use crate::checkpoint::CheckpointFile;
 use crate::flags::SaveFlags;
-use crate::{native, run, run_metadata, terminal};
+use crate::{native, run_metadata, save, terminal};
 
 const MAX_ID_BYTES: usize = 64;
 
@@ -217,7 +217,7 @@ fn save_result(
         .filter(|path| !path.exists())
         .unwrap_or_else(|| folder.join(&unused_name));
     let line = format!("Saved as {}", path.display());
-    run::save_result(
+    save::save_result(
         &SaveFlags { output: Some(path), no_save: false },
         checkpoint,
         &unused_name,

@@ -7,7 +7,6 @@ use crate::connection::OriginEndpoint;
 use crate::connection::{HttpConnection, HttpRequest, is_unprocessed, to_transport_error};
 use crate::headers::ResponseHeaders;
 use crate::resource_exhaustion::ExhaustedResource;
-use crate::transport::CertificateAdvice;
 use crate::{headers, trace};
 use bytes::Bytes;
 use fwit_engine::environment::RedirectMode;
@@ -30,6 +29,12 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
+
+/// Explains a connection that a node has closed before its first response.
+pub trait CertificateAdvice: std::fmt::Debug + Send + Sync {
+    /// `None` if no node has asked for a client certificate.
+    fn advice(&self) -> Option<&'static str>;
+}
 
 const MAX_REDIRECTS: usize = 5;
 /// How often a request is sent again after the server has left it unprocessed.

@@ -17,6 +17,7 @@ use rustls::ClientConfig;
 use crate::body::BodyMemoryBudget;
 use crate::clock::NativeClock;
 use crate::events::NativeEventStream;
+pub use crate::http_client::CertificateAdvice;
 use crate::http_client::{HttpClientSettings, ThreadHttpClient};
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::sender_threads::SenderThreadPool;
@@ -29,12 +30,6 @@ pub struct NativeTransport {
     threads: Option<Rc<SenderThreadPool>>,
     limits: ConcurrencyLimits,
     fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
-}
-
-/// Explains a connection that a node has closed before its first response.
-pub trait CertificateAdvice: std::fmt::Debug + Send + Sync {
-    /// `None` if no node has asked for a client certificate.
-    fn advice(&self) -> Option<&'static str>;
 }
 
 /// How requests are sent, and how faults are injected.

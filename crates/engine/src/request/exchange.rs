@@ -9,14 +9,24 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::error_message::{failure_message, protocol_mismatch_message};
-use super::redirects::MAX_REDIRECTS;
-use super::same_node::MovedRequest;
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::RedirectMode;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::load::permits::ConnectionPermit;
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::{RequestValues, SharedPoolItem};
+
+/// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
+pub(super) const MAX_REDIRECTS: u32 = 5;
+
+/// The request that follows such a redirect.
+#[derive(Debug)]
+pub(super) struct MovedRequest {
+    pub origin: String,
+    pub http: ProtocolRequest<'static>,
+    /// The captured headers of the redirect. Its `Location` often has a new item's ID.
+    pub headers: Vec<(String, String)>,
+}
 
 /// The request of an operation, with its placeholders filled.
 #[derive(Debug)]

@@ -3,12 +3,9 @@
 use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::Micros;
 
-use super::exchange::Exchange;
+use super::exchange::{Exchange, MAX_REDIRECTS};
 use crate::environment::{Clock, Transport, TransportError, TransportResponse};
 use crate::run_state::SharedRunState;
-
-/// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
-pub(super) const MAX_REDIRECTS: u32 = 5;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The next node for a request that a node redirected, or rejected because it is not the

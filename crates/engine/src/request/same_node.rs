@@ -5,18 +5,9 @@ use std::borrow::Cow;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
 
-use super::exchange::{Exchange, OperationRequest};
+use super::exchange::{Exchange, MovedRequest, OperationRequest};
 use crate::environment::{Clock, Transport, TransportResponse};
 use crate::run_state::SharedRunState;
-
-/// The request that follows such a redirect.
-#[derive(Debug)]
-pub(super) struct MovedRequest {
-    pub origin: String,
-    pub http: ProtocolRequest<'static>,
-    /// The captured headers of the redirect. Its `Location` often has a new item's ID.
-    pub headers: Vec<(String, String)>,
-}
 
 /// A URL's origin, and its path with the query.
 pub fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {

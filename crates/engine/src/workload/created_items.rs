@@ -10,9 +10,11 @@ use std::rc::Rc;
 use fwit_plan::protocol::Operation;
 use fwit_quantities::sample::RequestOutcome;
 
-use super::created_keys::MAX_CREATED_KEYS;
 use crate::consistency::history::may_have_taken_effect;
 use crate::request::exchange::{Exchange, OperationRequest};
+
+/// Maximum number of keys that are remembered: about 200 MB if all have captured values.
+pub(super) const MAX_CREATED_KEYS: usize = 1_000_000;
 
 /// A server that refuses this many duplicates does not upsert. One refusal may have another cause.
 pub(crate) const MIN_REFUSALS: u32 = 3;

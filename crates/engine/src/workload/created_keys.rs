@@ -7,11 +7,8 @@ use fwit_plan::protocol::{CleanupRule, KeyPool, KeySelection, Operation};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
-use super::created_items::SharedPoolItem;
+use super::created_items::{MAX_CREATED_KEYS, SharedPoolItem};
 use crate::consistency::history::may_have_taken_effect;
-
-/// Maximum number of keys that are remembered: about 200 MB if all have captured values.
-pub(super) const MAX_CREATED_KEYS: usize = 1_000_000;
 
 #[derive(Debug)]
 pub(crate) struct CreatedKey {

@@ -2,22 +2,32 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::compile_workflow::NamedPool;
 use super::features::needs_version_2;
 use super::file::{
     BLOBS_POOL, BodyConditionSpec, CaptureSpec, KeySelectionSpec, LeaderDiscoverySpec, NO_POOL,
     OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile, RequestSpec, ResponseRuleSpec,
     ValueExtractorSpec, protocol_format_name,
 };
-use super::operation::{CleanupRule, Operation};
+use super::operation::{CleanupRule, CreateTraits, Operation};
 use super::placeholder::{PlaceholderScope, TemplateVariable, is_identifier};
-use super::record_ids::{CreateTraits, assign_create_traits};
+use super::record_ids::assign_create_traits;
 use super::response_rules::{BodyCondition, ResponseRule, ValueExtractor};
 use super::template::TextTemplate;
 use super::types::{
     HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders,
 };
 use super::{LeaderDiscovery, Protocol};
+
+/// A pool of keys that the protocol names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct NamedPool {
+    pub name: String,
+    /// The values that every key of the pool has, because all operations that fill it capture them.
+    pub captures: Vec<String>,
+    /// Whether a read returns the `${value}` of the last write. It does not if a write has none, or
+    /// has it in another field.
+    pub has_comparable_values: bool,
+}
 
 /// An operation's index must fit into a byte.
 pub const MAX_OPERATIONS: usize = 255;

@@ -10,14 +10,12 @@ use super::file::{CaptureSpec, MultipartSpec, RequestSpec};
 use super::headers::{header_problems, is_forbidden_header};
 use super::json_text::with_json_encoders;
 use super::placeholder::{Placeholder, TemplateVariable};
-use super::request::RequestTemplate;
+use super::request::{MAX_RENDERED_BYTES, RequestTemplate};
 use super::template::TextTemplate;
 use super::types::RequestHeaders;
 
 /// Maximum length of a path or a body in the file.
 const MAX_TEMPLATE_BYTES: usize = 65_536;
-/// Maximum length of a rendered path, header or body, without whole files.
-pub(super) const MAX_RENDERED_BYTES: u64 = 64 * 1024 * 1024;
 const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 /// Separates the parts of a `multipart` body. Data files must not contain it.
 pub const MULTIPART_BOUNDARY: &str = "fwit-part-Zq8VnK3xWb7TfR1m";

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use fwit_quantities::sample::RequestOutcome;
 use serde_json::Value;
 
-use super::compile::ProtocolCompiler;
+use super::compile::{NamedPool, ProtocolCompiler};
 use super::file::{
     CaptureSpec, KeySelectionSpec, LoginSpec, NO_POOL, OperationSpec, ProtocolFile,
     ResponseRuleSpec, StepSpec,
@@ -23,17 +23,6 @@ use super::types::{HttpMethod, KeyPool, KeySelection, OperationKind};
 use crate::secret::is_credential_name;
 
 const MAX_STEPS: usize = 255;
-
-/// A pool of keys that the protocol names.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct NamedPool {
-    pub name: String,
-    /// The values that every key of the pool has, because all operations that fill it capture them.
-    pub captures: Vec<String>,
-    /// Whether a read returns the `${value}` of the last write. It does not if a write has none, or
-    /// has it in another field.
-    pub has_comparable_values: bool,
-}
 
 impl ProtocolCompiler {
     /// Finds the named pools, and checks that an operation fills each.

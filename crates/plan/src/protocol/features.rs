@@ -5,10 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::Protocol;
-use super::compile_request::MAX_RENDERED_BYTES;
 use super::file::{ProtocolFile, RequestSpec};
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, TemplateVariable, parse_dynamic};
-use super::request::RequestTemplate;
+use super::request::{MAX_RENDERED_BYTES, RequestTemplate};
 use super::template::parse_repetition;
 use super::types::HttpMethod;
 

@@ -55,12 +55,12 @@ pub use generated::GeneratedValue;
 pub use headers::{header_problems, is_forbidden_header};
 pub use json_text::with_json_encoders;
 pub use login::{Login, LoginCredentials};
-pub use operation::{CleanupRule, Operation};
+pub use operation::{CleanupRule, CreateTraits, Operation};
 pub use placeholder::{
     DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
     is_identifier, is_reserved_name,
 };
-pub use record_ids::{CreateTraits, ExistingRecords, existing_records_addressed_by};
+pub use record_ids::{ExistingRecords, existing_records_addressed_by};
 use request::RequestTemplate;
 pub use response_rules::ValueExtractor;
 use response_rules::{BodyCondition, ResponseBody};

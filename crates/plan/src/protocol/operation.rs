@@ -8,13 +8,28 @@ use super::file::CaptureSpec;
 use super::generated::GeneratedValue;
 use super::placeholder::RUN_PLACEHOLDER;
 use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
-use super::record_ids::CreateTraits;
 use super::request::RequestTemplate;
 use super::response_rules::{ResponseRule, ValueExtractor};
 use super::template::TemplateValues;
 use super::types::{
     HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationArgs, OperationKind, ProtocolRequest,
 };
+
+/// How to judge the IDs that an operation returns.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CreateTraits {
+    /// The protocol states that they are new.
+    pub always_creates: bool,
+    /// Its requests differ in values that existing records may have, such as cells or numbers. So
+    /// different IDs do not rule out an upsert.
+    pub has_supplied_values: bool,
+    /// Such a value is the ID itself.
+    pub supplies_id: bool,
+    /// The captured values by which a delete addresses its items, if that does not use the key.
+    pub id_captures: Vec<String>,
+    /// The segments before `${key}` in the paths of its pool.
+    pub(super) collections: Vec<String>,
+}
 
 /// One operation of a protocol, or a request of its setup or teardown.
 #[derive(Clone, Debug, PartialEq)]

@@ -4,6 +4,7 @@
 use super::edit::{REMOVING_ENDPOINTS, edit_body_fields, is_literal_id, strip_query};
 use super::encoding::PlaceholderEncoding;
 use super::file::{CaptureSpec, KeySelectionSpec, OperationSpec, RequestSpec};
+use super::operation::CreateTraits;
 use super::placeholder::{Placeholder, TemplateVariable, parse_dynamic};
 use super::template::TextTemplate;
 use super::{HttpMethod, Operation, OperationKind, Protocol};
@@ -13,22 +14,6 @@ use crate::secret::split_into_lowercase_words;
 /// Final path segments of requests that change an item with POST.
 const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
-
-/// How to judge the IDs that an operation returns.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CreateTraits {
-    /// The protocol states that they are new.
-    pub always_creates: bool,
-    /// Its requests differ in values that existing records may have, such as cells or numbers. So
-    /// different IDs do not rule out an upsert.
-    pub has_supplied_values: bool,
-    /// Such a value is the ID itself.
-    pub supplies_id: bool,
-    /// The captured values by which a delete addresses its items, if that does not use the key.
-    pub id_captures: Vec<String>,
-    /// The segments before `${key}` in the paths of its pool.
-    pub(super) collections: Vec<String>,
-}
 
 /// How a write addresses records that may have existed before the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,6 +7,9 @@ use super::placeholder::{Placeholder, TemplateVariable};
 use super::template::{TemplateValues, TextTemplate};
 use super::types::{HttpMethod, ProtocolRequest, RequestHeaders};
 
+/// Maximum length of a rendered path, header or body, without whole files.
+pub(super) const MAX_RENDERED_BYTES: u64 = 64 * 1024 * 1024;
+
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct RequestTemplate {
     pub method: HttpMethod,
