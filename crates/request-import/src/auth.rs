@@ -4,6 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::{ImportedRequest, VARIABLE_MARKERS};
+use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::file::AuthSpec;
 use fwit_plan::secret::is_literal_secret;
@@ -19,7 +20,7 @@ pub(super) struct AuthHeaderCounts(Vec<(AuthSpec, usize)>);
 impl AuthHeaderCounts {
     /// Adds the secrets of one request. A request has one API key: `Authorization`, if there is
     /// one.
-    pub(super) fn add_request_headers(&mut self, found: &[AuthSpec], notes: &mut Vec<String>) {
+    pub(super) fn add_request_headers(&mut self, found: &[AuthSpec], notes: &mut Notes) {
         let is_first = |auth: &&AuthSpec| auth.header.eq_ignore_ascii_case("authorization");
         let Some(key) = found.iter().find(is_first).or(found.first()).cloned() else { return };
         for other in found.iter().filter(|other| other.header != key.header) {
@@ -35,7 +36,7 @@ impl AuthHeaderCounts {
     }
 
     /// The header that most requests send.
-    pub(super) fn into_most_common(self, notes: &mut Vec<String>) -> Option<AuthSpec> {
+    pub(super) fn into_most_common(self, notes: &mut Notes) -> Option<AuthSpec> {
         let rank = |(auth, count): &(AuthSpec, usize)| {
             (*count, auth.header.eq_ignore_ascii_case("authorization"))
         };
@@ -43,7 +44,7 @@ impl AuthHeaderCounts {
         let key = self.0.iter().find(|entry| rank(entry) == best_rank)?.0.clone();
         let hint = if key.basic { " (user:password)" } else { "" };
         let note = format!("Type the API key{hint}: it is sent in {}.", key.header);
-        notes.insert(0, note);
+        notes.0.insert(0, (NoteKind::AsksForCredentials, note));
         for (other, _) in self.0.iter().filter(|(other, _)| other.header != key.header) {
             notes.push(dropped_header_note(other, &key));
         }
@@ -118,10 +119,7 @@ pub fn auth_spec_from_header(name: &str, value: &str) -> AuthSpec {
 
 /// Removes the secrets of all requests' headers from the paths, bodies and other headers, whatever
 /// their fields are called.
-pub(super) fn remove_header_secrets_elsewhere(
-    requests: &mut [ImportedRequest],
-    notes: &mut Vec<String>,
-) {
+pub(super) fn remove_header_secrets_elsewhere(requests: &mut [ImportedRequest], notes: &mut Notes) {
     /// A shorter key, such as `test`, also occurs by chance.
     const MIN_SECRET_BYTES: usize = 12;
     /// Bounds the time for a recording in which each request has its own signature.

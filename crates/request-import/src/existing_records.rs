@@ -4,6 +4,7 @@
 use serde_json::{Map, Value};
 
 use super::urls::is_id_or_key_name;
+use crate::notes::Notes;
 use fwit_plan::protocol::edit::{edit_body_fields, strip_query, unused_pool_name, use_pool};
 use fwit_plan::protocol::existing_records_addressed_by;
 use fwit_plan::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
@@ -67,7 +68,7 @@ fn literal_text(value: &Value) -> Option<String> {
 }
 
 /// Where a create has an ID in its body, and a path has the same one, uses `${key}` in both.
-pub(super) fn replace_client_chosen_ids(file: &mut ProtocolFile, notes: &mut Vec<String>) {
+pub(super) fn replace_client_chosen_ids(file: &mut ProtocolFile, notes: &mut Notes) {
     for create in 0..file.operations.len() {
         let mut spec = file.operations[create].clone();
         if spec.kind != OperationKind::Write
@@ -139,7 +140,7 @@ fn path_with_key(spec: &OperationSpec, collection: &str, id: &str) -> Option<Str
 pub(super) fn protect_existing_records(
     file: &mut ProtocolFile,
     is_generated: bool,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) {
     let mut fixed_bodies = Vec::new();
     let lists = file

@@ -1,11 +1,12 @@
 //! Adapts GraphQL requests, whose errors come with the status 200.
 
+use crate::notes::Notes;
 use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::{BodyConditionSpec, OperationSpec, ResponseRuleSpec};
 use serde_json::Value;
 
-pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Vec<String>) {
+pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
     let request = &spec.request;
     let has_graphql_path = strip_query(&request.path).to_ascii_lowercase().contains("graphql");
     let document = match &request.body {

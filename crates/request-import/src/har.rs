@@ -11,6 +11,7 @@ use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, service_filter,
 };
+use crate::notes::Notes;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::encode_query_value;
 
@@ -50,7 +51,7 @@ const ASSET_EXTENSIONS: [&str; 25] = [
 pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is not a list.")?;
-    let (mut requests, mut notes) = (Vec::new(), Vec::new());
+    let (mut requests, mut notes) = (Vec::new(), Notes::default());
     let (mut pages, mut responses) = (Vec::<String>::new(), Vec::new());
     for (i, entry) in entries.iter().enumerate() {
         let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str);

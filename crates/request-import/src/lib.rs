@@ -11,6 +11,7 @@ mod har;
 mod har_responses;
 mod login;
 mod multipart;
+mod notes;
 mod openapi;
 mod plain_urls;
 mod request;
@@ -21,6 +22,7 @@ mod urls;
 #[cfg(test)]
 mod workflow_tests;
 
+use crate::notes::{NoteKind, Notes};
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
@@ -65,17 +67,15 @@ pub struct ImportedProtocol {
     /// What was left out, and why: one sentence each.
     pub notes: Vec<String>,
     pub credentials: Option<ImportedCredentials>,
+    /// Those of the notes that ask for the credentials.
+    credential_notes: Vec<String>,
 }
-
-/// The notes that ask for the credentials begin like this.
-const CREDENTIAL_NOTES: [&str; 3] =
-    ["Type the API key", "Its credentials were removed.", "Its secret was removed."];
 
 impl ImportedProtocol {
     /// Takes the credentials, and replaces the notes that ask for them.
     pub fn take_credentials(&mut self) -> Option<String> {
         let credentials = self.credentials.take()?;
-        self.notes.retain(|note| !CREDENTIAL_NOTES.iter().any(|start| note.starts_with(start)));
+        self.notes.retain(|note| !self.credential_notes.contains(note));
         self.notes.insert(
             0,
             "The key or password is now in the field below, and not in the plan.".into(),
@@ -233,7 +233,7 @@ fn is_openapi_yaml(text: &str) -> bool {
 }
 
 /// Requests, and notes on what was left out.
-type RequestsAndNotes = (Vec<ImportedRequest>, Vec<String>);
+type RequestsAndNotes = (Vec<ImportedRequest>, Notes);
 
 fn build_protocol(
     title: &str,
@@ -245,7 +245,8 @@ fn build_protocol(
     let login =
         requests.iter().position(|raw| raw.token.is_some()).map(|index| requests.remove(index));
     if requests.is_empty() {
-        let error = notes.join(" ").chars().take(400).collect::<String>();
+        request::merge_header_notes(&mut notes);
+        let error = notes.texts().join(" ").chars().take(400).collect::<String>();
         return Err(format!("It contains no request that a page can send. {error}").trim().into());
     }
     let mut nodes = Vec::new();
@@ -329,7 +330,7 @@ fn build_protocol(
             "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
          that requests use different ones."
         );
-        notes.insert(0, text);
+        notes.push_front(text);
     }
     let credentials = match &login {
         Some(raw @ ImportedRequest { token: Some(token), .. }) => {
@@ -344,9 +345,14 @@ fn build_protocol(
     response_variables::replace_unresolved_markers(&mut file, &variables, &mut notes);
     existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
     request::merge_header_notes(&mut notes);
-    let mut seen = BTreeSet::new();
-    notes.retain(|note| seen.insert(note.clone()));
-    Ok(ImportedProtocol { file, nodes, notes, credentials: credentials.filter(|_| !is_generated) })
+
+    Ok(ImportedProtocol {
+        file,
+        nodes,
+        notes: notes.texts(),
+        credential_notes: notes.take(NoteKind::AsksForCredentials),
+        credentials: credentials.filter(|_| !is_generated),
+    })
 }
 
 fn is_read(method: HttpMethod, path: &str) -> bool {

@@ -6,6 +6,7 @@ use super::auth::{AuthHeaderCounts, ImportedCredentials, auth_spec_from_header};
 use super::response_variables::ResponseVariable;
 use super::service_filter::LOGIN_ENDPOINTS;
 use super::{ImportedRequest, last_path_segment, request, urls};
+use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::edit::{edit_body_fields, set_login};
 use fwit_plan::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
@@ -15,7 +16,7 @@ use fwit_plan::secret::is_secret_name;
 /// Removes the request that yields the token of the others, and returns it with its `token` set.
 pub(super) fn take_login_request(
     requests: &mut Vec<ImportedRequest>,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Option<ImportedRequest> {
     let (index, variable) = match find_token_variable(requests) {
         Some((index, variable)) => (index, Some(variable)),
@@ -23,8 +24,8 @@ pub(super) fn take_login_request(
     };
     let mut login = requests.remove(index);
     // Its variables become placeholders for the credentials, so these notes would be wrong.
-    let own_notes: Vec<String> = notes.drain(login.notes.clone()).collect();
-    notes.extend(own_notes.into_iter().filter(|note| !note.contains(" became ")));
+    let own_notes = Vec::from_iter(notes.0.drain(login.notes.clone()));
+    notes.0.extend(own_notes.into_iter().filter(|note| note.0 != NoteKind::NewPlaceholder));
     let Some(variable) = variable else {
         let is_oauth = login.body.as_ref().is_some_and(|body| body.contains("grant_type"));
         let pointer = if is_oauth { "/access_token" } else { "/token" };
@@ -80,13 +81,13 @@ pub(super) fn add_login(
     raw: &ImportedRequest,
     token: CaptureSpec,
     nodes: &[String],
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) {
     let method =
         raw.method.unwrap_or(if raw.body.is_some() { HttpMethod::Post } else { HttpMethod::Get });
     let redacted =
         ImportedRequest { path: urls::encode_and_redact_path(&raw.path, notes), ..raw.clone() };
-    let mut own_notes = Vec::new();
+    let mut own_notes = Notes::default();
     let mut request = request::to_redacted_request_spec(
         method,
         &redacted,
@@ -94,7 +95,8 @@ pub(super) fn add_login(
         &mut own_notes,
     );
     // Placeholders take the place of its secrets.
-    notes.extend(own_notes.into_iter().filter(|note| !note.starts_with("The value of")));
+    own_notes.take(NoteKind::RemovedSecret);
+    notes.0.extend(own_notes.0);
     let secret_header = raw.headers.iter().find(|(name, _)| is_secret_name(name));
     let secret_header = secret_header.map(|(name, value)| auth_spec_from_header(name, value));
     if let Some(auth) = &secret_header {
@@ -105,8 +107,8 @@ pub(super) fn add_login(
         };
         request.headers.insert(auth.header.clone(), value);
     }
-    let mut added =
-        vec![format!("{} is the login, and its token is expected at {token}.", request.label())];
+    let mut added = Notes::default();
+    added.push(format!("{} is the login, and its token is expected at {token}.", request.label()));
     let emptied = set_login(file, request, token).into_iter();
     let Some(login) = &mut file.login else { return };
     if login.request.contains("${client_secret") {
@@ -115,15 +117,16 @@ pub(super) fn add_login(
         } else {
             ""
         };
-        added.push(format!("Its credentials were removed. Pass user:password:client_secret in the Credentials field, or with --key-env.{hint}"));
+        added.add(NoteKind::AsksForCredentials, format!("Its credentials were removed. Pass user:password:client_secret in the Credentials field, or with --key-env.{hint}"));
     } else if login.request.contains("${password}") || secret_header.is_some_and(|auth| auth.basic)
     {
-        added.push(
+        added.add(NoteKind::AsksForCredentials, 
             "Its credentials were removed. Pass user:password in the Credentials field, or with --key-env."
                 .into(),
         );
     } else if login.request.contains("${api_key") {
-        added.push(
+        added.add(
+            NoteKind::AsksForCredentials,
             "Its secret was removed. Pass it in the Credentials field, or with --key-env.".into(),
         );
     }
@@ -133,8 +136,8 @@ pub(super) fn add_login(
         added.push(format!("The login is at {}, which you will be asked to trust.", raw.origin));
         login.origin = Some(raw.origin.clone());
     }
-    notes.retain(|note| !note.starts_with("Type the API key"));
-    notes.splice(0..0, added);
+    notes.take(NoteKind::AsksForCredentials);
+    notes.0.splice(0..0, added.0);
 }
 
 /// The values that the login's placeholders have replaced.

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::ImportedRequest;
 use super::auth::{AuthHeaderCounts, auth_spec_from_header};
+use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::RequestSpec;
 use fwit_plan::protocol::is_forbidden_header;
@@ -32,7 +33,7 @@ pub(super) fn to_redacted_request_spec(
     method: HttpMethod,
     raw: &ImportedRequest,
     auth_headers: &mut AuthHeaderCounts,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> RequestSpec {
     let (mut headers, mut content_type) = (BTreeMap::<String, String>::new(), None);
     let is_from_browser = raw.is_recorded
@@ -70,7 +71,7 @@ pub(super) fn to_redacted_request_spec(
         } else if is_forbidden_header(&lower)
             || is_from_browser && BROWSER_MANAGED_HEADERS.contains(&lower.as_str()) && value != "*"
         {
-            notes.push(format!("{LEFT_OUT_HEADER}{lower}"));
+            notes.add(NoteKind::OmittedHeader, lower.clone());
         } else {
             if lower == "idempotency-key" && !value.contains("${") {
                 notes.push(format!(
@@ -123,11 +124,11 @@ pub(super) fn to_redacted_request_spec(
 }
 
 /// Removes the values of secrets from a body.
-fn redact_body_secrets(request: &mut RequestSpec, notes: &mut Vec<String>) {
+fn redact_body_secrets(request: &mut RequestSpec, notes: &mut Notes) {
     edit_body_fields(request, &mut |name, value| {
         if is_literal_secret(name, value) {
             value.clear();
-            notes.push(format!(
+            notes.add(NoteKind::RemovedSecret, format!(
                 "The value of {name} in a body was left out: everybody who gets the plan can read \
                  it. Type it in if that is fine."
             ));
@@ -135,12 +136,8 @@ fn redact_body_secrets(request: &mut RequestSpec, notes: &mut Vec<String>) {
     });
 }
 
-/// Begins the note about one header, until [`merge_header_notes`] joins them.
-const LEFT_OUT_HEADER: &str = "\u{e000}";
-
-pub(super) fn merge_header_notes(notes: &mut Vec<String>) {
-    let own = notes.extract_if(.., |note| note.starts_with(LEFT_OUT_HEADER));
-    let names = BTreeSet::from_iter(own.map(|note| note.replace(LEFT_OUT_HEADER, "")));
+pub(super) fn merge_header_notes(notes: &mut Notes) {
+    let names = BTreeSet::from_iter(notes.take(NoteKind::OmittedHeader));
     if !names.is_empty() {
         notes.push(format!(
             "Headers that a browser sets by itself were left out: {}. With --native, you can add them.",

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use super::shell::OutputAssignment;
 use super::urls::{is_id_or_key_name, looks_like_url, split_before_path};
 use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
+use crate::notes::Notes;
 use fwit_plan::protocol::edit::{
     item_id_in_path, link_item_operations, make_key_provider, strip_query, use_pool,
 };
@@ -96,7 +97,7 @@ impl ResponseVariables {
 
 impl ResponseVariable {
     /// Its place in the response. If the filter is not understood, it is guessed from the name.
-    pub fn place(&self, notes: &mut Vec<String>) -> CaptureSpec {
+    pub fn place(&self, notes: &mut Notes) -> CaptureSpec {
         self.place.clone().unwrap_or_else(|| {
             let guess = format!("/{}", self.name.to_ascii_lowercase());
             notes.push(format!(
@@ -121,7 +122,7 @@ impl ResponseVariable {
 pub(super) fn connect_operations(
     file: &mut ProtocolFile,
     mut outputs: Vec<Vec<ResponseVariable>>,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) {
     for variables in &mut outputs {
         variables.retain(|variable| {
@@ -219,7 +220,7 @@ pub(super) fn connect_operations(
 pub(super) fn replace_unresolved_markers(
     file: &mut ProtocolFile,
     variables: &[ResponseVariable],
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) {
     let start = format!("${{{RESPONSE_VARIABLE_PREFIX}");
     let steps = file.setup.iter_mut().chain(&mut file.teardown).map(|step| &mut step.request);
@@ -254,7 +255,7 @@ fn replace_in_request(spec: &mut OperationSpec, from: &str, to: &str) {
 pub(super) fn connect_collections(
     file: &mut ProtocolFile,
     id_place: &dyn Fn(&str) -> Option<CaptureSpec>,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) {
     let mut candidates: Vec<usize> = (0..file.operations.len()).collect();
     // The items of a nested collection are also below the outer one.

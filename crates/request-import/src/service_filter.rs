@@ -2,6 +2,7 @@
 //! which must not be loaded.
 
 use super::ImportedRequest;
+use crate::notes::Notes;
 
 /// Final path segments of login endpoints, which usually belong to another service.
 pub(super) const LOGIN_ENDPOINTS: [&str; 6] =
@@ -34,7 +35,7 @@ const TRACKER_HOST_KEYWORDS: [&str; 14] = [
 pub(super) fn keep_page_service_requests(
     requests: Vec<ImportedRequest>,
     pages: &[String],
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Vec<ImportedRequest> {
     let rank = |origin: &str| {
         let same_site = pages.iter().any(|page| {
@@ -68,7 +69,7 @@ fn registrable_domain(host: &str) -> &str {
 /// similar names, or receive requests for paths in the same directories.
 pub(super) fn keep_main_service_requests(
     requests: Vec<ImportedRequest>,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Vec<ImportedRequest> {
     let any = |_: &str| 0;
     keep_best_ranked_service(requests, notes, any, |raw, origin, paths| {
@@ -86,7 +87,7 @@ pub(super) fn keep_main_service_requests(
 
 fn keep_best_ranked_service(
     mut requests: Vec<ImportedRequest>,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
     preference: impl Fn(&str) -> usize,
     belongs_to_service: impl Fn(&ImportedRequest, &str, &[String]) -> bool,
 ) -> Vec<ImportedRequest> {

@@ -1,6 +1,7 @@
 //! URLs in imported requests: splitting, encoding, glob expansion and placeholders.
 
 use super::VARIABLE_MARKERS;
+use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::is_url_safe_char;
 use fwit_plan::secret::is_secret_parameter;
@@ -115,7 +116,7 @@ pub(super) fn looks_like_url(word: &str) -> bool {
 
 /// Encodes a path and its query like a URL parser, and removes the values of secret parameters.
 /// Placeholders `${…}` are kept.
-pub(super) fn encode_and_redact_path(path: &str, notes: &mut Vec<String>) -> String {
+pub(super) fn encode_and_redact_path(path: &str, notes: &mut Notes) -> String {
     let (path, query) = path.split_once('?').map_or((path, None), |(p, q)| (p, Some(q)));
     let path = match path
         .rsplit_once(';')
@@ -134,7 +135,7 @@ pub(super) fn encode_and_redact_path(path: &str, notes: &mut Vec<String>) -> Str
         out.push(if i == 0 { '?' } else { '&' });
         match pair.split_once('=') {
             Some((name, value)) if is_secret_parameter(query.unwrap_or_default(), name, value) => {
-                notes.push(format!(
+                notes.add(NoteKind::RemovedSecret, format!(
                     "The value of {name} in an address was left out: an API key goes into a header."
                 ));
                 out.push_str(&format!("{}=", percent_encode_url(name)));
@@ -200,10 +201,7 @@ pub(super) fn percent_encode_url(text: &str) -> String {
 /// Expands `{a,b}`, `{1..3}` and `[1-3]` as curl and shells do. Another tool's placeholder, such as
 /// `{}`, `{id}` or `<id>`, becomes a named variable marker. A list that is too long becomes an
 /// unnamed one.
-pub(super) fn expand_globs_and_mark_placeholders(
-    url: &str,
-    notes: &mut Vec<String>,
-) -> Vec<String> {
+pub(super) fn expand_globs_and_mark_placeholders(url: &str, notes: &mut Notes) -> Vec<String> {
     let mut urls = vec![String::new()];
     let mut rest = url;
     while let Some(at) = rest.find(['{', '[', '<', '\\']) {

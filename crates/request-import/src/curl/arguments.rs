@@ -4,6 +4,7 @@ use fwit_plan::protocol::{encode_query_value, is_request_placeholder};
 
 use super::variables::restore_variable_syntax;
 use crate::multipart::MultipartField;
+use crate::notes::Notes;
 use crate::response_variables::RESPONSE_VARIABLE_PREFIX;
 use crate::{VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS};
 
@@ -22,11 +23,7 @@ fn unreadable_file_note(file: &str) -> String {
 
 /// Resolves a data argument. `@FILE` becomes the value marker, and `@-` the standard input, if
 /// known.
-pub(super) fn resolve_data_argument(
-    value: &str,
-    stdin: Option<&str>,
-    notes: &mut Vec<String>,
-) -> String {
+pub(super) fn resolve_data_argument(value: &str, stdin: Option<&str>, notes: &mut Notes) -> String {
     match (value.strip_prefix('@'), stdin) {
         (None, _) => value.into(),
         (Some("-"), Some(text)) => text.into(),
@@ -41,7 +38,7 @@ pub(super) fn resolve_data_argument(
 pub(super) fn parse_urlencode_argument(
     text: &str,
     stdin: Option<&str>,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> String {
     let (name, value) = match text.find(['=', '@']).map(|at| text.split_at(at)) {
         Some((name, rest)) if rest.starts_with('=') => (name, rest[1..].to_string()),
@@ -79,7 +76,7 @@ fn encode_except_placeholders(mut text: &str) -> String {
 pub(super) fn parse_multipart_argument(
     text: &str,
     may_be_file: bool,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> MultipartField {
     let (name, value) = text.split_once('=').unwrap_or((text, ""));
     let mut part = MultipartField { name: name.into(), ..MultipartField::default() };

@@ -6,6 +6,7 @@ mod variables;
 
 use self::options::parse_curl_args;
 use self::variables::{ShellVariables, record_variable_assignments, variables_in_urls};
+use crate::notes::Notes;
 use crate::plain_urls::is_url;
 use crate::response_variables::ResponseVariables;
 use crate::shell::{self, ShellCommand, is_curl_program};
@@ -43,7 +44,7 @@ pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, Strin
 
 /// The requests of all commands. `None` if there is no command.
 fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String> {
-    let (mut requests, mut notes) = (Vec::new(), Vec::new());
+    let (mut requests, mut notes) = (Vec::new(), Notes::default());
     let mut variables = ShellVariables::new();
     let mut has_command = false;
     let mut outputs = ResponseVariables::default();
@@ -62,7 +63,7 @@ fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String>
             outputs.record(assignment, &mut requests);
             continue;
         };
-        let (request_count, note_count) = (requests.len(), notes.len());
+        let (request_count, note_count) = (requests.len(), notes.0.len());
         has_command = true;
         for request_args in options.split(|word| word == "--next" || word == "-:") {
             match parse_curl_args(request_args, stdin.as_deref(), &variables, &mut notes) {
@@ -71,7 +72,7 @@ fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String>
             }
         }
         if let Some(request) = requests.get_mut(request_count..).and_then(<[_]>::last_mut) {
-            request.notes = note_count..notes.len();
+            request.notes = note_count..notes.0.len();
             outputs.record(assignment, &mut requests);
         }
     }

@@ -11,6 +11,7 @@ use super::variables::{
 };
 use crate::auth::basic_authorization;
 use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
+use crate::notes::Notes;
 use crate::plain_urls::TypedUrl;
 use crate::urls::{
     expand_globs_and_mark_placeholders, is_id_or_key_name, looks_like_url, mark_postman_variables,
@@ -121,7 +122,7 @@ pub(super) fn parse_curl_args(
     args: &[String],
     stdin: Option<&str>,
     variables: &ShellVariables,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Result<Vec<ImportedRequest>, String> {
     let mut settings = CurlOptions::default();
     let mut others = Vec::new();
@@ -172,7 +173,7 @@ impl CurlOptions {
         name: &str,
         value: &mut dyn FnMut() -> String,
         (stdin, variables): (Option<&str>, &ShellVariables),
-        notes: &mut Vec<String>,
+        notes: &mut Notes,
     ) -> Result<(), String> {
         let known = |text: String| {
             substitute_non_secret_variables(&mark_postman_variables(&text), variables)
@@ -326,7 +327,7 @@ impl CurlOptions {
         }
     }
 
-    fn choose_body(&mut self, stdin: Option<&str>, notes: &mut Vec<String>) {
+    fn choose_body(&mut self, stdin: Option<&str>, notes: &mut Notes) {
         let mut has_type = false;
         self.raw.headers.retain(|(name, _)| {
             let is_second =
@@ -371,7 +372,7 @@ impl CurlOptions {
         }
     }
 
-    fn complete_headers(&mut self, notes: &mut Vec<String>) {
+    fn complete_headers(&mut self, notes: &mut Notes) {
         let has_range = self.range.is_some();
         let authorization = self.authorization.take().filter(|_| self.signed.is_none());
         let implied = [
@@ -405,7 +406,7 @@ impl CurlOptions {
         mut self,
         stdin: Option<&str>,
         variables: &ShellVariables,
-        notes: &mut Vec<String>,
+        notes: &mut Notes,
     ) -> Result<Vec<ImportedRequest>, String> {
         self.choose_body(stdin, notes);
         self.complete_headers(notes);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::secret::is_secret_name;
 
+use crate::notes::{NoteKind, Notes};
 use crate::shell::{self, ShellCommand, is_curl_program, is_generator};
 use crate::urls::{
     is_key_container_name, looks_like_url, split_before_path, split_origin_and_path,
@@ -73,7 +74,7 @@ pub(super) fn expand_loop_variables_in_host(url: &str, variables: &ShellVariable
 pub(super) fn resolve_origin_and_path(
     url: &str,
     variables: &ShellVariables,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Option<(String, String)> {
     let mut url = url.to_string();
     // A variable's value may contain another variable.
@@ -136,7 +137,7 @@ pub(super) fn substitute_non_secret_variables(text: &str, variables: &ShellVaria
 pub(super) fn resolve_url_path_variables(
     path: &str,
     variables: &ShellVariables,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> String {
     let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
     let last = path.matches(VARIABLE_MARKERS[0]).count();
@@ -182,7 +183,7 @@ pub(super) fn resolve_url_path_variables(
 pub(super) fn variables_to_placeholders(
     text: &str,
     placeholder: impl Fn(&str) -> &'static str,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> String {
     let mut out = String::new();
     for (i, part) in text.split(VARIABLE_MARKERS[0]).enumerate() {
@@ -196,12 +197,15 @@ pub(super) fn variables_to_placeholders(
                     && !name.is_empty()
                     && placeholder != format!("${{{name}}}")
                 {
-                    notes.push(match name {
-                        shell::COMMAND_OUTPUT_NAME => {
-                            format!("What a command writes became {placeholder}.")
-                        }
-                        name => format!("{name} became {placeholder}."),
-                    });
+                    notes.add(
+                        NoteKind::NewPlaceholder,
+                        match name {
+                            shell::COMMAND_OUTPUT_NAME => {
+                                format!("What a command writes became {placeholder}.")
+                            }
+                            name => format!("{name} became {placeholder}."),
+                        },
+                    );
                 }
             }
         }

@@ -7,6 +7,7 @@ use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::parameter::{has_location, json_to_text, parameter_name};
 use super::refs::resolve_ref;
 use super::schema::{self, is_file_schema};
+use crate::notes::Notes;
 use fwit_plan::protocol::encode_form_value;
 
 const JSON_TYPE: &str = "application/json";
@@ -18,7 +19,7 @@ pub(super) fn body_and_content_type(
     document: &Value,
     operation: &Value,
     parameters: &[&Value],
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Option<(String, String)> {
     if let Some(body) = operation.get("requestBody") {
         let content = resolve_ref(document, body).get("content").and_then(Value::as_object)?;
@@ -73,7 +74,7 @@ fn render_body(
     content_type: &str,
     schema: &Value,
     example: Option<Value>,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> (String, String) {
     let has_example = example.is_some();
     let value = example.unwrap_or_else(|| schema::generate_sample(document, schema));

@@ -20,6 +20,7 @@ use super::{
     ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, last_path_segment, service_filter,
 };
+use crate::notes::Notes;
 use crate::service_filter::LOGIN_ENDPOINTS;
 use parameter::{KeyParameter, has_location, is_required, parameter_name};
 pub use selection::OperationChoice;
@@ -27,7 +28,10 @@ use selection::{DocumentedOperation, find_operations, select_operations};
 
 /// The operations of a document, in its order.
 pub(super) fn list_operations(document: &Value) -> Result<Vec<OperationChoice>, String> {
-    Ok(find_operations(document, &mut Vec::new())?.into_iter().map(|found| found.choice).collect())
+    Ok(find_operations(document, &mut Notes::default())?
+        .into_iter()
+        .map(|found| found.choice)
+        .collect())
 }
 
 /// Reads the selected operations of a document.
@@ -35,7 +39,8 @@ pub(super) fn collect_openapi_requests(
     document: &Value,
     only: &[String],
 ) -> Result<RequestsAndNotes, String> {
-    let (mut requests, mut notes) = (Vec::new(), refs::external_ref_notes(document));
+    let (mut requests, mut notes) = (Vec::new(), Notes::default());
+    notes.extend(refs::external_ref_notes(document));
     let all = find_operations(document, &mut notes)?;
     let selected = select_operations(all, only, &mut notes)?;
     let (collections, mut examples) =

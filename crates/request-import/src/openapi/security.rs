@@ -3,13 +3,14 @@
 use serde_json::Value;
 
 use super::refs::resolve_ref;
+use crate::notes::Notes;
 use fwit_plan::protocol::file::AuthSpec;
 
 /// How an operation's API key is sent. `None` if it needs none, or if fwit can't send it.
 pub(super) fn operation_auth(
     document: &Value,
     operation: &Value,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Option<AuthSpec> {
     let schemes =
         document.pointer("/components/securitySchemes").or(document.get("securityDefinitions"));

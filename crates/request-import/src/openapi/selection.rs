@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::refs::resolve_ref;
 use crate::existing_records::find_account_risk;
+use crate::notes::Notes;
 use crate::urls::is_key_container_name;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::MAX_OPERATIONS;
@@ -67,7 +68,7 @@ pub(super) struct DocumentedOperation<'a> {
 
 pub(super) fn find_operations<'a>(
     document: &'a Value,
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Result<Vec<DocumentedOperation<'a>>, String> {
     let paths = document
         .get("paths")
@@ -148,7 +149,7 @@ fn find_risk(method: HttpMethod, path: &str, operation: &Value) -> Option<&'stat
 pub(super) fn select_operations<'a>(
     all: Vec<DocumentedOperation<'a>>,
     only: &[String],
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> Result<Vec<DocumentedOperation<'a>>, String> {
     let matches = |pattern: &str, found: &DocumentedOperation| {
         [&found.choice.label, &found.choice.id, found.path]
@@ -183,7 +184,7 @@ pub(super) fn select_operations<'a>(
         let named: Vec<String> = risky.iter().take(MAX_NAMED_OPERATIONS).map(describe).collect();
         let more = risky.len() - named.len();
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        notes.insert(0, format!("Left out as dangerous: {}{more}. To include one, name its method and path with --only.", named.join(", ")));
+        notes.push_front( format!("Left out as dangerous: {}{more}. To include one, name its method and path with --only.", named.join(", ")));
     }
     Ok(selected)
 }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::super::urls::split_origin_and_path;
+use crate::notes::Notes;
 
 const NO_SERVER_NOTE: &str = "The description does not name the cluster's address: type it.";
 
@@ -11,7 +12,7 @@ const NO_SERVER_NOTE: &str = "The description does not name the cluster's addres
 pub(super) fn origin_and_base_path(
     document: &Value,
     servers: [Option<&Value>; 3],
-    notes: &mut Vec<String>,
+    notes: &mut Notes,
 ) -> (String, String) {
     let list = servers.into_iter().flatten().find_map(Value::as_array);
     let server = list.and_then(|list| list.first());

@@ -1,5 +1,7 @@
 //! Turns a shell's random values and times into fwit's placeholders.
 
+use crate::notes::{NoteKind, Notes};
+
 pub(super) const RANDOM_PLACEHOLDER: &str = "${int(0,32767)}";
 /// Each placeholder, what it replaces, and whether JSON would have it as a number.
 const GENERATORS: [(&str, &str, bool); 5] = [
@@ -33,13 +35,14 @@ pub(crate) fn is_generator(text: &str) -> bool {
 
 /// Adds a note for each placeholder in a word that the user has not written in `source`. In quotes,
 /// such a placeholder stays a string.
-pub(crate) fn explain_generators(word: &str, source: &str, notes: &mut Vec<String>) -> String {
+pub(crate) fn explain_generators(word: &str, source: &str, notes: &mut Notes) -> String {
     let mut word = word.to_string();
     for (placeholder, origin, is_number) in GENERATORS {
         if word.contains(placeholder) && !source.contains(placeholder) {
-            notes.push(format!(
-                "{origin} became {placeholder}, which is new in each place and request."
-            ));
+            notes.add(
+                NoteKind::NewPlaceholder,
+                format!("{origin} became {placeholder}, which is new in each place and request."),
+            );
             if is_number {
                 let as_string = placeholder.replace('}', "|json}");
                 word = word.replace(&format!("\"{placeholder}\""), &format!("\"{as_string}\""));

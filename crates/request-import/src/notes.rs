@@ -1,0 +1,44 @@
+//! The sentences that tell the user what an import has changed or left out.
+
+/// Later steps of an import replace the notes of some kinds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NoteKind {
+    AsksForCredentials,
+    NewPlaceholder,
+    RemovedSecret,
+    /// The text is only the header's name.
+    OmittedHeader,
+    Other,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Notes(pub Vec<(NoteKind, String)>);
+
+impl Notes {
+    pub fn add(&mut self, kind: NoteKind, text: String) {
+        self.0.push((kind, text));
+    }
+
+    pub fn push(&mut self, text: String) {
+        self.add(NoteKind::Other, text);
+    }
+
+    pub fn push_front(&mut self, text: String) {
+        self.0.insert(0, (NoteKind::Other, text));
+    }
+
+    pub fn extend(&mut self, texts: impl IntoIterator<Item = String>) {
+        texts.into_iter().for_each(|text| self.push(text));
+    }
+
+    /// Removes the notes of a kind, and returns them.
+    pub fn take(&mut self, kind: NoteKind) -> Vec<String> {
+        self.0.extract_if(.., |note| note.0 == kind).map(|note| note.1).collect()
+    }
+
+    /// In order, without duplicates.
+    pub fn texts(&self) -> Vec<String> {
+        let mut seen = std::collections::BTreeSet::new();
+        self.0.iter().map(|note| &note.1).filter(|text| seen.insert(*text)).cloned().collect()
+    }
+}
