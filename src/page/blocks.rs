@@ -6,7 +6,7 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use fwit_view_model::document::CHART_VIEWS_LABEL;
+use fwit_view_model::document::Selector;
 use leptos::prelude::*;
 
 use super::chart::ChartOrPlaceholder;
@@ -83,8 +83,8 @@ fn render_block(block: Memo<Option<Block>>, interaction: DocumentInteraction) ->
         Some(Block::Charts(_)) => {
             render_charts(block_content!(block, Block::Charts(list) => list), interaction)
         }
-        Some(Block::Alternatives(label, _)) => render_selectable_blocks(
-            label,
+        Some(Block::Alternatives(selector, _)) => render_selectable_blocks(
+            selector,
             block_content!(block, Block::Alternatives(_, list) => list),
             interaction,
         ),
@@ -123,7 +123,7 @@ fn render_status_note(note: Memo<StatusNote>, interaction: DocumentInteraction) 
 }
 
 fn render_selectable_blocks(
-    label: &'static str,
+    selector: Selector,
     options: Memo<Vec<(String, Vec<Block>)>>,
     interaction: DocumentInteraction,
 ) -> AnyView {
@@ -134,7 +134,8 @@ fn render_selectable_blocks(
         let option = options.iter().find(|option| option.0 == *chosen.read()).or(options.first());
         option.map(|option| option.1.clone()).unwrap_or_default()
     };
-    if label == CHART_VIEWS_LABEL {
+    let (Selector::Menu(label) | Selector::Buttons(label)) = selector;
+    if matches!(selector, Selector::Buttons(_)) {
         let index = Signal::derive(move || {
             names.read().iter().position(|name| *name == *chosen.read()).or(Some(0))
         });

@@ -10,6 +10,7 @@ use super::{
     charts_block, combined_note_block, hint_block, latency_groups, lead, new_section, note_block,
     number_column, plan_json_block, text_block, text_column,
 };
+use crate::document::Selector;
 use crate::experiment::{
     self as experiment_text, format_metric_value, format_p_value, format_ratio_change,
     format_ratio_interval,
@@ -38,7 +39,7 @@ pub fn experiment_document(view: &ExperimentView) -> Document {
     );
     let per_comparison = |blocks: fn(&VariantComparison) -> Vec<Block>| {
         let named = view.comparisons.iter().map(|c| (comparison_label(c), blocks(c)));
-        vec![Block::Alternatives("Variants", named.collect())]
+        vec![Block::Alternatives(Selector::Menu("Variants"), named.collect())]
     };
     let sections = vec![
         new_section(
@@ -192,7 +193,7 @@ pub fn period_charts_block(view: &ExperimentView) -> Block {
     let options = view.metrics.iter().enumerate().map(option);
     let (first, others): (Vec<_>, Vec<_>) =
         options.partition(|(name, _)| largest.is_some_and(|m| m.name == *name));
-    Block::Alternatives("Metric", [first, others].concat())
+    Block::Alternatives(Selector::Menu("Metric"), [first, others].concat())
 }
 
 /// `has_corrected_p_values`: whether p-values are corrected for the number of rows.
@@ -323,7 +324,7 @@ fn percentile_charts_block(view: &ExperimentView) -> Block {
             ));
         }
     }
-    Block::Alternatives("Operations", options)
+    Block::Alternatives(Selector::Menu("Operations"), options)
 }
 
 /// One bar for each variant, and one for each of its operations.

@@ -152,9 +152,9 @@ pub enum Block {
     Charts(Vec<ChartPanel>),
     /// Blocks that the reader can expand. Markdown and the terminal omit them.
     Collapsible(String, Vec<Block>),
-    /// Named alternatives. The page shows a menu with this label, the HTML report collapses all but
+    /// Named alternatives. The page shows the selector, the HTML report collapses all but
     /// the first, and Markdown and the terminal show only the first.
-    Alternatives(&'static str, Vec<(String, Vec<Block>)>),
+    Alternatives(Selector, Vec<(String, Vec<Block>)>),
     /// Placeholder for an interactive control that only the page renders.
     Control(PageControl),
 }
@@ -358,8 +358,12 @@ fn annotated_charts_block(height: f64, link: ChartSync, charts: Vec<ChartWithNot
     Block::Charts(drawn.map(panel).collect())
 }
 
-/// The label of [`Block::Alternatives`] that the page offers as buttons.
-pub const CHART_VIEWS_LABEL: &str = "Kind of chart";
+/// How the page offers [`Block::Alternatives`], with the control's label.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Selector {
+    Menu(&'static str),
+    Buttons(&'static str),
+}
 
 /// Height of the two charts on the first screen, CSS pixels. They fit into a window of 1280 × 800.
 const MAIN_CHART_HEIGHT: f64 = 290.0;

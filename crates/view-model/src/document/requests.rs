@@ -13,6 +13,7 @@ use super::{
     Block, ChartSync, ColumnHeader, DocumentTable, PageControl, TableCell, charts_block,
     hint_block, number_column, text_block, text_column,
 };
+use crate::document::Selector;
 use crate::number_format::{self, format_bytes, format_integer};
 use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::run::table_cells::{StatColumn, latency_table_cell, used_nodes_and_unused_note};
@@ -230,7 +231,7 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
         run.file.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some());
     let mut blocks: Vec<Block> = run.slow_request_patterns.iter().map(text_block).collect();
     blocks.extend(is_traced.then_some(Block::Control(PageControl::TraceViewer)));
-    blocks.push(Block::Alternatives("Requests of", ops.map(table).collect()));
+    blocks.push(Block::Alternatives(Selector::Menu("Requests of"), ops.map(table).collect()));
     blocks
 }
 

@@ -17,6 +17,7 @@ use crate::charts::over_time::{ChartedRun, latency_over_time, throughput_over_ti
 use crate::charts::small_multiples;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
 use crate::comparison::compared_runs::RunStyle;
+use crate::document::Selector;
 use crate::page::view_state::ResultTab;
 use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::table_cells::role_and_timing_header_labels;
@@ -345,7 +346,10 @@ fn distribution_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
         )
     };
     let histograms = run.histograms.iter().map(|h| histogram(h.op.as_deref())).collect();
-    vec![charts_block(320.0, ChartSync::None, curves), Block::Alternatives("Operation", histograms)]
+    vec![
+        charts_block(320.0, ChartSync::None, curves),
+        Block::Alternatives(Selector::Menu("Operation"), histograms),
+    ]
 }
 
 fn time_series_block(run: &RunView, measure: Measure) -> Block {

@@ -220,18 +220,19 @@ impl GroupTable<'_> {
             _ if self.starts_at_first_row(finding) => format!(" from {} on", first.label),
             _ if is_whole_facet => format!(" with {}", first.facet),
             count if count == 1 || count <= MAX_LISTED && first.facet.is_empty() => {
-                format!(
-                    " at {}",
-                    list_briefly(&labels).replacen(
-                        " clients",
-                        "",
-                        labels
-                            .iter()
-                            .filter(|label| label.ends_with(" clients"))
-                            .count()
-                            .saturating_sub(1)
-                    )
-                )
+                // Only the last number of clients needs its unit.
+                let is_clients = self.grouping.across.as_deref() == Some("clients");
+                let numbers = Vec::from_iter(
+                    rows[..count - 1]
+                        .iter()
+                        .filter(|_| is_clients)
+                        .map_while(|row| Some(all[*row].position?.to_string())),
+                );
+                let short = numbers
+                    .iter()
+                    .map(String::as_str)
+                    .chain(labels[numbers.len()..].iter().copied());
+                format!(" at {}", list_briefly(&Vec::from_iter(short)))
             }
             count => format!(" in {count} of {} rows", all.len()),
         }
@@ -276,7 +277,7 @@ impl GroupTable<'_> {
     fn describe_finding(&self, finding: &Finding, is_other_side: bool) -> Option<String> {
         let (Finding { kind, group, rows }, names) = (finding, &self.grouping.names);
         let (name, baseline, scope) = (
-            if names[*group].ends_with("sticky") {
+            if self.grouping.by == "sticky" {
                 capitalize(&names[*group])
             } else {
                 names[*group].clone()
@@ -377,7 +378,11 @@ impl GroupTable<'_> {
             }
             FindingKind::Untested => format!(
                 "{name} against {baseline}{}: {changes}, unconfirmed with fewer than {MIN_REPEATS_FOR_INTERVAL} repeats",
-                if rows.len() > 1 { most.replace(", most", " differs most") } else { scope }
+                match (rows.len(), is_even) {
+                    (1, _) => scope,
+                    (_, true) => most,
+                    _ => format!(" differs most at {}", self.grouping.rows[row].label),
+                }
             ),
             _ => format!(
                 "{name} is not comparable with {baseline}{scope}: {}",

@@ -14,6 +14,7 @@ use crate::comparison::differences::{RunDifference, describe_leaders, join_value
 use crate::comparison::groups::{
     Dimension, GroupTable, Grouping, MetricKind, groups_headline, list_findings,
 };
+use crate::document::Selector;
 use crate::document::{
     Block, ChartSync, CheckStatus, Document, MAIN_CHART_HEIGHT, PageControl, TextStyle,
     charts_block, hint_block, new_section, note_block,
@@ -165,7 +166,7 @@ pub fn group_charts_block(table: &GroupTable, runs: &[&RunView]) -> Block {
             ));
         }
     }
-    Block::Alternatives("Groups in the charts", options)
+    Block::Alternatives(Selector::Menu("Groups in the charts"), options)
 }
 
 fn facet_charts(charted: ChartedGroups, runs: &[&RunView]) -> Block {
@@ -213,7 +214,7 @@ fn facet_charts(charted: ChartedGroups, runs: &[&RunView]) -> Block {
         (!latency.is_empty())
             .then(|| ("Latency against throughput".into(), vec![block(against.collect())])),
     );
-    Block::Alternatives(crate::document::CHART_VIEWS_LABEL, views)
+    Block::Alternatives(Selector::Buttons("Kind of chart"), views)
 }
 
 /// What else differs between the compared groups.
