@@ -18,6 +18,7 @@ pub mod draft;
 mod encoding;
 pub mod error;
 pub mod file_groups;
+mod importer;
 pub mod input;
 mod json_extraction;
 mod log_cleanup;

@@ -8,8 +8,8 @@ use super::tools::{
 };
 use crate::draft::RunDraft;
 use crate::error::{ImportError, truncate_to_line};
+use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
 use crate::input::ImportInput;
-use crate::tools::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
 
 /// Hours of progress lines are much shorter.
 const MAX_OUTPUT_BYTES: usize = 32 * 1024 * 1024;

@@ -50,42 +50,11 @@ use fwit_plan::protocol::OperationKind;
 
 use crate::benchmark::TEXT_IMPORTERS;
 use crate::csv_cells::is_same_column_name;
-use crate::draft::RunDraft;
+
 use crate::error::ImportError;
-use crate::input::ImportInput;
+pub(crate) use crate::importer::MAX_RUNS_PER_FILE;
+pub use crate::importer::{Importer, RecordLayout};
 use crate::units::TimeUnit;
-
-/// How the records of a file are separated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RecordLayout {
-    /// Rows of a table, which a spreadsheet may have saved again.
-    Table,
-    /// One JSON document per line.
-    JsonLines,
-    /// The file is a single record, or has its own structure.
-    Whole,
-}
-
-/// Reads one kind of file.
-#[derive(Debug)]
-pub struct Importer {
-    /// The tool's name, as shown to the user.
-    pub tool: &'static str,
-    /// The name of the file format.
-    pub format: &'static str,
-    pub layout: RecordLayout,
-    /// Whether the start of a file (up to 64 KiB) is in this format.
-    pub recognizes: fn(&[u8]) -> bool,
-    /// Reads all runs of the file.
-    pub read: fn(&mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError>,
-}
-
-impl Importer {
-    /// Whether its files are tables.
-    pub fn is_table(&self) -> bool {
-        self.layout == RecordLayout::Table
-    }
-}
 
 /// The importer that recognizes a file by its beginning.
 pub fn detect_importer(head: &[u8]) -> Option<&'static Importer> {
@@ -104,8 +73,6 @@ pub(crate) fn detect_importer_after_preamble(head: &[u8]) -> Option<(usize, &'st
         detect_importer(rest).map(|importer| (i + 1, importer))
     })
 }
-
-pub(crate) const MAX_RUNS_PER_FILE: usize = 200;
 
 /// All importers. The first that recognizes a file reads it.
 pub const ALL_IMPORTERS: &[&Importer] = &[
