@@ -8,7 +8,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, ImageData};
 
 use super::theme;
-use fwit_chart::colour::{ColourName, ColourPalette, Fill};
+use fwit_chart::color::{ColorName, ColorPalette, Fill};
 use fwit_chart::scene::{
     ChartSize, MarkerShape, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, StrokeWidth,
     TextAnchor, TextBaseline, TextLabel, TextSize,
@@ -76,7 +76,7 @@ impl CanvasSurface {
 /// images.
 #[derive(Debug)]
 pub struct CanvasPainter {
-    palette: RefCell<ColourPalette>,
+    palette: RefCell<ColorPalette>,
     colors: RefCell<Vec<String>>,
     font_family: RefCell<String>,
     text_widths: RefCell<HashMap<(TextSize, String), f64>>,
@@ -91,7 +91,7 @@ impl CanvasPainter {
             web_sys::window().and_then(|w| w.document()).ok_or("this thread has no document")?;
         let canvas: HtmlCanvasElement = document.create_element("canvas")?.unchecked_into();
         let painter = Self {
-            palette: RefCell::new(ColourPalette::light()),
+            palette: RefCell::new(ColorPalette::light()),
             colors: RefCell::default(),
             font_family: RefCell::default(),
             text_widths: RefCell::default(),
@@ -109,7 +109,7 @@ impl CanvasPainter {
     pub fn reload_theme(&self, host: &Element) -> Result<(), JsValue> {
         let palette = theme::read_css_palette(host)?;
         *self.colors.borrow_mut() =
-            ColourName::ALL.iter().map(|colour| palette.color(*colour).to_css_hex()).collect();
+            ColorName::ALL.iter().map(|color| palette.color(*color).to_css_hex()).collect();
         *self.palette.borrow_mut() = palette;
         let family = theme::read_font_family(host);
         if *self.font_family.borrow() != family {
@@ -120,7 +120,7 @@ impl CanvasPainter {
     }
 
     /// Returns the colours in use, for an export that looks the same.
-    pub fn palette(&self) -> ColourPalette {
+    pub fn palette(&self) -> ColorPalette {
         self.palette.borrow().clone()
     }
 
@@ -163,7 +163,7 @@ impl CanvasPainter {
         self.paint(surface, scene, pixel_ratio);
         let c = &surface.context;
         let _ = c.set_global_composite_operation("destination-over");
-        if let Some(background) = self.colors.borrow().get(ColourName::Surface.index()) {
+        if let Some(background) = self.colors.borrow().get(ColorName::Surface.index()) {
             c.set_fill_style_str(background);
         }
         c.fill_rect(0.0, 0.0, scene.width, scene.height);
@@ -179,12 +179,12 @@ struct DrawContext<'a> {
 }
 
 impl DrawContext<'_> {
-    fn css_color(&self, colour: ColourName) -> &str {
-        self.colors.get(colour.index()).map_or("#888", String::as_str)
+    fn css_color(&self, color: ColorName) -> &str {
+        self.colors.get(color.index()).map_or("#888", String::as_str)
     }
 
     fn set_fill(&self, fill: Fill) {
-        self.context.set_fill_style_str(self.css_color(fill.colour));
+        self.context.set_fill_style_str(self.css_color(fill.color));
         self.context.set_global_alpha(fill.alpha);
     }
 
@@ -194,7 +194,7 @@ impl DrawContext<'_> {
             StrokeWidth::Hairline => 1.0,
             StrokeWidth::Px(w) => (w * self.pixel_ratio).max(1.0),
         };
-        self.context.set_stroke_style_str(self.css_color(stroke.colour));
+        self.context.set_stroke_style_str(self.css_color(stroke.color));
         self.context.set_line_width(device_width / self.pixel_ratio);
         self.context.set_global_alpha(stroke.alpha);
         self.context.set_line_join("round");
@@ -233,9 +233,9 @@ impl DrawContext<'_> {
                     self.context.fill_rect(r.x, r.y, r.w, r.h);
                 }
             }
-            SceneItem::Hatch { rects, colour } => {
+            SceneItem::Hatch { rects, color } => {
                 for r in rects {
-                    self.draw_hatching(*r, *colour);
+                    self.draw_hatching(*r, *color);
                 }
             }
             SceneItem::Image { rect, raster } => self.draw_raster(*rect, raster),
@@ -293,10 +293,10 @@ impl DrawContext<'_> {
         self.context.stroke();
     }
 
-    fn draw_hatching(&self, r: Rect, colour: ColourName) {
+    fn draw_hatching(&self, r: Rect, color: ColorName) {
         self.context.save();
         self.clip_to_rect(r);
-        self.set_stroke(Stroke::hairline(colour).with_alpha(0.55));
+        self.set_stroke(Stroke::hairline(color).with_alpha(0.55));
         self.context.begin_path();
         // Draw the lines x + y = k, with k a multiple of the spacing, so that the lines of
         // neighbouring rectangles meet.
@@ -324,7 +324,7 @@ impl DrawContext<'_> {
             TextBaseline::Middle => label.size.font_size_px() * 0.36,
             TextBaseline::Bottom => 0.0,
         };
-        self.set_fill(Fill::solid(label.colour));
+        self.set_fill(Fill::solid(label.color));
         let _ = self.context.fill_text(
             &label.text,
             label.position.x,
@@ -361,11 +361,11 @@ impl DrawContext<'_> {
         }
         if shape.is_stroked() || hollow {
             if hollow && !shape.is_stroked() {
-                self.set_fill(Fill::translucent(ColourName::Surface, 0.6));
+                self.set_fill(Fill::translucent(ColorName::Surface, 0.6));
                 self.context.fill();
             }
             let width = if shape.is_stroked() { 1.8 } else { 1.6 };
-            self.set_stroke(Stroke::solid(fill.colour, width).with_alpha(fill.alpha));
+            self.set_stroke(Stroke::solid(fill.color, width).with_alpha(fill.alpha));
             self.context.stroke();
         } else {
             self.set_fill(fill);

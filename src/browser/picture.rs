@@ -1,7 +1,7 @@
 //! Draws a document's headline, warnings and main charts on one canvas.
 
 use fwit_chart::caption::append_legend;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::viewport::Viewport;
 use fwit_view_model::document::{Block, ChartPanel, ChartSync, Document, TextStyle};
@@ -87,7 +87,7 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
     let top = MARGIN + LINE_HEIGHT * (lines.len() as f64 + 1.5);
     let height = top + charts.iter().map(|(_, scene)| scene.height).fold(0.0, f64::max) + MARGIN;
     painter.paint_opaque(&sheet, &Scene::new(ChartSize::new(WIDTH, height)), PIXEL_RATIO);
-    context.set_fill_style_str(&painter.palette().color(ColourName::Text).to_css_hex());
+    context.set_fill_style_str(&painter.palette().color(ColorName::Text).to_css_hex());
     for (index, (font, line)) in lines.iter().enumerate() {
         context.set_font(font);
         context.fill_text(line, MARGIN, MARGIN + LINE_HEIGHT * (index as f64 + 0.5))?;

@@ -5,7 +5,7 @@ use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, HtmlElement}
 
 use super::listener::EventListener;
 use super::observers::MutationWatcher;
-use fwit_chart::colour::{ColourName, ColourPalette};
+use fwit_chart::color::{ColorName, ColorPalette};
 use fwit_chart::ramp::RgbColor;
 
 /// Returns whether the user prefers a dark colour scheme.
@@ -20,10 +20,10 @@ pub fn prefers_dark() -> bool {
 ///
 /// Each colour is painted and read back, so that every CSS colour works: `light-dark()`, `oklch()`,
 /// names.
-pub fn read_css_palette(host: &Element) -> Result<ColourPalette, JsValue> {
+pub fn read_css_palette(host: &Element) -> Result<ColorPalette, JsValue> {
     let window = web_sys::window().ok_or("this thread has no window")?;
     let document = window.document().ok_or("this window has no document")?;
-    let count = ColourName::ALL.len();
+    let count = ColorName::ALL.len();
     let canvas: HtmlCanvasElement = document.create_element("canvas")?.unchecked_into();
     canvas.set_width(count as u32);
     canvas.set_height(1);
@@ -36,13 +36,13 @@ pub fn read_css_palette(host: &Element) -> Result<ColourPalette, JsValue> {
     let probe: HtmlElement = document.create_element("span")?.unchecked_into();
     probe.style().set_property("display", "none")?;
     host.append_child(&probe)?;
-    let built_in = if prefers_dark() { ColourPalette::dark() } else { ColourPalette::light() };
+    let built_in = if prefers_dark() { ColorPalette::dark() } else { ColorPalette::light() };
     let style = window.get_computed_style(&probe)?.ok_or("no computed style")?;
-    for (i, colour) in ColourName::ALL.into_iter().enumerate() {
-        let fallback = built_in.color(colour).to_css_hex();
+    for (i, color) in ColorName::ALL.into_iter().enumerate() {
+        let fallback = built_in.color(color).to_css_hex();
         probe
             .style()
-            .set_property("color", &format!("var({}, {fallback})", colour.css_property()))?;
+            .set_property("color", &format!("var({}, {fallback})", color.css_property()))?;
         context.set_fill_style_str(&style.get_property_value("color")?);
         context.fill_rect(i as f64, 0.0, 1.0, 1.0);
     }
@@ -52,7 +52,7 @@ pub fn read_css_palette(host: &Element) -> Result<ColourPalette, JsValue> {
         let channel = |k: usize| data.get(i * 4 + k).copied().unwrap_or(0);
         RgbColor { r: channel(0), g: channel(1), b: channel(2) }
     });
-    Ok(ColourPalette::new(colors))
+    Ok(ColorPalette::new(colors))
 }
 
 /// Returns the font family that CSS computes for `host`.

@@ -178,7 +178,7 @@ fn lost_writes_fail_unless_findings_are_allowed() {
 }
 
 #[test]
-fn files_of_other_tools_are_shown_within_80_columns_and_without_colours() {
+fn files_of_other_tools_are_shown_within_80_columns_and_without_colors() {
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/import/tests/fixtures");
     for (file, expected) in [
         ("k6/points.json", "k6"),

@@ -2,7 +2,7 @@
 //! events and the leader.
 
 use super::axis;
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::number::AxisQuantity;
 use super::scale::PlotFrame;
 use super::scene::{
@@ -26,7 +26,7 @@ pub enum HighlightKind {
     /// Requests did not succeed. Labelled inside the plot.
     Outage,
     /// A moment, such as a leader change. A vertical line at `from`, labelled inside the plot.
-    Moment(ColourName),
+    Moment(ColorName),
 }
 
 /// A highlighted time range.
@@ -49,7 +49,7 @@ pub struct LaneSegment {
     pub to: f64,
     pub label: String,
     /// Its colour; `None` for an absence, such as a time without a leader.
-    pub colour: Option<ColourName>,
+    pub color: Option<ColorName>,
 }
 
 /// The annotations of a chart over time.
@@ -79,7 +79,7 @@ impl TimeAnnotations {
         for (i, (span, event)) in events.iter().enumerate() {
             items.push(SceneItem::Rects {
                 rects: band(*span, top),
-                fill: Fill::solid(ColourName::Band),
+                fill: Fill::solid(ColorName::Band),
             });
             // A label begins at its own event, and ends before the next one.
             let later =
@@ -92,9 +92,9 @@ impl TimeAnnotations {
         for s in segments {
             let Some(span) = time_range_rect(frame, s.from, s.to) else { continue };
             let rects = band(span, top);
-            items.push(match s.colour {
-                Some(colour) => SceneItem::Rects { rects, fill: Fill::translucent(colour, 0.25) },
-                None => SceneItem::Hatch { rects, colour: ColourName::Bad },
+            items.push(match s.color {
+                Some(color) => SceneItem::Rects { rects, fill: Fill::translucent(color, 0.25) },
+                None => SceneItem::Hatch { rects, color: ColorName::Bad },
             });
             items.extend(truncated_label(&s.label, span.x + 3.0, span.right(), top + 1.0, measure));
         }
@@ -123,42 +123,42 @@ impl TimeAnnotations {
                     let rects = vec![Rect::new(rect.x, rect.y, rect.w.max(2.0), rect.h)];
                     items.push(SceneItem::Rects {
                         rects,
-                        fill: Fill::translucent(ColourName::Bad, 0.16),
+                        fill: Fill::translucent(ColorName::Bad, 0.16),
                     });
-                    labels.push((rect.x, r.label.as_str(), ColourName::Bad));
+                    labels.push((rect.x, r.label.as_str(), ColorName::Bad));
                 }
-                HighlightKind::Moment(colour) => {
+                HighlightKind::Moment(color) => {
                     let ends = vec![[
                         PixelPoint::new(rect.x, plot.y),
                         PixelPoint::new(rect.x, plot.bottom()),
                     ]];
-                    let stroke = Stroke::solid(colour, 1.0).with_dash(DashPattern::Dashed);
+                    let stroke = Stroke::solid(color, 1.0).with_dash(DashPattern::Dashed);
                     items.push(SceneItem::Segments { ends, stroke });
-                    labels.push((rect.x, r.label.as_str(), colour));
+                    labels.push((rect.x, r.label.as_str(), color));
                 }
                 HighlightKind::InaccurateTiming => {
                     let line = Rect::from_corners(rect.x, plot.y, rect.right(), plot.y + 3.0);
-                    let fill = Fill::translucent(ColourName::Muted, 0.6);
+                    let fill = Fill::translucent(ColorName::Muted, 0.6);
                     items.push(SceneItem::Rects { rects: vec![line], fill });
                 }
                 _ if over_raster => {
                     if r.kind == HighlightKind::Excluded {
-                        let fill = Fill::translucent(ColourName::Surface, 0.65);
+                        let fill = Fill::translucent(ColorName::Surface, 0.65);
                         items.push(SceneItem::Rects { rects: vec![rect], fill });
                     }
                     let edge = |x| [PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())];
                     let ends = vec![edge(rect.x), edge(rect.right())];
                     items.push(SceneItem::Segments {
                         ends,
-                        stroke: Stroke::hairline(ColourName::Muted),
+                        stroke: Stroke::hairline(ColorName::Muted),
                     });
                 }
                 HighlightKind::Event => {
-                    let fill = Fill::translucent(ColourName::Band, 0.2);
+                    let fill = Fill::translucent(ColorName::Band, 0.2);
                     items.push(SceneItem::Rects { rects: vec![rect], fill });
                 }
                 HighlightKind::Excluded => {
-                    let fill = Fill::translucent(ColourName::Muted, 0.12);
+                    let fill = Fill::translucent(ColorName::Muted, 0.12);
                     items.push(SceneItem::Rects { rects: vec![rect], fill });
                 }
             }
@@ -212,7 +212,7 @@ impl TimeAnnotations {
 /// Labels at the top of the plot, each right of its x and in the first row that has room. Those
 /// that would cover more than half of the plot's height are left out.
 pub(crate) fn stacked_labels(
-    mut labels: Vec<(f64, &str, ColourName)>,
+    mut labels: Vec<(f64, &str, ColorName)>,
     plot: Rect,
     measure: MeasureText<'_>,
 ) -> Vec<SceneItem> {
@@ -221,7 +221,7 @@ pub(crate) fn stacked_labels(
     // The right end of each row's last label.
     let mut row_ends = vec![f64::NEG_INFINITY; (plot.h / 2.0 / ROW_HEIGHT_PX) as usize];
     let mut items = Vec::new();
-    for (x, label, colour) in labels {
+    for (x, label, color) in labels {
         let text = axis::truncate_to_width(label, TextSize::Small, plot.w, measure);
         let width = measure(&text, TextSize::Small);
         let left = (x + 4.0).min(plot.right() - width).max(plot.x);
@@ -231,10 +231,10 @@ pub(crate) fn stacked_labels(
         let top = plot.y + 2.0 + ROW_HEIGHT_PX * row as f64;
         items.push(SceneItem::Rects {
             rects: vec![Rect::new(left - 2.0, top - 1.0, width + 4.0, ROW_HEIGHT_PX)],
-            fill: Fill::translucent(ColourName::Surface, 0.8),
+            fill: Fill::translucent(ColorName::Surface, 0.8),
         });
         let at = PixelPoint::new(left, top);
-        items.push(axis::text_item(at, text, TextAnchor::Start, TextBaseline::Top, colour));
+        items.push(axis::text_item(at, text, TextAnchor::Start, TextBaseline::Top, color));
     }
     items
 }
@@ -257,6 +257,6 @@ fn truncated_label(
     let text = axis::truncate_to_width(text, TextSize::Small, right - x, measure);
     (!text.is_empty()).then(|| {
         let at = PixelPoint::new(x, top);
-        axis::text_item(at, text, TextAnchor::Start, TextBaseline::Top, ColourName::Text)
+        axis::text_item(at, text, TextAnchor::Start, TextBaseline::Top, ColorName::Text)
     })
 }

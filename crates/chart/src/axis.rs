@@ -1,7 +1,7 @@
 //! Lays out and draws the axes around a plot: label margins, grid, ticks, and titles with units.
 //! Also draws the cursor and the selection.
 
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::number::AxisQuantity;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
@@ -78,9 +78,9 @@ pub fn text_item(
     text: String,
     anchor: TextAnchor,
     baseline: TextBaseline,
-    colour: ColourName,
+    color: ColorName,
 ) -> SceneItem {
-    SceneItem::Text(TextLabel { position, text, anchor, baseline, size: TextSize::Small, colour })
+    SceneItem::Text(TextLabel { position, text, anchor, baseline, size: TextSize::Small, color })
 }
 
 /// Truncates the text with an ellipsis if it is wider than `max_width` pixels.
@@ -160,7 +160,7 @@ pub fn draw_x_axis(
         ticks.major.iter().map(|t| up(t.px, bottom, bottom + TICK_LENGTH_PX)).collect();
     marks.extend(ticks.minor.iter().map(|px| up(*px, bottom, bottom + 2.0)));
     marks.push([PixelPoint::new(plot.x, bottom), PixelPoint::new(plot.right(), bottom)]);
-    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColourName::Axis) });
+    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColorName::Axis) });
     for t in &ticks.major {
         let at = PixelPoint::new(t.label_px, bottom + TICK_LENGTH_PX + 3.0);
         items.push(text_item(
@@ -168,7 +168,7 @@ pub fn draw_x_axis(
             t.label.clone(),
             TextAnchor::Middle,
             TextBaseline::Top,
-            ColourName::Muted,
+            ColorName::Muted,
         ));
     }
     let title =
@@ -177,7 +177,7 @@ pub fn draw_x_axis(
         let half = measure(&title, TextSize::Small) / 2.0;
         let x = (plot.x + plot.w / 2.0).min(size.width - half).max(half);
         let at = PixelPoint::new(x, bottom + TICK_LENGTH_PX + 19.0);
-        items.push(text_item(at, title, TextAnchor::Middle, TextBaseline::Top, ColourName::Muted));
+        items.push(text_item(at, title, TextAnchor::Middle, TextBaseline::Top, ColorName::Muted));
     }
 }
 
@@ -199,7 +199,7 @@ fn draw_y_axis(
         ticks.major.iter().map(|t| across(t.px, plot.x - TICK_LENGTH_PX, plot.x)).collect();
     marks.extend(ticks.minor.iter().map(|px| across(*px, plot.x - 2.0, plot.x)));
     marks.push([PixelPoint::new(plot.x, plot.y), PixelPoint::new(plot.x, plot.bottom())]);
-    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColourName::Axis) });
+    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColorName::Axis) });
     for t in &ticks.major {
         let at = PixelPoint::new(plot.x - TICK_LENGTH_PX - 3.0, t.label_px);
         items.push(text_item(
@@ -207,7 +207,7 @@ fn draw_y_axis(
             t.label.clone(),
             TextAnchor::End,
             TextBaseline::Middle,
-            ColourName::Muted,
+            ColorName::Muted,
         ));
     }
     let title = truncate_to_width(
@@ -222,14 +222,14 @@ fn draw_y_axis(
             title,
             TextAnchor::Start,
             TextBaseline::Top,
-            ColourName::Muted,
+            ColorName::Muted,
         ));
     }
 }
 
 fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint; 2]>) {
     if !ends.is_empty() {
-        items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColourName::Grid) });
+        items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Grid) });
     }
 }
 
@@ -313,7 +313,7 @@ pub fn layout_rows(
             anchor,
             baseline,
             size: TextSize::Normal,
-            colour: ColourName::Text,
+            color: ColorName::Text,
         }));
     }
     RowLayout { frame, items, middle, data_height: available_px, stacked }
@@ -335,12 +335,12 @@ pub fn draw_selection(view: &Viewport, frame: &PlotFrame, items: &mut Vec<SceneI
     let rect = Rect::from_corners(a, plot.y, b, plot.bottom());
     items.push(SceneItem::Rects {
         rects: vec![rect],
-        fill: Fill::translucent(ColourName::Accent, 0.18),
+        fill: Fill::translucent(ColorName::Accent, 0.18),
     });
     let edge = |x| [PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())];
     items.push(SceneItem::Segments {
         ends: vec![edge(a), edge(b)],
-        stroke: Stroke::hairline(ColourName::Accent),
+        stroke: Stroke::hairline(ColorName::Accent),
     });
 }
 
@@ -359,7 +359,7 @@ pub fn draw_crosshair(
     }
     let (plot, x) = (frame.plot, frame.x.to_px(c.x));
     let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
-    items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColourName::Accent) });
+    items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Accent) });
     draw_label_badge(PixelPoint::new(x, plot.bottom() + 2.0), position_label, size, measure, items);
 }
 
@@ -379,14 +379,14 @@ pub fn draw_label_badge(
     let w = measure(&label, TextSize::Small) + 8.0;
     let x = (position.x - w / 2.0).min(size.width - w).max(0.0);
     let rect = Rect::new(x, position.y, w, 17.0);
-    items.push(SceneItem::Rects { rects: vec![rect], fill: Fill::solid(ColourName::Accent) });
+    items.push(SceneItem::Rects { rects: vec![rect], fill: Fill::solid(ColorName::Accent) });
     let middle = PixelPoint::new(x + w / 2.0, position.y + 8.5);
     items.push(text_item(
         middle,
         label,
         TextAnchor::Middle,
         TextBaseline::Middle,
-        ColourName::Surface,
+        ColorName::Surface,
     ));
 }
 

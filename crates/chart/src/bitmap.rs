@@ -1,11 +1,11 @@
 //! Encodes a raster as a BMP file that can be embedded in an SVG.
 
-use super::colour::ColourPalette;
+use super::color::ColorPalette;
 use super::scene::Raster;
 
 /// The raster as a bitmap file (BITMAPV4HEADER, 32 bits with alpha). `None` if it is empty, or if
 /// its levels do not match its size.
-pub(crate) fn encode_bmp(raster: &Raster, palette: &ColourPalette) -> Option<Vec<u8>> {
+pub(crate) fn encode_bmp(raster: &Raster, palette: &ColorPalette) -> Option<Vec<u8>> {
     let (w, h) = (u32::try_from(raster.width).ok()?, u32::try_from(raster.height).ok()?);
     if w == 0 || h == 0 || raster.levels.len() != raster.width * raster.height {
         return None;

@@ -1,6 +1,6 @@
 //! Adds a legend to a drawn chart, for a picture that is shown outside the page.
 
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{LegendEntry, LegendSymbol};
 use super::scene::{
     MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
@@ -13,7 +13,7 @@ const SYMBOL_WIDTH_PX: f64 = 26.0;
 /// The scene grows downwards.
 pub fn append_legend(scene: &mut Scene, entries: Vec<LegendEntry>, measure: MeasureText<'_>) {
     let mut x = scene.width;
-    for LegendEntry { label, colour, symbol, .. } in entries {
+    for LegendEntry { label, color, symbol, .. } in entries {
         let width = SYMBOL_WIDTH_PX + measure(&label, TextSize::Normal) + 20.0;
         if x + width > scene.width {
             (x, scene.height) = (0.0, scene.height + LINE_HEIGHT_PX);
@@ -28,13 +28,13 @@ pub fn append_legend(scene: &mut Scene, entries: Vec<LegendEntry>, measure: Meas
         };
         scene.items.extend(dash.map(|dash| SceneItem::Path {
             points: vec![at(0.0), at(SYMBOL_WIDTH_PX)],
-            stroke: Stroke::solid(colour, 2.0).with_dash(dash),
+            stroke: Stroke::solid(color, 2.0).with_dash(dash),
         }));
         scene.items.extend(shape.map(|shape| SceneItem::Markers {
             points: vec![at(SYMBOL_WIDTH_PX / 2.0)],
             shape,
             radius: 3.5,
-            fill: Fill::solid(colour),
+            fill: Fill::solid(color),
             hollow: false,
         }));
         scene.items.push(SceneItem::Text(TextLabel {
@@ -43,7 +43,7 @@ pub fn append_legend(scene: &mut Scene, entries: Vec<LegendEntry>, measure: Meas
             anchor: TextAnchor::Start,
             baseline: TextBaseline::Middle,
             size: TextSize::Normal,
-            colour: ColourName::Text,
+            color: ColorName::Text,
         }));
         x += width;
     }

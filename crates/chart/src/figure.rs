@@ -2,7 +2,7 @@
 //! the cursor, and a data table.
 
 use super::axis;
-use super::colour::ColourName;
+use super::color::ColorName;
 use super::scale::PlotFrame;
 use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Scene};
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
@@ -87,7 +87,7 @@ pub enum LegendSymbol {
 #[derive(Clone, Debug, PartialEq)]
 pub struct LegendEntry {
     pub label: String,
-    pub colour: ColourName,
+    pub color: ColorName,
     pub symbol: LegendSymbol,
     /// The series that this entry toggles; `None` if the entry is only explanatory.
     pub series: Option<usize>,

@@ -2,7 +2,7 @@
 
 use super::annotations::TimeAnnotations;
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_length,
@@ -66,7 +66,7 @@ pub struct HeatmapLine {
 }
 
 /// The colour of lines: the only series colour that is not similar to one in the ramp.
-const LINE_COLOUR: ColourName = ColourName::Series(1);
+const LINE_COLOR: ColorName = ColorName::Series(1);
 
 impl Heatmap {
     /// A chart of `counts`, column by column, each starting with the lowest bin.
@@ -151,9 +151,9 @@ impl Heatmap {
                     |[x, y]: &[f64; 2]| PixelPoint::new(frame.x.to_px(*x), frame.y.to_px(*y));
                 let points: Vec<PixelPoint> = segment.iter().map(project).collect();
                 // A light border keeps the line visible on dark cells.
-                let edge = Stroke::solid(ColourName::Surface, 4.0).with_alpha(0.7);
+                let edge = Stroke::solid(ColorName::Surface, 4.0).with_alpha(0.7);
                 items.push(SceneItem::Path { points: points.clone(), stroke: edge });
-                let stroke = Stroke::solid(LINE_COLOUR, 2.0).with_dash(line.dash);
+                let stroke = Stroke::solid(LINE_COLOR, 2.0).with_dash(line.dash);
                 items.push(SceneItem::Path { points, stroke });
             }
         }
@@ -166,7 +166,7 @@ impl Heatmap {
 
     /// Returns the function that maps a count to a colour level. It is logarithmic, so that one
     /// request among thousands is visible.
-    fn count_to_colour_level_fn(&self) -> impl Fn(u32) -> u8 + use<> {
+    fn count_to_color_level_fn(&self) -> impl Fn(u32) -> u8 + use<> {
         let log_max = libm::log1p(f64::from(self.max_count)).max(f64::MIN_POSITIVE);
         let level = move |c: u32| {
             if c == 0 {
@@ -186,7 +186,7 @@ impl Heatmap {
         let (columns, bins) = (to - from, high + 1 - low);
         let width = columns.min(width.max(1));
         let mut levels = vec![0u8; width * bins];
-        let level = self.count_to_colour_level_fn();
+        let level = self.count_to_color_level_fn();
         for i in 0..columns {
             let x = i * width / columns;
             for (row, count) in self.column_counts(from + i)[low..=high].iter().enumerate() {
@@ -222,7 +222,7 @@ impl Heatmap {
     }
 
     /// Draws the colour scale at the top right, above the plot.
-    fn draw_colour_scale(
+    fn draw_color_scale(
         &self,
         size: ChartSize,
         measure: MeasureText<'_>,
@@ -240,7 +240,7 @@ impl Heatmap {
                 s.to_owned(),
                 TextAnchor::End,
                 TextBaseline::Top,
-                ColourName::Muted,
+                ColorName::Muted,
             )
         };
         items.push(put(right, &max_label));
@@ -332,7 +332,7 @@ impl Chart for Heatmap {
     fn legend(&self) -> Vec<LegendEntry> {
         let entry = |line: &HeatmapLine| LegendEntry {
             label: line.label.clone(),
-            colour: LINE_COLOUR,
+            color: LINE_COLOR,
             symbol: LegendSymbol::Line(line.dash),
             series: None,
         };
@@ -353,7 +353,7 @@ impl Chart for Heatmap {
         );
         let mut scene = Scene::new(size);
         scene.items = axis_items;
-        self.draw_colour_scale(size, measure, &mut scene.items);
+        self.draw_color_scale(size, measure, &mut scene.items);
         let [from, to] = frame.x.domain();
         let from = (((from - g.start) / g.step).floor().max(0.0) as usize).min(g.columns);
         let to = (((to - g.start) / g.step).ceil().max(0.0) as usize).min(g.columns);
@@ -405,12 +405,12 @@ impl Chart for Heatmap {
             );
             let cell = SceneItem::Rects {
                 rects: vec![rect],
-                fill: Fill::translucent(ColourName::Accent, 0.5),
+                fill: Fill::translucent(ColorName::Accent, 0.5),
             };
             let py = y.to_px(self.grid.bin_lower_edge(bin) * self.grid.ratio.sqrt());
             let ends =
                 vec![[PixelPoint::new(frame.plot.x, py), PixelPoint::new(frame.plot.right(), py)]];
-            let stroke = Stroke::hairline(ColourName::Accent);
+            let stroke = Stroke::hairline(ColorName::Accent);
             scene.items.push(SceneItem::Clip {
                 rect: frame.plot,
                 items: vec![cell, SceneItem::Segments { ends, stroke }],

@@ -2,7 +2,7 @@
 //! overlaid, and modes can be marked.
 
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_ascending, check_length, step_cursor_through,
@@ -18,7 +18,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 #[derive(Clone, Debug, PartialEq)]
 pub struct HistogramSeries {
     pub label: String,
-    pub colour: ColourName,
+    pub color: ColorName,
     /// Number of values in each bin.
     pub counts: Vec<u64>,
 }
@@ -29,7 +29,7 @@ pub struct ValueMark {
     /// The value, in the unit of the x axis.
     pub value: f64,
     pub label: String,
-    pub colour: ColourName,
+    pub color: ColorName,
 }
 
 /// What the height of a bar represents.
@@ -137,9 +137,9 @@ impl HistogramChart {
         for mark in self.marks.iter().filter(|mark| frame.x.contains(mark.value)) {
             let x = frame.x.to_px(mark.value);
             let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
-            let stroke = Stroke::solid(mark.colour, 1.0).with_dash(DashPattern::Dashed);
+            let stroke = Stroke::solid(mark.color, 1.0).with_dash(DashPattern::Dashed);
             items.push(SceneItem::Segments { ends, stroke });
-            labels.push((x, mark.label.as_str(), mark.colour));
+            labels.push((x, mark.label.as_str(), mark.color));
         }
         items.extend(crate::annotations::stacked_labels(labels, plot, measure));
         items
@@ -204,7 +204,7 @@ impl Chart for HistogramChart {
             } else {
                 LegendSymbol::Patch
             };
-            LegendEntry { label: s.label.clone(), colour: s.colour, symbol: sign, series: Some(i) }
+            LegendEntry { label: s.label.clone(), color: s.color, symbol: sign, series: Some(i) }
         };
         self.series.iter().enumerate().map(entry).collect()
     }
@@ -239,16 +239,13 @@ impl Chart for HistogramChart {
             }
             outline.push(PixelPoint::new(outline.last().map_or(0.0, |p| p.x), base));
             if is_single_series {
-                data.push(SceneItem::Rects {
-                    rects: bars,
-                    fill: Fill::translucent(s.colour, 0.85),
-                });
+                data.push(SceneItem::Rects { rects: bars, fill: Fill::translucent(s.color, 0.85) });
             } else {
                 data.push(SceneItem::Area {
                     points: outline.clone(),
-                    fill: Fill::translucent(s.colour, 0.16),
+                    fill: Fill::translucent(s.color, 0.16),
                 });
-                let stroke = Stroke::solid(s.colour, 1.5).with_dash(DashPattern::for_series(*i));
+                let stroke = Stroke::solid(s.color, 1.5).with_dash(DashPattern::for_series(*i));
                 data.push(SceneItem::Path { points: outline, stroke });
             }
         }
@@ -318,7 +315,7 @@ mod tests {
         let edges = (0..=10).map(|i| 100.0 * 2f64.powi(i)).collect();
         let spread = |n: usize, counts: [u64; 10]| HistogramSeries {
             label: ["A", "B"][n].into(),
-            colour: ColourName::for_series(n),
+            color: ColorName::for_series(n),
             counts: counts.to_vec(),
         };
         let a = spread(0, [0, 0, 5, 20, 5, 0, 0, 0, 0, 0]);
@@ -352,7 +349,7 @@ mod tests {
         let mark = |at| ValueMark {
             value: at,
             label: "a group of clients".into(),
-            colour: ColourName::Text,
+            color: ColorName::Text,
         };
         let c = two_series_histogram(BarHeightMode::Count)
             .with_mark(mark(1000.0))

@@ -2,7 +2,7 @@
 //! margins within which values count as equal.
 
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue,
@@ -24,7 +24,7 @@ pub struct EstimateRow {
     /// Lower and upper bound of the confidence interval.
     pub interval: [f64; 2],
     /// The colour of its verdict.
-    pub colour: ColourName,
+    pub color: ColorName,
     /// The marker of its verdict, so that the verdict is not shown by colour alone.
     pub shape: MarkerShape,
     /// The text of its verdict, or empty.
@@ -152,13 +152,13 @@ impl Chart for ConfidenceIntervalChart {
     fn legend(&self) -> Vec<LegendEntry> {
         let margin = self.margins.map(|_| LegendEntry {
             label: "counts as equal".to_owned(),
-            colour: ColourName::Band,
+            color: ColorName::Band,
             symbol: LegendSymbol::Patch,
             series: None,
         });
         let line = LegendEntry {
             label: "no difference".to_owned(),
-            colour: ColourName::Text,
+            color: ColorName::Text,
             symbol: LegendSymbol::Line(DashPattern::Dashed),
             series: None,
         };
@@ -168,7 +168,7 @@ impl Chart for ConfidenceIntervalChart {
                 let sign = LegendSymbol::Marker(r.shape);
                 verdicts.push(LegendEntry {
                     label: r.verdict_label.clone(),
-                    colour: r.colour,
+                    color: r.color,
                     symbol: sign,
                     series: None,
                 });
@@ -199,7 +199,7 @@ impl Chart for ConfidenceIntervalChart {
                 Rect::from_corners(frame.x.to_px(lo), plot.y, frame.x.to_px(hi), plot.bottom());
             data.push(SceneItem::Rects {
                 rects: vec![rect],
-                fill: Fill::translucent(ColourName::Band, 0.35),
+                fill: Fill::translucent(ColorName::Band, 0.35),
             });
         }
         let x = frame.x.to_px(self.reference);
@@ -210,7 +210,7 @@ impl Chart for ConfidenceIntervalChart {
             .collect();
         data.push(SceneItem::Segments {
             ends,
-            stroke: Stroke::solid(ColourName::Text, 1.0).with_dash(DashPattern::Dashed),
+            stroke: Stroke::solid(ColorName::Text, 1.0).with_dash(DashPattern::Dashed),
         });
         let mut value_labels = Vec::new();
         for (i, r) in self.rows.iter().enumerate() {
@@ -219,9 +219,9 @@ impl Chart for ConfidenceIntervalChart {
             let cap = 4.0;
             let up = |x: f64| [PixelPoint::new(x, y - cap), PixelPoint::new(x, y + cap)];
             let ends = vec![[PixelPoint::new(a, y), PixelPoint::new(b, y)], up(a), up(b)];
-            data.push(SceneItem::Segments { ends, stroke: Stroke::solid(r.colour, 2.0) });
+            data.push(SceneItem::Segments { ends, stroke: Stroke::solid(r.color, 2.0) });
             let points = vec![frame.to_pixel_point(r.value, i as f64 + rows.middle)];
-            let fill = Fill::solid(r.colour);
+            let fill = Fill::solid(r.color);
             data.push(SceneItem::Markers {
                 points,
                 shape: r.shape,
@@ -247,7 +247,7 @@ impl Chart for ConfidenceIntervalChart {
                     let background = Rect::new(at.x - w, at.y - 1.0, w + 2.0, 13.0);
                     value_labels.push(SceneItem::Rects {
                         rects: vec![background],
-                        fill: Fill::solid(ColourName::Surface),
+                        fill: Fill::solid(ColorName::Surface),
                     });
                 }
                 value_labels.push(axis::text_item(
@@ -255,7 +255,7 @@ impl Chart for ConfidenceIntervalChart {
                     texts[i].clone(),
                     TextAnchor::End,
                     baseline,
-                    ColourName::Text,
+                    ColorName::Text,
                 ));
             }
         }
@@ -281,7 +281,7 @@ impl Chart for ConfidenceIntervalChart {
             let rects = vec![Rect::from_corners(plot.x, top, plot.right(), bottom)];
             scene
                 .items
-                .push(SceneItem::Rects { rects, fill: Fill::translucent(ColourName::Accent, 0.1) });
+                .push(SceneItem::Rects { rects, fill: Fill::translucent(ColorName::Accent, 0.1) });
         }
         if let Some(c) = view.cursor {
             axis::draw_crosshair(
@@ -342,7 +342,7 @@ mod tests {
             label: label.into(),
             value,
             interval,
-            colour: ColourName::Good,
+            color: ColorName::Good,
             shape: MarkerShape::TriangleUp,
             verdict_label: "faster".into(),
         }

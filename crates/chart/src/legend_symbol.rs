@@ -1,13 +1,13 @@
 //! Renders the legend symbol of a series as a small SVG. Its colour comes from the page's CSS.
 
-use super::colour::ColourName;
+use super::color::ColorName;
 use super::figure::LegendSymbol;
 use super::scene::MarkerShape;
 
 /// Renders the symbol as an inline SVG of 26 by 12 pixels. It is hidden from screen readers, which
 /// read the series name instead.
-pub fn render_symbol_svg(symbol: LegendSymbol, colour: ColourName) -> String {
-    let color = colour.css_property();
+pub fn render_symbol_svg(symbol: LegendSymbol, color: ColorName) -> String {
+    let color = color.css_property();
     let line = |dash: super::scene::DashPattern| {
         let pattern: Vec<String> = dash.dash_array().iter().map(f64::to_string).collect();
         format!(
@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn symbols_are_distinct_and_use_css_colours() {
+    fn symbols_are_distinct_and_use_css_colors() {
         let mut seen = Vec::new();
         let shapes = (0..6).map(|i| LegendSymbol::Marker(MarkerShape::for_series(i)));
         let lines = (2..6).map(|i| LegendSymbol::Line(DashPattern::for_series(i)));
@@ -70,7 +70,7 @@ mod tests {
             LegendSymbol::Hatch,
             LegendSymbol::Marker(MarkerShape::Cross),
         ]) {
-            let text = render_symbol_svg(symbol, ColourName::for_series(2));
+            let text = render_symbol_svg(symbol, ColorName::for_series(2));
             assert!(text.contains("var(--series-3)") && text.ends_with("</svg>"));
             assert!(!seen.contains(&text), "{symbol:?}");
             seen.push(text);

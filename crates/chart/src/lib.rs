@@ -10,7 +10,7 @@
 //! Text measurement is passed in as a function, so the tests need no font.
 
 pub mod caption;
-pub mod colour;
+pub mod color;
 pub mod ramp;
 pub mod scene;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::annotations::TimeAnnotations;
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::decimate;
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
@@ -30,7 +30,7 @@ const MAX_POINTS_WITH_MARKERS: usize = 60;
 #[derive(Clone, Debug)]
 pub struct LineSeries {
     pub label: String,
-    pub colour: ColourName,
+    pub color: ColorName,
     /// A value for each time, in the unit of the y axis; NaN is a gap.
     pub y: Arc<[f64]>,
     /// Lower and upper bound of the confidence interval of each value, NaN if there is none.
@@ -41,7 +41,7 @@ pub struct LineSeries {
 #[derive(Clone, Debug)]
 pub struct Curve {
     pub label: String,
-    pub colour: ColourName,
+    pub color: ColorName,
     pub is_dashed: bool,
     pub points: Vec<CurvePoint>,
 }
@@ -142,7 +142,7 @@ impl LineChart {
             .with_y_from_zero(true)
             .with_error_bars();
         chart.x_labels = vec![String::new(); x.len()];
-        for Curve { label, colour, is_dashed, points } in curves {
+        for Curve { label, color, is_dashed, points } in curves {
             let (mut columns, mut path) = ([(); 3].map(|()| vec![f64::NAN; x.len()]), Vec::new());
             for point in points {
                 let (index, [low, high]) =
@@ -158,7 +158,7 @@ impl LineChart {
             chart.secondary_series.extend(is_dashed.then_some(chart.series.len()));
             chart.series.push(LineSeries {
                 label,
-                colour,
+                color,
                 y,
                 band: low.iter().any(|value| value.is_finite()).then_some([low, high]),
             });
@@ -180,9 +180,9 @@ impl LineChart {
         label: &str,
         values: impl IntoIterator<Item = Option<f64>>,
     ) -> Result<Self, ChartError> {
-        let colour = ColourName::for_series(self.series.len());
+        let color = ColorName::for_series(self.series.len());
         let y = values.into_iter().map(|v| v.unwrap_or(f64::NAN)).collect();
-        self.with_series(LineSeries { label: label.to_owned(), colour, y, band: None })
+        self.with_series(LineSeries { label: label.to_owned(), color, y, band: None })
     }
 
     /// Annotates time ranges.
@@ -287,7 +287,7 @@ impl LineChart {
             self.style_indices
                 .get(series)
                 .copied()
-                .unwrap_or(self.series[series].colour.series_index_or(series)),
+                .unwrap_or(self.series[series].color.series_index_or(series)),
         )
     }
 
@@ -413,7 +413,7 @@ impl Chart for LineChart {
             .enumerate()
             .map(|(i, s)| LegendEntry {
                 label: s.label.clone(),
-                colour: s.colour,
+                color: s.color,
                 symbol: sign(i),
                 series: Some(i),
             })
@@ -446,12 +446,12 @@ impl Chart for LineChart {
                     let ends = error_bar_segments(&self.x, band, &frame);
                     data.push(SceneItem::Segments {
                         ends,
-                        stroke: Stroke::solid(s.colour, 1.0).with_alpha(0.7),
+                        stroke: Stroke::solid(s.color, 1.0).with_alpha(0.7),
                     });
                 }
                 Some(band) => {
                     let points = band_outline(&self.x, band, &frame);
-                    data.push(SceneItem::Area { points, fill: Fill::translucent(s.colour, 0.18) });
+                    data.push(SceneItem::Area { points, fill: Fill::translucent(s.color, 0.18) });
                 }
                 None => {}
             }
@@ -488,10 +488,10 @@ impl Chart for LineChart {
             }
             data.push(SceneItem::Path {
                 points,
-                stroke: Stroke { width: weight, ..Stroke::hairline(s.colour) }
+                stroke: Stroke { width: weight, ..Stroke::hairline(s.color) }
                     .with_dash(self.dash_pattern(i)),
             });
-            let (shape, fill) = (self.marker_shape(i), Fill::solid(s.colour));
+            let (shape, fill) = (self.marker_shape(i), Fill::solid(s.color));
             data.push(SceneItem::Markers {
                 points: marked,
                 shape,
@@ -526,7 +526,7 @@ impl Chart for LineChart {
             for (n, s) in self.visible_series(view) {
                 let p = frame.to_pixel_point(self.x[i], s.y[i]);
                 if p.is_drawable() && frame.plot.contains(p) {
-                    let (points, fill) = (vec![p], Fill::solid(s.colour));
+                    let (points, fill) = (vec![p], Fill::solid(s.color));
                     scene.items.push(SceneItem::Markers {
                         points,
                         shape: self.marker_shape(n),

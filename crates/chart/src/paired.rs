@@ -2,7 +2,7 @@
 //! joined by a line, and excluded periods crossed out.
 
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_ascending, step_cursor_through,
@@ -34,7 +34,7 @@ pub struct PairedPeriodsChart {
     title: String,
     x_axis: ChartAxis,
     y_axis: ChartAxis,
-    variants: [(String, ColourName); 2],
+    variants: [(String, ColorName); 2],
     periods: Vec<PeriodPoint>,
     starts: Vec<f64>,
 }
@@ -47,7 +47,7 @@ impl PairedPeriodsChart {
     pub fn new(
         title: &str,
         y_axis: ChartAxis,
-        variants: [(String, ColourName); 2],
+        variants: [(String, ColorName); 2],
         periods: Vec<PeriodPoint>,
     ) -> Result<Self, ChartError> {
         let starts: Vec<f64> = periods.iter().map(|p| p.start).collect();
@@ -139,9 +139,9 @@ impl Chart for PairedPeriodsChart {
             .variants
             .iter()
             .enumerate()
-            .map(|(i, (label, colour))| LegendEntry {
+            .map(|(i, (label, color))| LegendEntry {
                 label: label.clone(),
-                colour: *colour,
+                color: *color,
                 symbol: LegendSymbol::LineWithMarker(
                     DashPattern::for_series(i),
                     MarkerShape::for_series(i),
@@ -153,7 +153,7 @@ impl Chart for PairedPeriodsChart {
             let label = "excluded".to_owned();
             out.push(LegendEntry {
                 label,
-                colour: ColourName::Bad,
+                color: ColorName::Bad,
                 symbol: LegendSymbol::Marker(MarkerShape::Cross),
                 series: None,
             });
@@ -192,17 +192,17 @@ impl Chart for PairedPeriodsChart {
                 .collect();
             data.push(SceneItem::Segments {
                 ends: joins,
-                stroke: Stroke::solid(ColourName::Muted, 1.0).with_alpha(0.55),
+                stroke: Stroke::solid(ColorName::Muted, 1.0).with_alpha(0.55),
             });
         }
-        for (variant, (_, colour)) in self.variants.iter().enumerate() {
+        for (variant, (_, color)) in self.variants.iter().enumerate() {
             let of_variant =
                 || self.periods_of_visible_variants(view).filter(move |p| p.variant == variant);
             let counted: Vec<PixelPoint> =
                 of_variant().filter(|p| p.exclusion_reason.is_none()).map(project).collect();
-            let stroke = Stroke::solid(*colour, 2.0).with_dash(DashPattern::for_series(variant));
+            let stroke = Stroke::solid(*color, 2.0).with_dash(DashPattern::for_series(variant));
             data.push(SceneItem::Path { points: counted.clone(), stroke });
-            let (shape, fill) = (MarkerShape::for_series(variant), Fill::solid(*colour));
+            let (shape, fill) = (MarkerShape::for_series(variant), Fill::solid(*color));
             data.push(SceneItem::Markers {
                 points: counted,
                 shape,
@@ -219,7 +219,7 @@ impl Chart for PairedPeriodsChart {
                 fill,
                 hollow: true,
             });
-            let (shape, fill) = (MarkerShape::Cross, Fill::solid(ColourName::Bad));
+            let (shape, fill) = (MarkerShape::Cross, Fill::solid(ColorName::Bad));
             data.push(SceneItem::Markers { points: out, shape, radius: 6.0, fill, hollow: false });
         }
         let mut scene = Scene::new(size);
@@ -295,8 +295,8 @@ mod tests {
         }
     }
 
-    fn sample_variants() -> [(String, ColourName); 2] {
-        [("off".into(), ColourName::for_series(0)), ("sticky".into(), ColourName::for_series(1))]
+    fn sample_variants() -> [(String, ColorName); 2] {
+        [("off".into(), ColorName::for_series(0)), ("sticky".into(), ColorName::for_series(1))]
     }
 
     fn chart_with_excluded_period() -> PairedPeriodsChart {

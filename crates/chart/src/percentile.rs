@@ -1,7 +1,7 @@
 //! Latency by percentile, on the axis of HdrHistogram: each additional nine takes the same length.
 
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::decimate;
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
@@ -19,7 +19,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 #[derive(Clone, Debug)]
 pub struct PercentileCurve {
     pub label: String,
-    pub colour: ColourName,
+    pub color: ColorName,
     /// Ascending ranks, from 0 to below 1.
     pub ranks: Vec<f64>,
     /// The value at each rank, in the unit of the axis.
@@ -110,7 +110,7 @@ impl PercentileChart {
         self.style_indices
             .get(curve)
             .copied()
-            .unwrap_or(self.curves[curve].colour.series_index_or(curve))
+            .unwrap_or(self.curves[curve].color.series_index_or(curve))
     }
 
     fn visible_curves<'a>(
@@ -213,7 +213,7 @@ impl Chart for PercentileChart {
     fn legend(&self) -> Vec<LegendEntry> {
         let entry = |(i, c): (usize, &PercentileCurve)| LegendEntry {
             label: c.label.clone(),
-            colour: c.colour,
+            color: c.color,
             symbol: match self.style_indices.get(i) {
                 Some(n) => LegendSymbol::LineWithMarker(
                     DashPattern::for_series(*n),
@@ -228,7 +228,7 @@ impl Chart for PercentileChart {
             let label = "≈ too few samples".to_owned();
             out.push(LegendEntry {
                 label,
-                colour: ColourName::Muted,
+                color: ColorName::Muted,
                 symbol: LegendSymbol::Line(DashPattern::Dotted),
                 series: None,
             });
@@ -249,23 +249,23 @@ impl Chart for PercentileChart {
                 decimate::decimate_line(&c.ranks, low, &frame.x, &frame.y, &mut under);
                 points.extend(under.iter().rev());
                 points.retain(|p| p.is_drawable());
-                data.push(SceneItem::Area { points, fill: Fill::translucent(c.colour, 0.16) });
+                data.push(SceneItem::Area { points, fill: Fill::translucent(c.color, 0.16) });
             }
         }
         for (i, c) in self.visible_curves(view) {
             let [solid, uncertain] = Self::split_at_reliable_rank(c, &frame);
             let stroke =
-                Stroke::solid(c.colour, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
+                Stroke::solid(c.color, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
             data.push(SceneItem::Path { points: uncertain, stroke });
             if self.style_indices.get(i).is_some() {
                 let points = spaced_marker_positions(&solid, &frame, i);
                 let (shape, fill) =
-                    (MarkerShape::for_series(self.style_index(i)), Fill::solid(c.colour));
+                    (MarkerShape::for_series(self.style_index(i)), Fill::solid(c.color));
                 data.push(SceneItem::Markers { points, shape, radius: 3.5, fill, hollow: false });
             }
             data.push(SceneItem::Path {
                 points: solid,
-                stroke: Stroke::solid(c.colour, 2.0)
+                stroke: Stroke::solid(c.color, 2.0)
                     .with_dash(DashPattern::for_series(self.style_index(i))),
             });
         }
@@ -291,9 +291,9 @@ impl Chart for PercentileChart {
             let Some(i) = index_at_rank(c, cursor.x) else { continue };
             let p = frame.to_pixel_point(cursor.x, c.values[i]);
             if p.is_drawable() && frame.plot.contains(p) {
-                let colour =
-                    if c.ranks[i] > c.max_reliable_rank { ColourName::Muted } else { c.colour };
-                let (points, fill) = (vec![p], Fill::solid(colour));
+                let color =
+                    if c.ranks[i] > c.max_reliable_rank { ColorName::Muted } else { c.color };
+                let (points, fill) = (vec![p], Fill::solid(color));
                 let shape = MarkerShape::for_series(self.style_index(n));
                 scene.items.push(SceneItem::Markers {
                     points,
@@ -372,7 +372,7 @@ mod tests {
         let values = ranks.iter().map(|p| 1000.0 / (1.0 - p).sqrt()).collect();
         PercentileCurve {
             label: label.into(),
-            colour: ColourName::for_series(0),
+            color: ColorName::for_series(0),
             ranks,
             values,
             band: None,

@@ -132,7 +132,7 @@ impl ColorRamp {
 
 #[cfg(test)]
 mod tests {
-    use super::super::colour::ColourPalette;
+    use super::super::color::ColorPalette;
     use super::*;
 
     #[test]
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn lightness_is_monotone_and_even_in_both_schemes() {
-        for (p, sign) in [(ColourPalette::light(), -1.0), (ColourPalette::dark(), 1.0)] {
+        for (p, sign) in [(ColorPalette::light(), -1.0), (ColorPalette::dark(), 1.0)] {
             let l: Vec<f64> = (1..=255).map(|i| p.ramp().color(i).to_oklab()[0]).collect();
             let span = (l[254] - l[0]) * sign;
             assert!(span > 0.5, "{span}");
@@ -169,7 +169,7 @@ mod tests {
     #[test]
     fn an_empty_level_is_transparent() {
         let mut out = Vec::new();
-        ColourPalette::light().ramp().write_rgba(&[0, 255], &mut out);
+        ColorPalette::light().ramp().write_rgba(&[0, 255], &mut out);
         assert_eq!((out[3], out[7], out.len()), (0, 255, 8));
     }
 }

@@ -1,6 +1,6 @@
 //! A drawing as data: the items to draw, in CSS pixels, with named colours.
 
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 
 /// A position in the picture, in CSS pixels from its top left corner. In a list of points, one that
 /// is not finite interrupts the line.
@@ -132,7 +132,7 @@ impl DashPattern {
 /// How a line is drawn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Stroke {
-    pub colour: ColourName,
+    pub color: ColorName,
     pub width: StrokeWidth,
     pub dash: DashPattern,
     /// Its opacity, 0 to 1.
@@ -141,13 +141,13 @@ pub struct Stroke {
 
 impl Stroke {
     /// A solid line of one device pixel.
-    pub const fn hairline(colour: ColourName) -> Self {
-        Self { colour, width: StrokeWidth::Hairline, dash: DashPattern::Solid, alpha: 1.0 }
+    pub const fn hairline(color: ColorName) -> Self {
+        Self { color, width: StrokeWidth::Hairline, dash: DashPattern::Solid, alpha: 1.0 }
     }
 
     /// A solid line of `width` CSS pixels.
-    pub const fn solid(colour: ColourName, width: f64) -> Self {
-        Self { colour, width: StrokeWidth::Px(width), dash: DashPattern::Solid, alpha: 1.0 }
+    pub const fn solid(color: ColorName, width: f64) -> Self {
+        Self { color, width: StrokeWidth::Px(width), dash: DashPattern::Solid, alpha: 1.0 }
     }
 
     /// The same line with another pattern.
@@ -268,7 +268,7 @@ pub struct TextLabel {
     /// Vertical alignment relative to `position`.
     pub baseline: TextBaseline,
     pub size: TextSize,
-    pub colour: ColourName,
+    pub color: ColorName,
 }
 
 /// A small image with a colour level for each cell. It is coloured with the ramp of the palette.
@@ -317,7 +317,7 @@ pub enum SceneItem {
     Hatch {
         rects: Vec<Rect>,
         /// Colour of the slanted lines.
-        colour: ColourName,
+        color: ColorName,
     },
     /// A raster, scaled to a rectangle without smoothing.
     Image { rect: Rect, raster: Raster },
@@ -434,7 +434,7 @@ mod tests {
             anchor: TextAnchor::Start,
             baseline: TextBaseline::Top,
             size: TextSize::Small,
-            colour: ColourName::Text,
+            color: ColorName::Text,
         };
         let mut scene = Scene::new(ChartSize::new(10.0, 10.0));
         scene.items.push(SceneItem::Clip {

@@ -1,7 +1,7 @@
 //! Rows of spans on a time axis, for example the operations of each client.
 
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue,
@@ -27,7 +27,7 @@ pub struct SpanChartBar {
     pub to: Option<f64>,
     /// A short label, drawn in or beside the span.
     pub text: String,
-    pub colour: ColourName,
+    pub color: ColorName,
 }
 
 /// A timeline with rows of spans.
@@ -38,7 +38,7 @@ pub struct TimelineChart {
     axis: ChartAxis,
     rows: Vec<String>,
     spans: Vec<SpanChartBar>,
-    legend: Vec<(String, ColourName)>,
+    legend: Vec<(String, ColorName)>,
 }
 
 impl TimelineChart {
@@ -52,7 +52,7 @@ impl TimelineChart {
         axis: ChartAxis,
         rows: Vec<String>,
         spans: Vec<SpanChartBar>,
-        legend: Vec<(String, ColourName)>,
+        legend: Vec<(String, ColorName)>,
     ) -> Result<Self, ChartError> {
         for span in &spans {
             let end = span.to.unwrap_or(span.from);
@@ -142,9 +142,9 @@ impl Chart for TimelineChart {
     }
 
     fn legend(&self) -> Vec<LegendEntry> {
-        let entry = |(label, colour): &(String, ColourName)| LegendEntry {
+        let entry = |(label, color): &(String, ColorName)| LegendEntry {
             label: label.clone(),
-            colour: *colour,
+            color: *color,
             symbol: LegendSymbol::Patch,
             series: None,
         };
@@ -167,7 +167,7 @@ impl Chart for TimelineChart {
             let rect = Rect::from_corners(from, y - span_height / 2.0, to, y + span_height / 2.0);
             data.push(SceneItem::Rects {
                 rects: vec![rect],
-                fill: Fill::translucent(span.colour, 0.3),
+                fill: Fill::translucent(span.color, 0.3),
             });
             let corner = |x: f64, y: f64| PixelPoint::new(x, y);
             let mut ends = vec![
@@ -181,7 +181,7 @@ impl Chart for TimelineChart {
             let dash = if span.to.is_some() { DashPattern::Solid } else { DashPattern::Dashed };
             data.push(SceneItem::Segments {
                 ends,
-                stroke: Stroke::solid(span.colour, 1.5).with_dash(dash),
+                stroke: Stroke::solid(span.color, 1.5).with_dash(dash),
             });
             let visible_width = to.min(plot.right()) - from.max(plot.x);
             let label_width = measure(&span.text, TextSize::Small) + 8.0;
@@ -201,7 +201,7 @@ impl Chart for TimelineChart {
                     label,
                     anchor,
                     TextBaseline::Middle,
-                    ColourName::Text,
+                    ColorName::Text,
                 ));
             }
         }
@@ -240,7 +240,7 @@ mod tests {
     use super::*;
 
     fn sample_bar(row: usize, from: f64, to: Option<f64>, text: &str) -> SpanChartBar {
-        SpanChartBar { row, from, to, text: text.into(), colour: ColourName::for_series(row) }
+        SpanChartBar { row, from, to, text: text.into(), color: ColorName::for_series(row) }
     }
 
     fn sample_chart() -> TimelineChart {
@@ -248,7 +248,7 @@ mod tests {
         let spans =
             vec![sample_bar(0, 3.1, None, "writes B"), sample_bar(1, 3.3, Some(3.4), "reads A")];
         let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
-        let legend = vec![("A".into(), ColourName::for_series(0))];
+        let legend = vec![("A".into(), ColorName::for_series(0))];
         TimelineChart::new(("One key", "It contradicts itself."), axis, rows, spans, legend)
             .unwrap()
     }

@@ -2,7 +2,7 @@
 //! of its group.
 
 use super::axis::{self, ChartAxis};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_length,
@@ -16,7 +16,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 #[derive(Clone, Debug, PartialEq)]
 pub struct StripClientGroup {
     pub label: String,
-    pub colour: ColourName,
+    pub color: ColorName,
 }
 
 /// One row: the mean of each client for one operation.
@@ -255,7 +255,7 @@ impl Chart for StripChart {
     fn legend(&self) -> Vec<LegendEntry> {
         let entry = |(i, g): (usize, &StripClientGroup)| LegendEntry {
             label: g.label.clone(),
-            colour: g.colour,
+            color: g.color,
             symbol: LegendSymbol::Marker(MarkerShape::for_series(i)),
             series: Some(i),
         };
@@ -290,7 +290,7 @@ impl Chart for StripChart {
                     let points: Vec<PixelPoint> = matching.map(|(_, (p, _))| *p).collect();
                     if !points.is_empty() {
                         let (shape, fill) =
-                            (MarkerShape::for_series(g), Fill::translucent(group.colour, alpha));
+                            (MarkerShape::for_series(g), Fill::translucent(group.color, alpha));
                         let radius = radius * 0.88;
                         data.push(SceneItem::Markers {
                             points,
@@ -340,13 +340,13 @@ impl Chart for StripChart {
                 continue;
             };
             let group = self.clients[hit.client].group;
-            let colour = if row == hit.strip { ColourName::Text } else { ColourName::Accent };
+            let color = if row == hit.strip { ColorName::Text } else { ColorName::Accent };
             let (points, shape) = (vec![*p], MarkerShape::for_series(group));
             scene.items.push(SceneItem::Markers {
                 points,
                 shape,
                 radius: radius + 2.5,
-                fill: Fill::solid(colour),
+                fill: Fill::solid(color),
                 hollow: true,
             });
             if row == hit.strip {
@@ -408,7 +408,7 @@ mod tests {
 
     fn sample_chart() -> StripChart {
         let groups = ["n1", "n2"]
-            .map(|l| StripClientGroup { label: l.into(), colour: ColourName::for_series(0) })
+            .map(|l| StripClientGroup { label: l.into(), color: ColorName::for_series(0) })
             .to_vec();
         let clients: Vec<_> = (0..50)
             .map(|i| StripClient { label: format!("e{i}"), group: usize::from(i % 3 == 0) })

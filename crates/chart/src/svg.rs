@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use base64::Engine as _;
 
 use super::bitmap::encode_bmp;
-use super::colour::{ColourName, ColourPalette, Fill};
+use super::color::{ColorName, ColorPalette, Fill};
 use super::scene::{
     MarkerShape, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, StrokeWidth, TextAnchor,
     TextBaseline, TextLabel, TextSize,
@@ -16,7 +16,7 @@ use super::scene::{
 /// readers.
 pub fn render_document(
     scene: &Scene,
-    palette: &ColourPalette,
+    palette: &ColorPalette,
     title: &str,
     description: &str,
 ) -> String {
@@ -38,14 +38,14 @@ pub fn render_document(
     ));
     w.write_hatch_pattern(&scene.items);
     let background = Rect::new(0.0, 0.0, scene.width, scene.height);
-    w.write_rects(&[background], Fill::solid(ColourName::Surface));
+    w.write_rects(&[background], Fill::solid(ColorName::Surface));
     w.write_items(&scene.items);
     w.push_str("</svg>\n");
     w.out
 }
 
 /// Renders the scene as an inline SVG for an HTML page. Its colours are the page's CSS properties
-/// ([`ColourName::css_property`]), so that it follows the page's theme. `id` must be unique in the
+/// ([`ColorName::css_property`]), so that it follows the page's theme. `id` must be unique in the
 /// page, and consist of letters, digits and dashes. `label` describes the chart for screen readers.
 /// A raster can't use CSS properties, so it is included twice, with the classes `on-light` and
 /// `on-dark`.
@@ -108,7 +108,7 @@ fn document_hash(title: &str, description: &str, scene: &Scene) -> u32 {
 /// Where colours come from.
 enum ColorSource<'a> {
     /// Written as values.
-    Palette(&'a ColourPalette),
+    Palette(&'a ColorPalette),
     /// The page's CSS properties.
     CssProperties,
 }
@@ -126,10 +126,10 @@ impl SvgWriter<'_> {
         self.out.push_str(text);
     }
 
-    fn css_color(&self, colour: ColourName) -> String {
+    fn css_color(&self, color: ColorName) -> String {
         match self.color_source {
-            ColorSource::Palette(palette) => palette.color(colour).to_css_hex(),
-            ColorSource::CssProperties => format!("var({})", colour.css_property()),
+            ColorSource::Palette(palette) => palette.color(color).to_css_hex(),
+            ColorSource::CssProperties => format!("var({})", color.css_property()),
         }
     }
 
@@ -203,7 +203,7 @@ impl SvgWriter<'_> {
             StrokeWidth::Hairline => 1.0,
             StrokeWidth::Px(w) => w,
         };
-        let color = self.css_color(stroke.colour);
+        let color = self.css_color(stroke.color);
         let mut line = format!(
             "<path d=\"{d}\" fill=\"none\" stroke=\"{color}\" stroke-width=\"{}\"",
             format_coord(width)
@@ -227,13 +227,13 @@ impl SvgWriter<'_> {
         if d.is_empty() {
             return;
         }
-        let color = self.css_color(fill.colour);
+        let color = self.css_color(fill.color);
         let opacity = opacity_attribute(fill.alpha);
         self.push_str(&format!("<path d=\"{d}\" fill=\"{color}\"{opacity}/>\n"));
     }
 
     fn write_rects(&mut self, rects: &[Rect], fill: Fill) {
-        let color = self.css_color(fill.colour);
+        let color = self.css_color(fill.color);
         for r in rects {
             self.write_rect(*r, &color, fill.alpha);
         }
@@ -269,7 +269,7 @@ impl SvgWriter<'_> {
             format_coord(l.position.y + baseline_offset),
             format_coord(TextSize::font_size_px(l.size)),
         );
-        let (color, text) = (self.css_color(l.colour), escape_xml(&l.text));
+        let (color, text) = (self.css_color(l.color), escape_xml(&l.text));
         self.push_str(&format!(
             "<text x=\"{x}\" y=\"{y}\" font-size=\"{size}\" text-anchor=\"{anchor}\" \
              fill=\"{color}\">{text}</text>\n"
@@ -291,12 +291,12 @@ impl SvgWriter<'_> {
         if d.is_empty() {
             return;
         }
-        let color = self.css_color(fill.colour);
+        let color = self.css_color(fill.color);
         let o = opacity_attribute(fill.alpha);
         let attributes = if shape.is_stroked() {
             format!("fill=\"none\" stroke=\"{color}\" stroke-width=\"1.8\"")
         } else if hollow {
-            let background = self.css_color(ColourName::Surface);
+            let background = self.css_color(ColorName::Surface);
             format!(
                 "fill=\"{background}\" fill-opacity=\"0.6\" stroke=\"{color}\" stroke-width=\"1.6\""
             )
@@ -311,8 +311,8 @@ impl SvgWriter<'_> {
         match self.color_source {
             ColorSource::Palette(palette) => self.write_bmp_image(rect, raster, palette, ""),
             ColorSource::CssProperties => {
-                self.write_bmp_image(rect, raster, &ColourPalette::light(), " class=\"on-light\"");
-                self.write_bmp_image(rect, raster, &ColourPalette::dark(), " class=\"on-dark\"");
+                self.write_bmp_image(rect, raster, &ColorPalette::light(), " class=\"on-light\"");
+                self.write_bmp_image(rect, raster, &ColorPalette::dark(), " class=\"on-dark\"");
             }
         }
     }
@@ -321,7 +321,7 @@ impl SvgWriter<'_> {
         &mut self,
         rect: Rect,
         raster: &Raster,
-        palette: &ColourPalette,
+        palette: &ColorPalette,
         class: &str,
     ) {
         let Some(bytes) = encode_bmp(raster, palette) else { return };
@@ -340,15 +340,15 @@ impl SvgWriter<'_> {
     }
 
     fn write_hatch_pattern(&mut self, items: &[SceneItem]) {
-        fn find_hatch_colour(items: &[SceneItem]) -> Option<ColourName> {
+        fn find_hatch_color(items: &[SceneItem]) -> Option<ColorName> {
             items.iter().find_map(|i| match i {
-                SceneItem::Hatch { colour, .. } => Some(*colour),
-                SceneItem::Clip { items, .. } => find_hatch_colour(items),
+                SceneItem::Hatch { color, .. } => Some(*color),
+                SceneItem::Clip { items, .. } => find_hatch_color(items),
                 _ => None,
             })
         }
-        if let Some(colour) = find_hatch_colour(items) {
-            let (color, id) = (self.css_color(colour), self.id.clone());
+        if let Some(color) = find_hatch_color(items) {
+            let (color, id) = (self.css_color(color), self.id.clone());
             self.push_str(&format!(
                 "<defs><pattern id=\"hatch-{id}\" width=\"8\" height=\"8\" \
                  patternUnits=\"userSpaceOnUse\">\
@@ -417,7 +417,7 @@ mod tests {
     fn render_items(items: Vec<SceneItem>) -> String {
         let mut scene = Scene::new(ChartSize::new(100.0, 50.0));
         scene.items = items;
-        render_document(&scene, &ColourPalette::light(), "A <title> & \"more\"", "It's a 'test'")
+        render_document(&scene, &ColorPalette::light(), "A <title> & \"more\"", "It's a 'test'")
     }
 
     fn text_item(text: &str) -> SceneItem {
@@ -427,7 +427,7 @@ mod tests {
             anchor: TextAnchor::Middle,
             baseline: TextBaseline::Bottom,
             size: TextSize::Small,
-            colour: ColourName::Text,
+            color: ColorName::Text,
         })
     }
 
@@ -474,18 +474,18 @@ mod tests {
         let mut items = vec![
             SceneItem::Path {
                 points: points.clone(),
-                stroke: Stroke::hairline(ColourName::Axis).with_dash(DashPattern::Dotted),
+                stroke: Stroke::hairline(ColorName::Axis).with_dash(DashPattern::Dotted),
             },
             SceneItem::Segments {
                 ends: vec![[points[0], points[1]], [points[0], PixelPoint::BREAK]],
-                stroke: Stroke::solid(ColourName::Grid, 2.0),
+                stroke: Stroke::solid(ColorName::Grid, 2.0),
             },
             SceneItem::Area {
                 points: points.clone(),
-                fill: Fill::translucent(ColourName::Band, 0.5),
+                fill: Fill::translucent(ColorName::Band, 0.5),
             },
-            SceneItem::Rects { rects: vec![r, r], fill: Fill::solid(ColourName::Warn) },
-            SceneItem::Hatch { rects: vec![r], colour: ColourName::Hatch },
+            SceneItem::Rects { rects: vec![r, r], fill: Fill::solid(ColorName::Warn) },
+            SceneItem::Hatch { rects: vec![r], color: ColorName::Hatch },
             SceneItem::Image { rect: r, raster },
             text_item("a < b & c > d"),
         ];
@@ -499,7 +499,7 @@ mod tests {
             MarkerShape::Cross,
         ] {
             for hollow in [false, true] {
-                let (points, fill) = (points.clone(), Fill::solid(ColourName::for_series(3)));
+                let (points, fill) = (points.clone(), Fill::solid(ColorName::for_series(3)));
                 items.push(SceneItem::Markers { points, shape, radius: 3.0, fill, hollow });
             }
         }
@@ -542,23 +542,23 @@ mod tests {
     #[test]
     fn bmp_has_expected_size_and_bottom_up_rows() {
         let raster = Raster { width: 1, height: 2, levels: vec![255, 0] };
-        let b = encode_bmp(&raster, &ColourPalette::light()).unwrap();
+        let b = encode_bmp(&raster, &ColorPalette::light()).unwrap();
         assert_eq!((b.len(), &b[..2]), (122 + 8, &b"BM"[..]));
         assert_eq!((b[125], b[129]), (0, 255), "the lower row comes first, and is empty");
         assert_eq!(
-            encode_bmp(&Raster { width: 2, height: 2, levels: vec![1] }, &ColourPalette::light()),
+            encode_bmp(&Raster { width: 2, height: 2, levels: vec![1] }, &ColorPalette::light()),
             None
         );
     }
 
     #[test]
-    fn inline_svg_uses_css_colours() {
+    fn inline_svg_uses_css_colors() {
         let mut scene = Scene::new(ChartSize::new(100.0, 50.0));
         let r = Rect::new(1.0, 1.0, 5.0, 5.0);
         let raster = Raster { width: 1, height: 1, levels: vec![255] };
         scene.items = vec![
             text_item("a < b"),
-            SceneItem::Hatch { rects: vec![r], colour: ColourName::Hatch },
+            SceneItem::Hatch { rects: vec![r], color: ColorName::Hatch },
             SceneItem::Image { rect: r, raster },
         ];
         let text = render_inline(&scene, "c1", "Title: \"x\"");

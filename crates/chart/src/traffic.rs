@@ -2,7 +2,7 @@
 //! rates. Redirects lead from one node's row to another's.
 
 use super::axis::{text_item, truncate_to_width};
-use super::colour::{ColourName, Fill};
+use super::color::{ColorName, Fill};
 use super::figure::{Chart, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol};
 use super::number::AxisQuantity;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
@@ -13,7 +13,7 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 const CLIENT_COLUMN_PX: f64 = 70.0;
 const MAX_NODE_COLUMN_PX: f64 = 230.0;
-const REDIRECT_COLOUR: ColourName = ColourName::Muted;
+const REDIRECT_COLOR: ColorName = ColorName::Muted;
 
 /// Rates are per second.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -42,7 +42,7 @@ impl TrafficNode {
 #[derive(Clone, Debug)]
 pub struct TrafficChart {
     pub title: String,
-    pub colour: ColourName,
+    pub color: ColorName,
     pub nodes: Vec<TrafficNode>,
     /// The rate of a band that fills a row.
     pub full_rate: f64,
@@ -109,15 +109,15 @@ impl Chart for TrafficChart {
         let redirects = (redirected > 0.0).then(|| {
             (
                 format!("redirected: {}", AxisQuantity::PerSecond.format_value(redirected)),
-                REDIRECT_COLOUR,
+                REDIRECT_COLOR,
             )
         });
-        [("requests".into(), self.colour)]
+        [("requests".into(), self.color)]
             .into_iter()
             .chain(redirects)
-            .map(|(label, colour)| LegendEntry {
+            .map(|(label, color)| LegendEntry {
                 label,
-                colour,
+                color,
                 symbol: LegendSymbol::Patch,
                 series: None,
             })
@@ -151,7 +151,7 @@ impl Chart for TrafficChart {
             {
                 scene.items.push(SceneItem::Rects {
                     rects: vec![Rect::new(from, top(row), to - from, px(rate).max(1.0))],
-                    fill: Fill::translucent(self.colour, opacity),
+                    fill: Fill::translucent(self.color, opacity),
                 });
             }
             let mut y = top(row) + px(kept);
@@ -166,7 +166,7 @@ impl Chart for TrafficChart {
                     PixelPoint::new(fork, y),
                     PixelPoint::new(right, *target_y),
                     width,
-                    Fill::translucent(REDIRECT_COLOUR, 0.6),
+                    Fill::translucent(REDIRECT_COLOR, 0.6),
                 ));
                 (y, *target_y) = (y + width, *target_y + width);
             }
@@ -175,9 +175,9 @@ impl Chart for TrafficChart {
             } else {
                 String::new()
             };
-            for (clients, label, offset, colour) in [
-                (&node.clients, &node.labels[0], -7.0, ColourName::Text),
-                (&rate, &node.labels[1], 7.0, ColourName::Muted),
+            for (clients, label, offset, color) in [
+                (&node.clients, &node.labels[0], -7.0, ColorName::Text),
+                (&rate, &node.labels[1], 7.0, ColorName::Muted),
             ] {
                 let at = |x| PixelPoint::new(x, middle(row) + offset);
                 scene.items.push(text_item(
@@ -185,14 +185,14 @@ impl Chart for TrafficChart {
                     truncate_to_width(clients, TextSize::Small, left - 5.0, measure),
                     TextAnchor::End,
                     TextBaseline::Middle,
-                    colour,
+                    color,
                 ));
                 scene.items.push(text_item(
                     at(right + 10.0),
                     truncate_to_width(label, TextSize::Small, size.width - right - 10.0, measure),
                     TextAnchor::Start,
                     TextBaseline::Middle,
-                    if node.has_problem { ColourName::Bad } else { colour },
+                    if node.has_problem { ColorName::Bad } else { color },
                 ));
             }
         }

@@ -211,7 +211,7 @@ impl HtmlRenderer {
                 ul.parts-legend {
                     @for key in chart.legend() {
                         li {
-                            (PreEscaped(legend_symbol::render_symbol_svg(key.symbol, key.colour)))
+                            (PreEscaped(legend_symbol::render_symbol_svg(key.symbol, key.color)))
                             " " (UntrustedText(&key.label))
                         }
                     }

@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn keeps_columns_of_coloured_tables() {
+    fn keeps_columns_of_colored_tables() {
         let table = "\u{1b}[36mfirst\u{1b}[0m line\na | 1 | 2\nb | 3 | 4\n";
         assert_eq!(
             LogDecoration::detect(table.as_bytes()),

@@ -10,7 +10,7 @@ use fwit_analysis::experiment::view::{
 };
 use fwit_analysis::experiment::{Experiment, RequiredPairs, STICKINESS_PATHS};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::interval::{ConfidenceIntervalChart, EstimateRow};
 use fwit_chart::line::{LineChart, LineSeries};
@@ -110,12 +110,12 @@ pub fn verdict_label(m: &MetricComparison) -> String {
 }
 
 /// Colour and marker shape of a verdict in a chart.
-fn verdict_marker(m: &MetricComparison) -> (ColourName, MarkerShape) {
+fn verdict_marker(m: &MetricComparison) -> (ColorName, MarkerShape) {
     match verdict_tone(m) {
-        ColorTone::Good => (ColourName::Good, MarkerShape::TriangleUp),
-        ColorTone::Bad => (ColourName::Bad, MarkerShape::TriangleDown),
-        ColorTone::Warn => (ColourName::Warn, MarkerShape::Diamond),
-        _ => (ColourName::Text, MarkerShape::Square),
+        ColorTone::Good => (ColorName::Good, MarkerShape::TriangleUp),
+        ColorTone::Bad => (ColorName::Bad, MarkerShape::TriangleDown),
+        ColorTone::Warn => (ColorName::Warn, MarkerShape::Diamond),
+        _ => (ColorName::Text, MarkerShape::Square),
     }
 }
 
@@ -123,14 +123,14 @@ fn verdict_marker(m: &MetricComparison) -> (ColourName, MarkerShape) {
 pub fn confidence_interval_chart(c: &VariantComparison) -> Result<OptionalChart, ChartError> {
     let row = |m: &MetricComparison, control: bool| {
         let [low, high] = m.ci95?;
-        let (colour, shape) =
-            if control { (ColourName::Muted, MarkerShape::Circle) } else { verdict_marker(m) };
+        let (color, shape) =
+            if control { (ColorName::Muted, MarkerShape::Circle) } else { verdict_marker(m) };
         Some(EstimateRow {
             label: if control { format!("{}, A-A", m.name) } else { m.name.clone() },
             value: m.ratio - 1.0,
             // The interval must include the estimate.
             interval: [low.min(m.ratio) - 1.0, high.max(m.ratio) - 1.0],
-            colour,
+            color,
             shape,
             verdict_label: if control {
                 "the same setting against itself".into()
@@ -181,7 +181,7 @@ pub fn shift_function_chart(c: &VariantComparison) -> Result<OptionalChart, Char
         };
         chart = chart.with_series(LineSeries {
             label: name.clone(),
-            colour: ColourName::for_series(i),
+            color: ColorName::for_series(i),
             y: points.iter().map(|p| p.ratio.map_or(f64::NAN, |r| r - 1.0)).collect(),
             band: Some([edge(0), edge(1)]),
         })?;
@@ -236,7 +236,7 @@ pub fn paired_periods_chart(
     }
     let axis = ChartAxis::linear(name, quantity_for_unit(*unit));
     let variants =
-        [(c.a.clone(), ColourName::for_series(0)), (c.b.clone(), ColourName::for_series(1))];
+        [(c.a.clone(), ColorName::for_series(0)), (c.b.clone(), ColorName::for_series(1))];
     Ok(Some(Arc::new(PairedPeriodsChart::new(
         &format!("{name}, period by period"),
         axis,
@@ -263,7 +263,7 @@ pub fn variant_percentile_chart(
                     .variants
                     .get(c.variant as usize)
                     .map_or_else(String::new, |a| a.name.clone()),
-                colour: ColourName::for_series(c.variant as usize),
+                color: ColorName::for_series(c.variant as usize),
                 ranks: column(0),
                 values: column(1),
                 band: Some([column(2), column(3)])

@@ -16,7 +16,7 @@ pub fn ChartLegend(
 ) -> impl IntoView {
     let count = move || entries.with(|e| e.iter().filter(|e| e.series.is_some()).count());
     let item = move |entry: LegendEntry| {
-        let symbol = legend_symbol::render_symbol_svg(entry.symbol, entry.colour);
+        let symbol = legend_symbol::render_symbol_svg(entry.symbol, entry.color);
         let Some(n) = entry.series else {
             return view! {
                 <li class="chart-key chart-key-plain">

@@ -133,7 +133,7 @@ fn ComparisonHeading(
         let marker = LegendSymbol::Marker(MarkerShape::for_series(style.line_style));
         view! {
             <span>
-                <span class="run-sign" aria-hidden="true" inner_html=render_symbol_svg(marker, style.colour())></span>
+                <span class="run-sign" aria-hidden="true" inner_html=render_symbol_svg(marker, style.color())></span>
                 {style.name.clone()}
                 {(index == 0 && style.name != "baseline" && styles.read().len() > 1).then_some(" (baseline)")}
             </span>

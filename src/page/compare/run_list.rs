@@ -8,7 +8,7 @@ use crate::browser::environment::format_local_date_time;
 use crate::page::components::{Icon, SimulatedBadge};
 use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::{CurrentRoute, RunLibrary, with_current_filters};
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::LegendSymbol;
 use fwit_chart::legend_symbol;
 use fwit_view_model::comparison::compared_runs::RunSource;
@@ -21,7 +21,7 @@ use fwit_view_model::run::import_source::has_start_time;
 
 /// Renders a run's symbol, as in the chart legends.
 pub(super) fn run_legend_symbol(run_style: &RunStyle) -> impl IntoView + use<> {
-    let svg = legend_symbol::render_symbol_svg(run_style.legend_symbol(), run_style.colour());
+    let svg = legend_symbol::render_symbol_svg(run_style.legend_symbol(), run_style.color());
     view! { <span class="run-sign" aria-hidden="true" inner_html=svg></span> }
 }
 
@@ -218,7 +218,7 @@ fn ComparedRunRow(
                         legend="Colour"
                         name=format!("color-{position}")
                         options=(0..MAX_COMPARED_RUNS)
-                            .map(|n| (legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColourName::for_series(n)), COLOR_NAMES[n].to_string()))
+                            .map(|n| (legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColorName::for_series(n)), COLOR_NAMES[n].to_string()))
                             .collect()
                         chosen=Signal::derive(move || run_style.with(|run_style| run_style.color))
                         on_choice=Callback::new(move |n| update_style(&|run_style| run_style.color = n))
@@ -229,7 +229,7 @@ fn ComparedRunRow(
                         options=(0..MAX_COMPARED_RUNS)
                             .map(|n| {
                                 let run_style = RunStyle { line_style: n, ..RunStyle::default_for_index(n) };
-                                (legend_symbol::render_symbol_svg(run_style.legend_symbol(), ColourName::Text), line_style_label(n))
+                                (legend_symbol::render_symbol_svg(run_style.legend_symbol(), ColorName::Text), line_style_label(n))
                             })
                             .collect()
                         chosen=Signal::derive(move || run_style.with(|run_style| run_style.line_style))

@@ -76,7 +76,7 @@ fn SmallMultiplesCharts(drawn: SmallMultiples, filters: ResultFilters) -> impl I
     let key = |entry: fwit_chart::figure::LegendEntry| {
         view! {
             <li class="chart-key chart-key-plain">
-                <span inner_html=legend_symbol::render_symbol_svg(entry.symbol, entry.colour)></span>
+                <span inner_html=legend_symbol::render_symbol_svg(entry.symbol, entry.color)></span>
                 {entry.label}
             </li>
         }

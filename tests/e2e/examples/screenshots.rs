@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use fwit_e2e::{Browser, ColourScheme, PageServer};
+use fwit_e2e::{Browser, ColorScheme, PageServer};
 
 const WINDOW_SIZES: [(u32, u32); 2] = [(1280, 800), (400, 800)];
 const FILE_OPEN_TIMEOUT: Duration = Duration::from_secs(20);
@@ -24,9 +24,9 @@ fn main() -> Result<()> {
             save_user_manual_screenshots(&browser, &page, &folder)?;
             continue;
         }
-        for scheme in [ColourScheme::Light, ColourScheme::Dark] {
+        for scheme in [ColorScheme::Light, ColorScheme::Dark] {
             for (width, height) in WINDOW_SIZES {
-                browser.set_colour_scheme(scheme)?;
+                browser.set_color_scheme(scheme)?;
                 browser.resize_viewport(width, height)?;
                 // Open a blank page first, since a change of only the hash would not reload the
                 // page.
@@ -97,8 +97,8 @@ fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &P
         let drawn = "document.querySelector('.first-screen .chart-data-canvas[width]') && !document.querySelector('.busy-line')";
         browser
             .wait_for(&format!("location.hash.startsWith('{route}') && {drawn}"), WAIT_TIMEOUT)?;
-        for scheme in [ColourScheme::Light, ColourScheme::Dark] {
-            browser.set_colour_scheme(scheme)?;
+        for scheme in [ColorScheme::Light, ColorScheme::Dark] {
+            browser.set_color_scheme(scheme)?;
             let picture = browser
                 .run_webdriver_command("screenshot", async |client| client.screenshot().await)?;
             fs::write(folder.join(format!("{name}-{}.png", scheme.name())), picture)?;

@@ -7,7 +7,7 @@ use std::fs;
 use anyhow::{Context as _, Result};
 use serde_json::json;
 
-use crate::{Browser, ColourScheme, npm};
+use crate::{Browser, ColorScheme, npm};
 
 const AXE_PACKAGE: &str = "axe-core@4.14.1";
 
@@ -37,14 +37,14 @@ pub struct AxeAuditor {
 }
 
 /// A colour scheme, and a window width in pixels.
-pub type PageLayout = (ColourScheme, u32);
+pub type PageLayout = (ColorScheme, u32);
 
 /// The layouts to check. The first two have both schemes and both widths.
 pub const AUDITED_LAYOUTS: [PageLayout; 4] = [
-    (ColourScheme::Light, 1280),
-    (ColourScheme::Dark, 400),
-    (ColourScheme::Dark, 1280),
-    (ColourScheme::Light, 400),
+    (ColorScheme::Light, 1280),
+    (ColorScheme::Dark, 400),
+    (ColorScheme::Dark, 1280),
+    (ColorScheme::Light, 400),
 ];
 
 impl AxeAuditor {
@@ -92,7 +92,7 @@ impl AxeAuditor {
     ) -> Result<Vec<String>> {
         let mut violations = Vec::new();
         for &(scheme, width) in layouts {
-            browser.set_colour_scheme(scheme)?;
+            browser.set_color_scheme(scheme)?;
             browser.resize_viewport(width, 800)?;
             let found = self.find_serious_violations(browser)?;
             let layout = format!("{}, {width} px", scheme.name());
@@ -104,7 +104,7 @@ impl AxeAuditor {
                     .push(format!("{layout}: the page is {overflow} px wider than the window"));
             }
         }
-        browser.set_colour_scheme(ColourScheme::Light)?;
+        browser.set_color_scheme(ColorScheme::Light)?;
         browser.resize_viewport(1280, 800)?;
         Ok(violations)
     }

@@ -82,14 +82,14 @@ pub struct Browser {
 
 /// A colour scheme of the page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ColourScheme {
+pub enum ColorScheme {
     /// `prefers-color-scheme: light`
     Light,
     /// `prefers-color-scheme: dark`
     Dark,
 }
 
-impl ColourScheme {
+impl ColorScheme {
     /// `light` or `dark`.
     pub fn name(self) -> &'static str {
         match self {
@@ -311,7 +311,7 @@ impl Browser {
     }
 
     /// Sets the colour scheme, and turns animations off so that screenshots are reproducible.
-    pub fn set_colour_scheme(&self, scheme: ColourScheme) -> Result<()> {
+    pub fn set_color_scheme(&self, scheme: ColorScheme) -> Result<()> {
         let features = json!([
             { "name": "prefers-color-scheme", "value": scheme.name() },
             { "name": "prefers-reduced-motion", "value": "reduce" },

@@ -49,7 +49,7 @@ pub mod states;
 pub mod systems;
 mod test_env;
 
-pub use browser::{Browser, ColourScheme, PooledBrowser};
+pub use browser::{Browser, ColorScheme, PooledBrowser};
 pub use cluster::{RestartedNode, TestCluster};
 pub use k6::K6Runner;
 pub use page::PageServer;

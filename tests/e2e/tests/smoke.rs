@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use fwit_e2e::{Browser, ColourScheme, PageServer};
+use fwit_e2e::{Browser, ColorScheme, PageServer};
 use serde_json::json;
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -169,11 +169,11 @@ fn the_harness_sees_errors_and_sets_size_and_scheme() {
     assert!(error.to_string().contains("was false"), "{error}");
 
     browser.resize_viewport(400, 700).unwrap();
-    browser.set_colour_scheme(ColourScheme::Dark).unwrap();
+    browser.set_color_scheme(ColorScheme::Dark).unwrap();
     let seen =
         "return [innerWidth, innerHeight, matchMedia('(prefers-color-scheme: dark)').matches];";
     assert_eq!(browser.eval(seen, &[]).unwrap(), json!([400, 700, true]));
-    browser.set_colour_scheme(ColourScheme::Light).unwrap();
+    browser.set_color_scheme(ColorScheme::Light).unwrap();
     assert_eq!(browser.eval(seen, &[]).unwrap(), json!([400, 700, false]));
     let picture = std::env::temp_dir().join(format!("fwit-e2e-{}.png", std::process::id()));
     browser.save_screenshot(&picture).unwrap();

@@ -53,7 +53,7 @@ fn draws_line_breaks_and_error_bars() {
         (ChartAxis::linear("", AxisQuantity::Date), ChartAxis::log("", AxisQuantity::Micros));
     let band = Some([edge(0.5), edge(2.0)]);
     let series =
-        LineSeries { label: "p50".into(), colour: ColourName::for_series(0), y: edge(1.0), band };
+        LineSeries { label: "p50".into(), color: ColorName::for_series(0), y: edge(1.0), band };
     let c = LineChart::new("Trend", time, lat, x).unwrap().with_series(series).unwrap();
     let f = c.with_breaks(vec![5, 12]).with_error_bars().draw(
         &Viewport::default(),

@@ -47,7 +47,7 @@ pub fn comparison_histogram(
             let counts = (first..last).map(|index| counts.get(&index).copied().unwrap_or_default());
             HistogramSeries {
                 label: style.name.clone(),
-                colour: style.colour(),
+                color: style.color(),
                 counts: counts.collect(),
             }
         });
@@ -114,7 +114,7 @@ pub fn comparison_client_chart(
     }
     let groups = groups
         .iter()
-        .map(|style| StripClientGroup { label: style.name.clone(), colour: style.colour() });
+        .map(|style| StripClientGroup { label: style.name.clone(), color: style.color() });
     let clients = clients.iter().map(|(index, _, client)| StripClient {
         label: format!("{} on {}", client.name, sticky_or_home_node(client)),
         group: *index,

@@ -2,7 +2,7 @@
 
 use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
@@ -59,7 +59,7 @@ impl ChartedGroups<'_> {
         position: &dyn Fn(usize, usize) -> Option<(f64, String)>,
     ) -> Vec<Curve> {
         let mut curves = Vec::new();
-        for (colour, group) in self.groups.iter().enumerate() {
+        for (color, group) in self.groups.iter().enumerate() {
             for metric in metrics {
                 let point = |row: &usize| {
                     let ((x, label), value) =
@@ -80,7 +80,7 @@ impl ChartedGroups<'_> {
                     .collect();
                 curves.push(Curve {
                     label: self.with_kind(&self.table.grouping.names[*group], *metric),
-                    colour: ColourName::for_series(colour),
+                    color: ColorName::for_series(color),
                     is_dashed: self.table.metrics[*metric].kind
                         == MetricKind::LatencyOfKind(OperationKind::Read),
                     points,
@@ -140,7 +140,7 @@ impl ChartedGroups<'_> {
         let (mut dots, mut lines) = (Vec::new(), Vec::<StripRow>::new());
         for metric in metrics {
             for row in self.rows {
-                for (colour, group) in self.groups.iter().enumerate() {
+                for (color, group) in self.groups.iter().enumerate() {
                     let label = self.with_kind(
                         if grouping.rows.len() > 1 {
                             &grouping.rows[*row].label
@@ -155,16 +155,16 @@ impl ChartedGroups<'_> {
                     line.means.extend(&self.value(*row, *group, *metric).values);
                     dots.resize(
                         line.means.len(),
-                        StripClient { label: line.label.clone(), group: colour },
+                        StripClient { label: line.label.clone(), group: color },
                     );
                     lines.push(line);
                 }
             }
         }
         lines.iter_mut().for_each(|line| line.means.resize(dots.len(), f64::NAN));
-        let groups = self.groups.iter().enumerate().map(|(colour, group)| StripClientGroup {
+        let groups = self.groups.iter().enumerate().map(|(color, group)| StripClientGroup {
             label: grouping.names[*group].clone(),
-            colour: ColourName::for_series(colour),
+            color: ColorName::for_series(color),
         });
         StripChart::new(&format!("{title} (one dot per run)"), axis, groups.collect(), dots, lines)
             .map(|chart| some_chart(chart.with_dot_noun("run")))
@@ -172,7 +172,7 @@ impl ChartedGroups<'_> {
 
     /// The steps of the capacity searches in the first row.
     pub fn capacity_curves(&self, runs: &[&RunView]) -> Result<OptionalChart, ChartError> {
-        let curve = |(colour, group): (usize, &usize)| {
+        let curve = |(color, group): (usize, &usize)| {
             let searches = self.table.grouping.rows[self.rows[0]].runs[*group]
                 .iter()
                 .filter_map(|run| runs[*run].file.capacity.as_ref());
@@ -188,7 +188,7 @@ impl ChartedGroups<'_> {
             points.sort_by(|a, b| a.x.total_cmp(&b.x).then(a.y.total_cmp(&b.y)));
             Curve {
                 label: self.table.grouping.names[*group].clone(),
-                colour: ColourName::for_series(colour),
+                color: ColorName::for_series(color),
                 is_dashed: false,
                 points,
             }

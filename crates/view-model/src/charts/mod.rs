@@ -19,12 +19,12 @@ pub use self::time_series::{
     TimelineMarks, concurrency_chart, littles_law_chart, live_latency_chart, live_throughput_chart,
     p50_by_operation_chart, planned_rate_chart, time_series_measure, without_partial_last_second,
 };
-use self::time_series::{operation_colour, title_with_measure};
+use self::time_series::{operation_color, title_with_measure};
 use crate::comparison::compared_runs::RunStyle;
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::view::{self, Measure, PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::{Chart, ChartError};
 use fwit_chart::heatmap::{Heatmap, HeatmapGrid, HeatmapLine};
 use fwit_chart::histogram::{BarHeightMode, HistogramChart, HistogramSeries, ValueMark};
@@ -53,7 +53,7 @@ pub enum CurveGrouping {
 
 fn percentile_curve(
     label: &str,
-    colour: ColourName,
+    color: ColorName,
     measured: &view::LatencyPercentileCurve,
 ) -> PercentileCurve {
     let (mut ranks, mut values) = (Vec::new(), Vec::<f64>::new());
@@ -71,7 +71,7 @@ fn percentile_curve(
     }
     PercentileCurve {
         label: label.into(),
-        colour,
+        color,
         ranks,
         values,
         band: None,
@@ -100,7 +100,7 @@ pub fn run_percentile_chart(
         let selected_curves = all.filter(|c| c.node.is_none());
         return build_percentile_chart(
             &title,
-            selected_curves.map(|c| (operation_colour(run, c.op.as_deref()), c)),
+            selected_curves.map(|c| (operation_color(run, c.op.as_deref()), c)),
         );
     }
     let mut nodes: Vec<&view::LatencyPercentileCurve> =
@@ -112,8 +112,8 @@ pub fn run_percentile_chart(
         nodes.truncate(SLOWEST_NODES_SHOWN);
         title += &format!(", the {SLOWEST_NODES_SHOWN} slowest of {node_count} nodes");
     }
-    let coloured = nodes.into_iter().enumerate().map(|(i, c)| (ColourName::for_series(i), c));
-    build_percentile_chart(&title, coloured)
+    let colored = nodes.into_iter().enumerate().map(|(i, c)| (ColorName::for_series(i), c));
+    build_percentile_chart(&title, colored)
 }
 
 fn curve_median_us(curve: &view::LatencyPercentileCurve) -> u64 {
@@ -122,11 +122,11 @@ fn curve_median_us(curve: &view::LatencyPercentileCurve) -> u64 {
 
 fn build_percentile_chart<'a>(
     title: &str,
-    selected_curves: impl Iterator<Item = (ColourName, &'a view::LatencyPercentileCurve)>,
+    selected_curves: impl Iterator<Item = (ColorName, &'a view::LatencyPercentileCurve)>,
 ) -> Result<OptionalChart, ChartError> {
     let curves: Vec<PercentileCurve> = selected_curves
-        .map(|(colour, c)| {
-            percentile_curve(c.op.as_deref().or(c.node.as_deref()).unwrap_or("all"), colour, c)
+        .map(|(color, c)| {
+            percentile_curve(c.op.as_deref().or(c.node.as_deref()).unwrap_or("all"), color, c)
         })
         .collect();
     if curves.is_empty() {
@@ -179,14 +179,14 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
 
 /// The distribution of latencies, of all operations or of one, with its modes.
 pub fn latency_histogram(run: &RunView, op: Option<&str>) -> Result<OptionalChart, ChartError> {
-    let colour = if op.is_some() { operation_colour(run, op) } else { ColourName::Muted };
+    let color = if op.is_some() { operation_color(run, op) } else { ColorName::Muted };
     let title = "Latency distribution";
     let Some(h) = run.histograms.iter().find(|h| h.op.as_deref() == op) else { return Ok(None) };
     if h.counts.iter().all(|c| *c == 0) {
         return Ok(None);
     }
     let label = op.unwrap_or("all operations").to_string();
-    let spreads = vec![HistogramSeries { label, colour, counts: h.counts.clone() }];
+    let spreads = vec![HistogramSeries { label, color, counts: h.counts.clone() }];
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     let chart =
         HistogramChart::new(title, axis, h.edges_us.clone(), spreads, BarHeightMode::Count)?;
@@ -196,7 +196,7 @@ pub fn latency_histogram(run: &RunView, op: Option<&str>) -> Result<OptionalChar
         Some(ValueMark {
             value: at,
             label: format!("peak {}", AxisQuantity::Micros.format_value(at)),
-            colour: ColourName::Text,
+            color: ColorName::Text,
         })
     };
     let marks = h.modes.iter().filter_map(mark);
@@ -221,7 +221,7 @@ pub fn comparison_percentile_chart(
                 .iter()
                 .find(|c| c.node.is_none() && c.op.is_none())?;
             let mut curve = (measured.count > 0)
-                .then(|| percentile_curve(&style.name, style.colour(), measured))?;
+                .then(|| percentile_curve(&style.name, style.color(), measured))?;
             let spread = spreads.and_then(|s| s.runs.get(i)).and_then(Option::as_ref);
             curve.band = spread.map(|run| confidence_band(&curve.ranks, &curve.values, run));
             Some((curve, style.line_style))
@@ -237,7 +237,7 @@ pub fn comparison_percentile_chart(
 }
 
 /// Groups of clients leave the first two colours to compared runs.
-pub(crate) const FIRST_GROUP_COLOUR: usize = 2;
+pub(crate) const FIRST_GROUP_COLOR: usize = 2;
 
 #[cfg(test)]
 mod tests {
@@ -331,7 +331,7 @@ mod tests {
     #[test]
     fn percentile_curve_includes_maximum() {
         let run = run_with_chart_data("a");
-        let c = percentile_curve("all", ColourName::Text, &run.cluster_curves[0]);
+        let c = percentile_curve("all", ColorName::Text, &run.cluster_curves[0]);
         assert_eq!(c.values.last(), Some(&950.0));
         assert!(c.ranks.last().is_some_and(|r| *r < 1.0 && *r > 0.999));
         assert!(c.ranks.windows(2).all(|w| w[0] < w[1]));

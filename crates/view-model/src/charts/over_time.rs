@@ -7,12 +7,12 @@ use fwit_analysis::run::time_buckets::{BucketLatency, TimeBucket, end_of_complet
 use fwit_analysis::run::view::{HealthVerdict, Measure, OperationKind, Percentile, RunView};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
-use super::time_series::P99_COLOUR;
+use super::time_series::P99_COLOR;
 use super::time_series::{TimelineMarks, latency_axis, time_series_measure};
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
@@ -39,7 +39,7 @@ impl ChartedRun<'_> {
     fn line(
         &self,
         label: &str,
-        colour: ColourName,
+        color: ColorName,
         value: impl Fn(&TimeBucket) -> Option<f64>,
     ) -> Line {
         let point = |bucket: &TimeBucket| {
@@ -52,9 +52,9 @@ impl ChartedRun<'_> {
         };
         Line {
             label: label.into(),
-            colour,
+            color,
             is_secondary: false,
-            line_style: self.style.map_or(colour.series_index_or(3), |style| style.line_style),
+            line_style: self.style.map_or(color.series_index_or(3), |style| style.line_style),
             points: self.selected.buckets.list.iter().filter_map(point).collect(),
         }
     }
@@ -62,7 +62,7 @@ impl ChartedRun<'_> {
 
 struct Line {
     label: String,
-    colour: ColourName,
+    color: ColorName,
     line_style: usize,
     is_secondary: bool,
     /// By the start of the bucket on the time axis, s.
@@ -121,14 +121,14 @@ fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
 /// Reads are dashed. The median of two groups of clients would jump between them, so each gets a
 /// line.
 fn lines_by_kind(run: &ChartedRun, percentile: Percentile, shows_groups: bool) -> Vec<Line> {
-    let (prefix, colour) = run.style.map_or((String::new(), ColourName::for_series(0)), |style| {
-        (format!("{}: ", style.name), style.colour())
+    let (prefix, color) = run.style.map_or((String::new(), ColorName::for_series(0)), |style| {
+        (format!("{}: ", style.name), style.color())
     });
     let mut lines = Vec::new();
     for (kind, name) in OPERATION_KINDS {
         let mut add =
             |place: &str, marker_offset: usize, value: &dyn Fn(&TimeBucket) -> Option<u32>| {
-                let line = run.line(&format!("{prefix}{name}{place}"), colour, |bucket| {
+                let line = run.line(&format!("{prefix}{name}{place}"), color, |bucket| {
                     value(bucket).map(f64::from)
                 });
                 lines.push(Line {
@@ -190,8 +190,8 @@ pub fn latency_over_time(
             };
             let own_label = if has_means { "mean".into() } else { percentile_label(*p) };
             lines.push(match run.style {
-                Some(style) => run.line(&style.name, style.colour(), value),
-                None => run.line(&own_label, [ColourName::for_series(0), P99_COLOUR][index], value),
+                Some(style) => run.line(&style.name, style.color(), value),
+                None => run.line(&own_label, [ColorName::for_series(0), P99_COLOR][index], value),
             });
         }
         let buckets = &run.selected.buckets;
@@ -238,15 +238,15 @@ pub fn throughput_over_time(runs: &[ChartedRun]) -> ChartWithNote {
         );
         let (successes, errors) = match run.style {
             Some(style) => (
-                run.line(&style.name, style.colour(), successes),
+                run.line(&style.name, style.color(), successes),
                 Line {
                     is_secondary: true,
-                    ..run.line(&format!("{}: errors", style.name), ColourName::Bad, errors)
+                    ..run.line(&format!("{}: errors", style.name), ColorName::Bad, errors)
                 },
             ),
             None => (
-                run.line("successful", ColourName::for_series(0), successes),
-                run.line("errors", ColourName::Bad, errors),
+                run.line("successful", ColorName::for_series(0), successes),
+                run.line("errors", ColorName::Bad, errors),
             ),
         };
         lines.push(successes);
@@ -286,7 +286,7 @@ fn ignored_filter_notes(runs: &[ChartedRun]) -> Vec<String> {
 
 /// Repeats have the same style. Their lines become one at the median, with their range.
 fn merge_repeats(lines: &[Line]) -> Vec<Line> {
-    let is_alike = |a: &Line, b: &Line| (&a.label, a.colour) == (&b.label, b.colour);
+    let is_alike = |a: &Line, b: &Line| (&a.label, a.color) == (&b.label, b.color);
     let mut merged = Vec::<Line>::new();
     for line in lines {
         if merged.iter().any(|known| is_alike(known, line)) {
@@ -379,7 +379,7 @@ fn build_chart(
         let y = values(&|point| Some(point.value));
         chart = chart.with_series(LineSeries {
             label: line.label.clone(),
-            colour: line.colour,
+            color: line.color,
             y,
             band,
         })?;
@@ -414,7 +414,7 @@ fn annotations(runs: &[ChartedRun]) -> TimeAnnotations {
             to: range.to - origin_s,
             label: format!("{}: {}", style.name, range.label),
             kind: match range.kind {
-                HighlightKind::Moment(_) => HighlightKind::Moment(style.colour()),
+                HighlightKind::Moment(_) => HighlightKind::Moment(style.color()),
                 other => other,
             },
         }));

@@ -7,7 +7,7 @@ use crate::comparison::compared_runs::RunStyle;
 use fwit_analysis::run::compare::PercentileRatio;
 use fwit_analysis::run::intervals::{INTERVAL_QUANTILES, RunIntervalEstimates};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::percentile::{PercentileChart, PercentileCurve};
@@ -30,7 +30,7 @@ pub fn comparison_shift_chart(
         last = ranks.last().map_or(last, |p| last.max(*p));
         curves.push(PercentileCurve {
             label: style.name.clone(),
-            colour: style.colour(),
+            color: style.color(),
             ranks,
             values: list(|s| s.ratio - 1.0),
             band: Some([list(|s| s.interval[0] - 1.0), list(|s| s.interval[1] - 1.0)]),
@@ -42,7 +42,7 @@ pub fn comparison_shift_chart(
     }
     curves.push(PercentileCurve {
         label: format!("{reference} (no change)"),
-        colour: ColourName::Muted,
+        color: ColorName::Muted,
         ranks: vec![first, last],
         values: vec![0.0, 0.0],
         band: None,

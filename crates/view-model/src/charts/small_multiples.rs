@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fwit_analysis::run::view::{Measure, PerSecondView, RunView, StatsRow};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::{Chart, ChartError};
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
@@ -81,7 +81,7 @@ pub fn build_small_multiples(
             let y: Arc<[f64]> = y.as_slice().into();
             let series = LineSeries {
                 label: (*label).into(),
-                colour: ColourName::for_series(i),
+                color: ColorName::for_series(i),
                 y,
                 band: None,
             };

@@ -4,7 +4,7 @@
 use fwit_analysis::run::latency_groups::LatencyGroup;
 use fwit_analysis::run::view::{self, RunView};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
@@ -55,7 +55,7 @@ pub fn client_strip_chart_with_selection(
         };
     let group = |(i, label)| StripClientGroup {
         label,
-        colour: ColourName::for_series(i + super::FIRST_GROUP_COLOUR),
+        color: ColorName::for_series(i + super::FIRST_GROUP_COLOR),
     };
     let groups: Vec<StripClientGroup> = labels.into_iter().enumerate().map(group).collect();
     let client = |(e, group): (&view::VirtualClientView, usize)| {

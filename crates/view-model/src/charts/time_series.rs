@@ -8,7 +8,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_chart::annotations::{self, HighlightKind, HighlightedRange, LaneSegment};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
@@ -71,7 +71,7 @@ impl<'a> TimelineMarks<'a> {
         for election in self.leadership.iter().flat_map(|leadership| leadership.elections()) {
             let Some(leader) = election.to.filter(|to| *to != election.from) else { continue };
             let (at_s, kind) =
-                (election.at_s + election.no_leader_s, HighlightKind::Moment(ColourName::Text));
+                (election.at_s + election.no_leader_s, HighlightKind::Moment(ColorName::Text));
             regions.push(region(
                 at_s,
                 at_s + MIN_MARK_DURATION_S,
@@ -91,13 +91,13 @@ impl<'a> TimelineMarks<'a> {
         let mut names: Vec<&String> = spans.iter().filter_map(|s| s.node.as_ref()).collect();
         names.sort_unstable();
         names.dedup();
-        let colour =
-            |name: &String| names.iter().position(|n| *n == name).map(ColourName::for_series);
+        let color =
+            |name: &String| names.iter().position(|n| *n == name).map(ColorName::for_series);
         let to_chart_span = |span: &LeaderSpan| LaneSegment {
             from: span.from_s,
             to: span.until_s,
             label: span.node.clone().unwrap_or_else(|| "no leader".into()),
-            colour: span.node.as_ref().and_then(colour),
+            color: span.node.as_ref().and_then(color),
         };
         // A system without a leader would get one long “no leader” segment.
         spans.iter().filter(|_| !names.is_empty()).map(to_chart_span).collect()
@@ -157,7 +157,7 @@ pub fn live_throughput_chart(
         )?
         .with_series(LineSeries {
             label: "errors".into(),
-            colour: ColourName::Bad,
+            color: ColorName::Bad,
             y: errors,
             band: None,
         })?;
@@ -224,7 +224,7 @@ pub(super) fn title_with_measure(title: &str, is_imported: bool, measure: Measur
 }
 
 /// The first colours stand for compared runs.
-pub(super) const P99_COLOUR: ColourName = ColourName::for_series(7);
+pub(super) const P99_COLOR: ColorName = ColorName::for_series(7);
 
 /// p50 and p99 of a run in progress.
 pub fn live_latency_chart(
@@ -239,7 +239,7 @@ pub fn live_latency_chart(
         .with_series_from_values("p50", percentile_series(0))?
         .with_series(LineSeries {
             label: "p99".into(),
-            colour: P99_COLOUR,
+            color: P99_COLOR,
             y: percentile_series(1).map(|us| us.unwrap_or(f64::NAN)).collect(),
             band: None,
         })?;
@@ -296,9 +296,9 @@ pub fn littles_law_chart(
 
 /// The colour of an operation, which is the same in all charts of a run. All operations together
 /// have the text's colour.
-pub(crate) fn operation_colour(run: &RunView, op: Option<&str>) -> ColourName {
+pub(crate) fn operation_color(run: &RunView, op: Option<&str>) -> ColorName {
     let index = op.and_then(|op| run.ops.iter().position(|(known_op, _)| known_op == op));
-    index.map_or(ColourName::Text, ColourName::for_series)
+    index.map_or(ColorName::Text, ColorName::for_series)
 }
 
 /// p50 by second, with one line per operation.
@@ -321,8 +321,8 @@ pub fn p50_by_operation_chart(
             .take(seconds.len())
             .map(|s| p50_and_p99_us(s, measure).map(|l| f64::from(l[0])));
         let y = values.map(|v| v.unwrap_or(f64::NAN)).collect();
-        let colour = operation_colour(run, Some(&op.op));
-        chart = chart.with_series(LineSeries { label: op.op.clone(), colour, y, band: None })?;
+        let color = operation_color(run, Some(&op.op));
+        chart = chart.with_series(LineSeries { label: op.op.clone(), color, y, band: None })?;
     }
     Ok(some_chart(chart))
 }

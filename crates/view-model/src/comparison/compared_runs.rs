@@ -9,19 +9,19 @@ use std::fmt;
 
 use fwit_analysis::run::compare::run_letter;
 use fwit_analysis::run::operation_aliases::OperationAliases;
-use fwit_chart::colour::{ColourName, SERIES_COLOUR_COUNT};
+use fwit_chart::color::{ColorName, SERIES_COLOR_COUNT};
 use fwit_chart::figure::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
 use fwit_plan::protocol::encode_query_value;
 
 /// The runs or groups in one chart are limited by the number of distinct colours and line styles.
-pub const MAX_COMPARED_RUNS: usize = SERIES_COLOUR_COUNT;
+pub const MAX_COMPARED_RUNS: usize = SERIES_COLOR_COUNT;
 
 /// Maximum length of a run's name in a comparison.
 pub const MAX_NAME_CHARS: usize = 32;
 
 /// The names of the colours, for users who can't see them.
-pub const COLOR_NAMES: [&str; SERIES_COLOUR_COUNT] = [
+pub const COLOR_NAMES: [&str; SERIES_COLOR_COUNT] = [
     "blue", "orange", "green", "pink", "ochre", "sky blue", "wine", "violet", "olive", "red",
     "brown", "grey",
 ];
@@ -60,13 +60,13 @@ impl RunStyle {
     pub fn default_for_index(n: usize) -> RunStyle {
         RunStyle {
             name: run_letter(n),
-            color: n % SERIES_COLOUR_COUNT,
-            line_style: n % SERIES_COLOUR_COUNT,
+            color: n % SERIES_COLOR_COUNT,
+            line_style: n % SERIES_COLOR_COUNT,
         }
     }
 
-    pub fn colour(&self) -> ColourName {
-        ColourName::for_series(self.color)
+    pub fn color(&self) -> ColorName {
+        ColorName::for_series(self.color)
     }
 
     pub fn legend_symbol(&self) -> LegendSymbol {
@@ -153,7 +153,7 @@ impl ComparedRuns {
         let mut compared_runs = ComparedRuns::from(ids);
         let number = |list: &[String], n: usize| {
             let value = list.get(n)?.parse::<usize>().ok()?;
-            (1..=SERIES_COLOUR_COUNT).contains(&value).then(|| value - 1)
+            (1..=SERIES_COLOR_COUNT).contains(&value).then(|| value - 1)
         };
         for (n, entry) in compared_runs.list.iter_mut().enumerate() {
             let style = &mut entry.style;
@@ -375,11 +375,11 @@ mod tests {
         let styles: Vec<RunStyle> =
             (0..MAX_COMPARED_RUNS).map(RunStyle::default_for_index).collect();
         for (n, style) in styles.iter().enumerate() {
-            let (sign, colour) = (style.legend_symbol(), style.colour());
+            let (sign, color) = (style.legend_symbol(), style.color());
             assert!(
                 styles[..n]
                     .iter()
-                    .all(|other| other.legend_symbol() != sign && other.colour() != colour)
+                    .all(|other| other.legend_symbol() != sign && other.color() != color)
             );
         }
     }

@@ -130,8 +130,8 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
 /// need.
 fn primary_effect_blocks(c: &VariantComparison) -> Vec<Block> {
     let rows = c.primaries.iter().map(|m| {
-        let cell = |v: f64, colour| TableCell {
-            bar: Some((v / m.a.max(m.b).max(f64::MIN_POSITIVE), colour)),
+        let cell = |v: f64, color| TableCell {
+            bar: Some((v / m.a.max(m.b).max(f64::MIN_POSITIVE), color)),
             ..format_metric_value(m.unit, v).into()
         };
         table_row![

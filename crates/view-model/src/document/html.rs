@@ -142,9 +142,9 @@ fn render_node_status(node: &NodeStatusRow) -> Markup {
     }
 }
 
-fn render_inline_bar(share: f64, colour: usize) -> Markup {
+fn render_inline_bar(share: f64, color: usize) -> Markup {
     let percent = if share.is_finite() { 100.0 * share.clamp(0.0, 1.0) } else { 0.0 };
-    let series = colour % fwit_chart::colour::SERIES_COLOUR_COUNT + 1;
+    let series = color % fwit_chart::color::SERIES_COLOR_COUNT + 1;
     html! {
         svg.bar aria-hidden="true" {
             rect width=(format!("{percent:.1}%")) height="100%"
@@ -208,8 +208,8 @@ fn render_cell_content(cell: &TableCell) -> Markup {
         }
     };
     html! {
-        @if let Some((symbol, colour)) = cell.legend_symbol {
-            span.run-sign { (PreEscaped(legend_symbol::render_symbol_svg(symbol, colour))) } " "
+        @if let Some((symbol, color)) = cell.legend_symbol {
+            span.run-sign { (PreEscaped(legend_symbol::render_symbol_svg(symbol, color))) } " "
         }
         @if cell.details.is_empty() {
             (text)
@@ -223,7 +223,7 @@ fn render_cell_content(cell: &TableCell) -> Markup {
                 }
             }
         }
-        @if let Some((share, colour)) = cell.bar { (render_inline_bar(share, colour)) }
+        @if let Some((share, color)) = cell.bar { (render_inline_bar(share, color)) }
         @if let Some((tone, change)) = &cell.change {
             small class={ "change " (tone.css_name()) } { (UntrustedText(change)) }
         }

@@ -47,10 +47,10 @@ fn group_means_table(name: &str, view: &LatencyGroupsView) -> Block {
         let means: Vec<_> = view.groups.iter().map(|g| g.ops.get(i).copied().flatten()).collect();
         let max_mean_us = means.iter().flatten().map(|mean| mean.mean_us).fold(0.0, f64::max);
         let mut cells = table_row![op];
-        for (colour, mean) in means.iter().enumerate() {
+        for (color, mean) in means.iter().enumerate() {
             cells.extend(mean.map_or(table_row!["–", "0"], |mean| {
                 let bar =
-                    Some((mean.mean_us / max_mean_us, colour + crate::charts::FIRST_GROUP_COLOUR));
+                    Some((mean.mean_us / max_mean_us, color + crate::charts::FIRST_GROUP_COLOR));
                 table_row![
                     TableCell { bar, ..format_ms(mean.mean_us).into() },
                     format_integer(mean.count)

@@ -319,10 +319,10 @@ fn client_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
     if run.clients.is_empty() {
         return Vec::new();
     }
-    let colour = if run.latency_groups.has_multiple_groups() { "latency group" } else { "node" };
+    let color = if run.latency_groups.has_multiple_groups() { "latency group" } else { "node" };
     vec![
         hint_block(format!(
-            "A dot is one client’s mean for an operation. Its colour shows its {colour}."
+            "A dot is one client’s mean for an operation. Its colour shows its {color}."
         )),
         charts_block(
             480.0,

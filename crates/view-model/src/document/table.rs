@@ -1,7 +1,7 @@
 //! The tables of a document.
 
 use fwit_analysis::run::view::PercentileVisibility;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::LegendSymbol;
 
 use super::Block;
@@ -111,7 +111,7 @@ pub struct TableCell {
     /// An inline bar: its length from 0 to 1, and its colour index.
     pub bar: Option<(f64, usize)>,
     /// The symbol of a series, as in the charts.
-    pub legend_symbol: Option<(LegendSymbol, ColourName)>,
+    pub legend_symbol: Option<(LegendSymbol, ColorName)>,
     /// An HTTP URL with more information about the cell.
     pub link: Option<String>,
     /// The row of grouped runs that a click opens in the page.

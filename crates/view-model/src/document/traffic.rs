@@ -3,7 +3,7 @@
 use fwit_analysis::run::view::{
     LiveSnapshot, NodeRecord, OperationKind, Percentile, RunView, StatsRow,
 };
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::traffic::{TrafficChart, TrafficNode};
 use fwit_quantities::units::Micros;
 
@@ -148,7 +148,7 @@ fn describe_cpu(run: &RunView, node: &NodeRecord, from_s: f64) -> Option<String>
 }
 
 fn diagrams_on_one_scale(
-    mut diagrams: Vec<(String, ColourName, Vec<TrafficNode>)>,
+    mut diagrams: Vec<(String, ColorName, Vec<TrafficNode>)>,
     note: &str,
 ) -> Block {
     diagrams.retain(|(.., nodes)| nodes.len() > 1);
@@ -165,8 +165,8 @@ fn diagrams_on_one_scale(
         ChartSync::None,
         diagrams
             .into_iter()
-            .map(|(title, colour, nodes)| {
-                (Ok(some_chart(TrafficChart { title, colour, nodes, full_rate })), note.into())
+            .map(|(title, color, nodes)| {
+                (Ok(some_chart(TrafficChart { title, color, nodes, full_rate })), note.into())
             })
             .collect(),
     )
@@ -207,13 +207,13 @@ pub(super) fn traffic_block(
                 facts.into_iter().flatten().collect(),
             )
         };
-        let (title, colour) =
-            styles.get(index).map_or(("Traffic".into(), ColourName::for_series(0)), |style| {
-                (format!("Traffic: {}", style.name), style.colour())
+        let (title, color) =
+            styles.get(index).map_or(("Traffic".into(), ColorName::for_series(0)), |style| {
+                (format!("Traffic: {}", style.name), style.color())
             });
         Some((
             title,
-            colour,
+            color,
             traffic_nodes(
                 run,
                 &first_and_served(run).filter(|_| !run.by_node.is_empty())?,
@@ -269,7 +269,7 @@ pub(super) fn live_traffic_block(live: &LiveSnapshot, previous: &LiveSnapshot) -
     diagrams_on_one_scale(
         vec![(
             "Traffic now".into(),
-            ColourName::for_series(0),
+            ColorName::for_series(0),
             traffic_nodes(run, &counts, now_s - from_s, &details),
         )],
         "",

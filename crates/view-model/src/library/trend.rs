@@ -7,7 +7,7 @@
 use fwit_analysis::run::compare::{diff_plan_json, run_letter};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, LaneSegment, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
@@ -250,14 +250,14 @@ impl RunTrend {
             .filter(|step| series.iter().any(|(_, metric)| *metric == step.metric));
         marks.highlights.extend(steps.map(|step| {
             let (before, at) = (self.runs[step.run_before].x, self.runs[step.run_after].x);
-            let colour = if step.is_regression() { ColourName::Bad } else { ColourName::Good };
+            let color = if step.is_regression() { ColorName::Bad } else { ColorName::Good };
             // The mark is just before the run, so that it is visible for the last run too.
             let from = at - (at - before) / 100.0;
             HighlightedRange {
                 from,
                 to: at + (at - before) / 100.0,
                 label: step.label(),
-                kind: HighlightKind::Moment(colour),
+                kind: HighlightKind::Moment(color),
             }
         }));
         let mut chart = LineChart::new(title, x_axis, y, x)?
@@ -275,7 +275,7 @@ impl RunTrend {
             };
             chart = chart.with_series(LineSeries {
                 label: (*label).to_string(),
-                colour: ColourName::for_series(index),
+                color: ColorName::for_series(index),
                 y: self.runs.iter().map(value).collect(),
                 band: has_intervals.then(|| [edge(0), edge(1)]),
             })?;
@@ -320,7 +320,7 @@ impl RunTrend {
             from,
             to,
             label: run.plan_letter.clone(),
-            colour: Some(ColourName::for_series(run.group)),
+            color: Some(ColorName::for_series(run.group)),
         };
         let lane = starts.zip(ends).map(plan_span).collect();
         TimeAnnotations {

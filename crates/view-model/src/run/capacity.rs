@@ -4,7 +4,7 @@
 use fwit_analysis::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
@@ -173,8 +173,8 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
         steps.iter().map(|step| step.rate_per_s).collect(),
     )?
     .with_series_from_values("p50", steps.iter().map(|step| us(step.p50_us)))?
-    .with_series(points("p99, passed", ColourName::Good, p99_where(true)))?
-    .with_series(points("p99, failed", ColourName::Bad, p99_where(false)))?
+    .with_series(points("p99, passed", ColorName::Good, p99_where(true)))?
+    .with_series(points("p99, failed", ColorName::Bad, p99_where(false)))?
     .with_annotations(marks);
     Ok(some_chart(match parse_threshold(&capacity.limit, &[]) {
         Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => {
@@ -184,14 +184,10 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
     }))
 }
 
-fn points(
-    label: &str,
-    colour: ColourName,
-    values: impl Iterator<Item = Option<f64>>,
-) -> LineSeries {
+fn points(label: &str, color: ColorName, values: impl Iterator<Item = Option<f64>>) -> LineSeries {
     LineSeries {
         label: label.into(),
-        colour,
+        color,
         y: values.map(|value| value.unwrap_or(f64::NAN)).collect(),
         band: None,
     }

@@ -2,7 +2,7 @@
 //! operations.
 
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::number::{AxisQuantity, format_run_time};
 use fwit_chart::spans::{SpanChartBar, TimelineChart};
@@ -65,7 +65,7 @@ pub fn operation_timeline_chart(
             clients.push(op.client);
         }
     }
-    let colour = |value: &str| ColourName::for_series(usize::from(value != "A"));
+    let color = |value: &str| ColorName::for_series(usize::from(value != "A"));
     let span = |op: &HistoryOperation| SpanChartBar {
         row: clients.iter().position(|client| *client == op.client).unwrap_or_default(),
         from: op.began_us as f64 / 1e6,
@@ -77,7 +77,7 @@ pub fn operation_timeline_chart(
             op.node,
             if op.ended_us.is_none() { ", no response" } else { "" }
         ),
-        colour: colour(&op.value),
+        color: color(&op.value),
     };
     let mut rows: Vec<String> = clients.iter().map(|client| format!("client {client}")).collect();
     let mut spans: Vec<SpanChartBar> = contradiction.operations.iter().map(span).collect();
@@ -91,12 +91,12 @@ pub fn operation_timeline_chart(
         from: election.at_s,
         to: Some(election.at_s + election.no_leader_s),
         text: super::event_descriptions::describe_election_outcome(election),
-        colour: ColourName::Muted,
+        color: ColorName::Muted,
     }));
     rows.extend((spans.len() > contradiction.operations.len()).then(|| "election".to_string()));
     let legend = ["A", "B"].map(|value| {
         let order = if value == "A" { "written first" } else { "written after it" };
-        (format!("{value}: {order}"), colour(value))
+        (format!("{value}: {order}"), color(value))
     });
     let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
     let title = format!("Operations on the key {}", contradiction.key);

@@ -4,7 +4,7 @@
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{ErrorGroup, PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::colour::ColourName;
+use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineSeries;
 use fwit_chart::number::AxisQuantity;
@@ -42,7 +42,7 @@ pub fn errors_by_kind_chart(
         let y = seconds.iter().map(|s| count_of(s, *kind)).collect();
         chart = chart.with_series(LineSeries {
             label,
-            colour: ColourName::for_series(kind.index()),
+            color: ColorName::for_series(kind.index()),
             y,
             band: None,
         })?;
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn each_error_kind_has_own_series_and_colour() {
+    fn each_error_kind_has_own_series_and_color() {
         let mut run = sample_run_view("a", 1.0);
         let second = |t_s, kinds: &[(RequestOutcome, u32)]| PerSecondView {
             t_s,
@@ -239,7 +239,7 @@ mod tests {
             all.iter().map(|e| e.label.as_str()).collect::<Vec<_>>(),
             ["network", "timeout"]
         );
-        assert_eq!(legend(&["set".into()])[0].colour, all[1].colour);
+        assert_eq!(legend(&["set".into()])[0].color, all[1].color);
         assert_eq!(legend(&["get".into()])[0].label, "all kinds");
     }
 }

@@ -176,7 +176,7 @@ pub(super) fn runs_table(input: ComparisonInput) -> Block {
     let rows = input.styles.iter().enumerate().map(|(run, style)| {
         let name = if run == 0 { format!("{} (baseline)", style.name) } else { style.name.clone() };
         let mut row = vec![TableCell {
-            legend_symbol: Some((style.legend_symbol(), style.colour())),
+            legend_symbol: Some((style.legend_symbol(), style.color())),
             ..name.into()
         }];
         row.extend(

@@ -4,9 +4,9 @@
 use super::ramp::{ColorRamp, RgbColor};
 
 /// The name of a colour. In pages it is a CSS custom property, in exports it comes from a
-/// [`ColourPalette`].
+/// [`ColorPalette`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum ColourName {
+pub enum ColorName {
     /// Colour of the n-th series, from 0. There are twelve, which repeat.
     Series(u8),
     /// Axis lines and ticks.
@@ -38,9 +38,9 @@ pub enum ColourName {
     RampHigh,
 }
 
-pub const SERIES_COLOUR_COUNT: usize = 12;
+pub const SERIES_COLOR_COUNT: usize = 12;
 
-impl ColourName {
+impl ColorName {
     /// Every colour once, in the order of a palette's table.
     pub const ALL: [Self; 26] = [
         Self::Series(0),
@@ -73,7 +73,7 @@ impl ColourName {
 
     /// The colour of the n-th series, from 0.
     pub const fn for_series(n: usize) -> Self {
-        Self::Series((n % SERIES_COLOUR_COUNT) as u8)
+        Self::Series((n % SERIES_COLOR_COUNT) as u8)
     }
 
     /// The index that selects a series' marker and dash pattern. It is the index of the colour, so
@@ -85,10 +85,10 @@ impl ColourName {
         }
     }
 
-    /// Its index in [`ColourName::ALL`].
+    /// Its index in [`ColorName::ALL`].
     pub const fn index(self) -> usize {
         match self {
-            Self::Series(n) => n as usize % SERIES_COLOUR_COUNT,
+            Self::Series(n) => n as usize % SERIES_COLOR_COUNT,
             Self::Axis => 12,
             Self::Grid => 13,
             Self::Text => 14,
@@ -142,55 +142,55 @@ impl ColourName {
 /// A fill: a colour and its opacity.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Fill {
-    pub colour: ColourName,
+    pub color: ColorName,
     /// Opacity, 0 to 1.
     pub alpha: f64,
 }
 
 impl Fill {
     /// An opaque fill.
-    pub const fn solid(colour: ColourName) -> Self {
-        Self { colour, alpha: 1.0 }
+    pub const fn solid(color: ColorName) -> Self {
+        Self { color, alpha: 1.0 }
     }
 
     /// A translucent fill.
-    pub const fn translucent(colour: ColourName, alpha: f64) -> Self {
-        Self { colour, alpha }
+    pub const fn translucent(color: ColorName, alpha: f64) -> Self {
+        Self { color, alpha }
     }
 }
 
 /// The values of all colours, and the ramp made from three of them.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ColourPalette {
-    colors: [RgbColor; ColourName::ALL.len()],
+pub struct ColorPalette {
+    colors: [RgbColor; ColorName::ALL.len()],
     ramp: ColorRamp,
 }
 
-impl ColourPalette {
-    /// The palette of these colours, in the order of [`ColourName::ALL`].
-    pub fn new(colors: [RgbColor; ColourName::ALL.len()]) -> Self {
-        let lookup = |colour: ColourName| colors[colour.index()];
+impl ColorPalette {
+    /// The palette of these colours, in the order of [`ColorName::ALL`].
+    pub fn new(colors: [RgbColor; ColorName::ALL.len()]) -> Self {
+        let lookup = |color: ColorName| colors[color.index()];
         let ramp = ColorRamp::new(
-            lookup(ColourName::RampLow),
-            lookup(ColourName::RampMid),
-            lookup(ColourName::RampHigh),
+            lookup(ColorName::RampLow),
+            lookup(ColorName::RampMid),
+            lookup(ColorName::RampHigh),
         );
         Self { colors, ramp }
     }
 
     /// The palette for a light background. `style/tokens.css` has the same values.
     pub fn light() -> Self {
-        Self::new(LIGHT_COLOURS.map(RgbColor::from_hex))
+        Self::new(LIGHT_COLORS.map(RgbColor::from_hex))
     }
 
     /// The palette for a dark background. `style/tokens.css` has the same values.
     pub fn dark() -> Self {
-        Self::new(DARK_COLOURS.map(RgbColor::from_hex))
+        Self::new(DARK_COLORS.map(RgbColor::from_hex))
     }
 
     /// The value of a colour.
-    pub fn color(&self, colour: ColourName) -> RgbColor {
-        self.colors[colour.index()]
+    pub fn color(&self, color: ColorName) -> RgbColor {
+        self.colors[color.index()]
     }
 
     /// The colours for the levels of a raster.
@@ -201,7 +201,7 @@ impl ColourPalette {
 
 /// Light: Okabe and Ito's eight colours and Tol's "muted" ones, darkened to a contrast of at least
 /// 3:1 on white.
-const LIGHT_COLOURS: [u32; ColourName::ALL.len()] = [
+const LIGHT_COLORS: [u32; ColorName::ALL.len()] = [
     0x0066b0, 0xc24d00, 0x007f5f, 0xb03a86, 0x8a6a00, 0x2b8cc4, 0x882255, 0x4a4a9e, 0x5b7f1c,
     0xd1455b, 0x6b4b2a, 0x4f5b66, // series
     0x6b7280, 0xe3e6ea, 0x1b1f24, 0x5c6470, 0xffffff, 0x1f5fd0, 0x9a5b00, 0xb42318, 0x187634,
@@ -210,7 +210,7 @@ const LIGHT_COLOURS: [u32; ColourName::ALL.len()] = [
 ];
 
 /// Dark: the same hues, lightened to a contrast of at least 3:1 on the dark surface.
-const DARK_COLOURS: [u32; ColourName::ALL.len()] = [
+const DARK_COLORS: [u32; ColorName::ALL.len()] = [
     0x4da6ff, 0xff934d, 0x2fc297, 0xf082c0, 0xe0bb3f, 0x7fcbf2, 0xb8607f, 0xa3a3f5, 0xa8cf5a,
     0xff8594, 0xc9a27a, 0xb3bec9, // series
     0x8b94a1, 0x2b313a, 0xe9ecf0, 0xa3abb8, 0x14181d, 0x6aa9ff, 0xf0b44a, 0xff7b72, 0x56d364,
@@ -223,41 +223,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_colour_has_a_unique_index_and_css_property() {
-        for (i, colour) in ColourName::ALL.into_iter().enumerate() {
-            assert_eq!(colour.index(), i);
+    fn each_color_has_a_unique_index_and_css_property() {
+        for (i, color) in ColorName::ALL.into_iter().enumerate() {
+            assert_eq!(color.index(), i);
             assert_eq!(
-                ColourName::ALL
-                    .iter()
-                    .filter(|o| o.css_property() == colour.css_property())
-                    .count(),
+                ColorName::ALL.iter().filter(|o| o.css_property() == color.css_property()).count(),
                 1
             );
         }
-        assert_eq!(ColourName::for_series(12).css_property(), "--series-1");
-        assert_eq!(ColourName::Series(200).index(), 200 % 12);
+        assert_eq!(ColorName::for_series(12).css_property(), "--series-1");
+        assert_eq!(ColorName::Series(200).index(), 200 % 12);
     }
 
     #[test]
-    fn colours_have_enough_contrast_with_the_background() {
-        for (name, p) in [("light", ColourPalette::light()), ("dark", ColourPalette::dark())] {
-            let background = p.color(ColourName::Surface);
-            for colour in ColourName::ALL {
-                let min_contrast = match colour {
-                    ColourName::Text
-                    | ColourName::Muted
-                    | ColourName::Accent
-                    | ColourName::Warn
-                    | ColourName::Bad
-                    | ColourName::Good => 4.5,
-                    ColourName::Series(_) | ColourName::Axis => 3.0,
+    fn colors_have_enough_contrast_with_the_background() {
+        for (name, p) in [("light", ColorPalette::light()), ("dark", ColorPalette::dark())] {
+            let background = p.color(ColorName::Surface);
+            for color in ColorName::ALL {
+                let min_contrast = match color {
+                    ColorName::Text
+                    | ColorName::Muted
+                    | ColorName::Accent
+                    | ColorName::Warn
+                    | ColorName::Bad
+                    | ColorName::Good => 4.5,
+                    ColorName::Series(_) | ColorName::Axis => 3.0,
                     _ => continue,
                 };
-                let contrast = p.color(colour).contrast_ratio(background);
+                let contrast = p.color(color).contrast_ratio(background);
                 assert!(
                     contrast >= min_contrast,
                     "{name} {}: {contrast:.2} < {min_contrast}",
-                    colour.css_property()
+                    color.css_property()
                 );
             }
         }
@@ -266,22 +263,22 @@ mod tests {
     #[test]
     fn css_tokens_match_built_in_palettes() {
         let css = include_str!("../../../style/tokens.css");
-        let (light, dark) = (ColourPalette::light(), ColourPalette::dark());
-        for colour in ColourName::ALL {
-            let [light, dark] = [&light, &dark].map(|palette| palette.color(colour).to_css_hex());
-            let line = format!("  {}: light-dark({light}, {dark});\n", colour.css_property());
+        let (light, dark) = (ColorPalette::light(), ColorPalette::dark());
+        for color in ColorName::ALL {
+            let [light, dark] = [&light, &dark].map(|palette| palette.color(color).to_css_hex());
+            let line = format!("  {}: light-dark({light}, {dark});\n", color.css_property());
             assert!(css.contains(&line), "there is no line `{}`", line.trim());
         }
     }
 
     #[test]
-    fn series_colours_differ_visibly() {
-        for p in [ColourPalette::light(), ColourPalette::dark()] {
-            for i in 0..SERIES_COLOUR_COUNT {
+    fn series_colors_differ_visibly() {
+        for p in [ColorPalette::light(), ColorPalette::dark()] {
+            for i in 0..SERIES_COLOR_COUNT {
                 for j in 0..i {
                     let d = p
-                        .color(ColourName::for_series(i))
-                        .perceptual_distance(p.color(ColourName::for_series(j)));
+                        .color(ColorName::for_series(i))
+                        .perceptual_distance(p.color(ColorName::for_series(j)));
                     assert!(d > 0.05, "series {} and {}: {d:.3}", i + 1, j + 1);
                 }
             }
