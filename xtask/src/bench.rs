@@ -6,12 +6,13 @@ use anyhow::Result;
 use crate::tools::study_command;
 use crate::{e2e, process};
 
-/// Options of `bench`.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, clap::Args)]
 pub struct BenchOptions {
     /// Number of rounds. Each runs the engine and the loop.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pub rounds: u32,
     /// How many seconds the engine and the loop each run per round.
+    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=600))]
     pub seconds: u32,
 }
 

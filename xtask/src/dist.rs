@@ -7,13 +7,14 @@ use fwit_builder::{PageBuildProfile, write_hosted_page};
 
 use crate::{build, process, workspace};
 
-/// Options of `dist`.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, clap::Args)]
 pub struct DistOptions {
     /// The output folder. Defaults to `dist-hosted` in the repository.
+    #[arg(long)]
     pub out: Option<PathBuf>,
     /// The last segment of the path that the page is served at. The page also works there without a
     /// trailing slash.
+    #[arg(long = "at", default_value = fwit_builder::DEFAULT_PATH_SEGMENT)]
     pub path_segment: String,
 }
 

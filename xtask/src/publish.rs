@@ -10,12 +10,13 @@ use anyhow::{Context as _, Result, ensure};
 use crate::tools::cargo_command;
 use crate::{dist, process};
 
-/// Options of `publish`.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, clap::Args)]
 pub struct PublishOptions {
-    /// The files, never empty.
+    /// Saved runs: JSON, also gzipped.
+    #[arg(required = true)]
     pub files: Vec<PathBuf>,
     /// The page's folder; by default that of `cargo xtask dist`.
+    #[arg(long)]
     pub dist: Option<PathBuf>,
 }
 

@@ -22,17 +22,19 @@ use crate::{build, e2e, optional_tools, process, prove, workspace};
 
 use summary_table::{StepOutcome, StepResult};
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum TestStep {
+    /// Formatting.
     Fmt,
     /// Compiles all native code and its tests, with lints.
     Clippy,
     /// The page's build, lints and size.
     Page,
+    /// The native tests of the whole workspace.
     Native,
     /// Page, browser and cluster together.
     E2e,
-    /// The short forms of the proofs.
+    /// The short forms of the proofs. A default step only with CI=true.
     Proofs,
 }
 
@@ -56,11 +58,6 @@ impl TestStep {
     /// Whether the step is a build, which takes only seconds when nothing has changed.
     fn is_build(self) -> bool {
         matches!(self, Self::Clippy | Self::Page)
-    }
-
-    /// All step names, separated by commas.
-    pub fn comma_separated_names() -> String {
-        Self::ALL.map(Self::name).join(", ")
     }
 }
 
