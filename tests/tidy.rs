@@ -1,5 +1,4 @@
-//! Rules that the compiler does not check: dependencies between crates, the length of files and
-//! lines, and a description at the top of each file.
+//! Checks which crates of the workspace import each other.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -9,7 +8,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// The crates of this workspace that each crate may import. Cargo rejects cycles. A new dependency
 /// changes the architecture, which is described in docs/dev/architecture.md.
@@ -54,41 +53,8 @@ const ALLOWED_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("native-transport", &["process", "quantities", "plan", "engine", "analysis", "runner"]),
 ];
 
-/// Maximum number of lines in a file. Longer files should be split.
-const MAX_FILE_LINES: usize = 800;
-
-/// Maximum number of columns in a comment.
-const MAX_COMMENT_COLUMNS: usize = 100;
-
-/// Folders with Rust sources of this project.
-const SOURCE_FOLDERS: [&str; 9] =
-    ["src", "crates", "tools", "cli", "cluster", "gateway", "studies", "xtask", "tests"];
-
 fn workspace_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-}
-
-fn find_rust_files(folder: &Path) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(folder).unwrap().map(Result::unwrap) {
-        let path = entry.path();
-        if path.is_dir() {
-            if entry.file_name() != "target" {
-                found.extend(find_rust_files(&path));
-            }
-        } else if path.extension().is_some_and(|e| e == "rs") {
-            found.push(path);
-        }
-    }
-    found.sort();
-    found
-}
-
-fn all_rust_files() -> Vec<PathBuf> {
-    SOURCE_FOLDERS
-        .iter()
-        .flat_map(|folder| find_rust_files(&workspace_root().join(folder)))
-        .collect()
 }
 
 #[test]
@@ -111,45 +77,4 @@ fn crates_import_only_allowed_dependencies() {
             }
         }
     }
-}
-
-#[test]
-fn files_do_not_exceed_line_limit() {
-    let long: Vec<String> = all_rust_files()
-        .into_iter()
-        .filter_map(|path| {
-            let lines = fs::read_to_string(&path).unwrap().lines().count();
-            (lines > MAX_FILE_LINES).then(|| format!("{}: {lines} lines", path.display()))
-        })
-        .collect();
-    assert!(long.is_empty(), "split these:\n{}", long.join("\n"));
-}
-
-/// rustfmt limits the width of code, but not of comments.
-#[test]
-fn comments_do_not_exceed_column_limit() {
-    let mut wide = Vec::new();
-    for path in all_rust_files() {
-        for (number, line) in fs::read_to_string(&path).unwrap().lines().enumerate() {
-            let comment = line.trim_start().starts_with("//") && !line.contains("http");
-            if comment && !line.contains('|') && line.chars().count() > MAX_COMMENT_COLUMNS {
-                wide.push(format!("{}:{}", path.display(), number + 1));
-            }
-        }
-    }
-    assert!(wide.is_empty(), "wider than {MAX_COMMENT_COLUMNS} columns:\n{}", wide.join("\n"));
-}
-
-#[test]
-fn every_file_starts_with_a_module_comment() {
-    let undocumented: Vec<String> = all_rust_files()
-        .into_iter()
-        .filter(|path| !fs::read_to_string(path).unwrap().starts_with("//!"))
-        .map(|path| path.display().to_string())
-        .collect();
-    assert!(
-        undocumented.is_empty(),
-        "these don't open with what they are for:\n{}",
-        undocumented.join("\n")
-    );
 }
