@@ -1,7 +1,7 @@
 //! A run from a link is displayed like the original run, and lists its missing data.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use crate::hashed_run;
+use crate::fixed_run;
 use fwit_analysis::run::link::{
     LinkError, LinkOptions, MAX_LINK_CHARS, decode_run_link, encode_run_link,
 };
@@ -12,7 +12,7 @@ use fwit_run_file::read_run_file;
 
 #[test]
 fn link_preserves_tables_and_verdicts() {
-    let file = hashed_run::simulate_run_file("fixed");
+    let file = fixed_run::simulate_run_file("fixed");
     let link = encode_run_link(&file, &LinkOptions::default()).unwrap();
     assert!(link.len() <= MAX_LINK_CHARS && link.ends_with(|c: char| c.is_ascii_alphanumeric()));
     let back = decode_run_link(&link).unwrap();
@@ -70,7 +70,7 @@ fn link_preserves_tables_and_verdicts() {
 #[test]
 fn damaged_link_gives_specific_error() {
     let link =
-        encode_run_link(&hashed_run::simulate_run_file("fixed"), &LinkOptions::default()).unwrap();
+        encode_run_link(&fixed_run::simulate_run_file("fixed"), &LinkOptions::default()).unwrap();
     for cut in (2..link.len()).step_by(97).chain([link.len() - 1]) {
         assert!(
             matches!(decode_run_link(&link[..cut]), Err(LinkError::Truncated(_))),

@@ -17,6 +17,6 @@ mod hostile;
 mod link;
 mod merge;
 mod workload;
-use fwit_test_support::hashed_run;
+use fwit_test_support::fixed_run;
 #[path = "../../stats/src/reference_values.rs"]
 mod vectors;

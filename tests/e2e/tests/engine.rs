@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 
 use fwit_analysis::run::view::Percentile;
-use fwit_test_support::hashed_run;
+use fwit_test_support::fixed_run;
 
 #[test]
 fn engine_works_in_chromium() {
@@ -69,12 +69,12 @@ fn assert_same_url_requests_are_timed_individually(browser: &Browser) {
 
 fn assert_simulated_run_matches_native(browser: &Browser) {
     let plan: Value =
-        serde_json::from_str(&serialization::plan_to_json(&hashed_run::all_features_plan()))
+        serde_json::from_str(&serialization::plan_to_json(&fixed_run::all_features_plan()))
             .unwrap();
     start_run(browser, &plan);
     let (_, file, _) = wait_for_run(browser);
     // Keys and messages contain the run's id.
-    let native = serde_json::to_value(hashed_run::simulate_run_file(&file.id)).unwrap();
+    let native = serde_json::to_value(fixed_run::simulate_run_file(&file.id)).unwrap();
     let run = serde_json::to_value(file).unwrap();
     for part in [
         "totals",

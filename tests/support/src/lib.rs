@@ -3,7 +3,7 @@
 
 pub mod erased;
 pub mod faulty_server;
-pub mod hashed_run;
+pub mod fixed_run;
 pub mod insi;
 pub mod linearizability;
 pub mod native_server;

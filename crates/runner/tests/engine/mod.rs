@@ -29,7 +29,7 @@ use std::cell::{Cell, RefCell};
 use std::pin::pin;
 
 use crate::cluster::{self, FakeCluster};
-use crate::hashed_run;
+use crate::fixed_run;
 use futures_util::future::{Either, select};
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{Measure, RunEndReason, RunView};

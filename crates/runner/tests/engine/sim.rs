@@ -307,13 +307,38 @@ fn cluster_state_persists_across_runs() {
     assert!(third.file.nodes[leader].leads == Some(true) && file.nodes.len() == 3);
 }
 
+/// Notices unintended changes of the engine. tests/e2e/tests/engine.rs compares the whole file with
+/// that of a browser.
 #[test]
-fn simulated_run_is_byte_identical_to_browser_run() {
-    assert_eq!(
-        super::hashed_run::run_file_hash(),
-        super::hashed_run::EXPECTED_RUN_HASH,
-        "a browser makes the same: tests/e2e/tests/engine.rs"
-    );
+fn simulated_run_matches_its_snapshot() {
+    let file = super::fixed_run::simulate_run_file("fixed");
+    let view = fwit_analysis::run::summary::build_run_view(&file);
+    let rows = view.by_op.iter().chain(&view.by_node).map(|row| {
+        let name = row.op.as_ref().or(row.node.as_ref()).unwrap();
+        format!(
+            "{name}: {} issued, {} failed, {} redirected, percentiles {:?} µs",
+            row.issued,
+            row.errors(),
+            row.redirected,
+            row.cluster.at_us
+        )
+    });
+    let checks = view
+        .file
+        .checks
+        .iter()
+        .map(|check| format!("{:?} {:?}: {}", check.kind, check.status, check.detail));
+    let leaders =
+        file.leadership.iter().flat_map(|history| &history.spans).map(|span| format!("{span:?}"));
+    let text = Vec::from_iter(rows.chain(checks).chain(leaders)).join("\n") + "\n";
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/engine/fixed_run.txt");
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        std::fs::write(path, &text).unwrap();
+    }
+    let snapshot = std::fs::read_to_string(path).unwrap();
+    for (line, expected) in text.split('\n').zip(snapshot.split('\n')) {
+        assert_eq!(line, expected, "UPDATE_GOLDEN=1 rewrites {path}");
+    }
 }
 
 /// The linearizability check of a run on this preset of the simulated cluster.

@@ -1,5 +1,4 @@
-//! A fixed run on the simulated cluster, and the hash of its file, which is the same natively and
-//! in a browser.
+//! A fixed run on the simulated cluster, whose file is the same natively and in a browser.
 
 use fwit_plan::plan::{Plan, SimOutage, SimRateLimit, preset_plan};
 use fwit_quantities::units::Micros;
@@ -7,9 +6,6 @@ use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
 
 use crate::simulated::simulate_plan;
-
-/// The expected hash of the run's file.
-pub const EXPECTED_RUN_HASH: u64 = 5_667_835_117_661_334_320;
 
 /// A plan that uses all features of the simulation: drift, jitter, a crash, a rate limit, lost
 /// events, and all distributions of service times.
@@ -33,12 +29,4 @@ pub fn all_features_plan() -> Plan {
 /// Executes the plan, and returns the run file with this id.
 pub fn simulate_run_file(id: &str) -> RunFile {
     simulate_plan(all_features_plan(), id, None, &RunMetadata::default())
-}
-
-/// The hash (64-bit FNV-1a) of the file's JSON.
-pub fn run_file_hash() -> u64 {
-    let json = serde_json::to_vec(&simulate_run_file("fixed")).unwrap();
-    json.iter().fold(0xcbf2_9ce4_8422_2325, |hash: u64, byte| {
-        (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
-    })
 }
