@@ -61,8 +61,7 @@ fn slow_live_view_and_library_are_accessible() {
 }
 
 #[test]
-#[ignore = "slow: `cargo xtask prove slow` runs it"]
-fn slow_results_are_accessible() {
+fn results_are_accessible() {
     assert_state_groups_accessible(&["result"]);
 }
 

@@ -124,7 +124,7 @@ fn run_against_store(store: FaultyStore, clients: u32, keys: &Value) -> (FaultyS
     let mut plan = json!({
         "format": "fwit-plan", "name": "kept",
         "cluster": { "dialect": "insi", "nodes": [{ "name": "n1", "url": url, "lanes": [] }] },
-        "load": { "think_jitter_ms": 1, "warmup_s": 0, "duration_s": 5 },
+        "load": { "think_jitter_ms": 1, "warmup_s": 0, "duration_s": 120, "requests": 900 },
         "mix": { "set": 3, "get": 4, "delete": 1, "bump": 1 },
         "keys": { "known": 20 }, "verify": true,
     });
@@ -169,11 +169,11 @@ fn correct_server_has_no_violations() {
         (0, 0, 0)
     );
     assert!(
-        verification.present > 0
-            && verification.counters.right > 0
+        verification.present > 30
+            && verification.counters.right > 10
             && verification.findings.is_empty()
     );
-    assert!(verification.reads[0].checked > 0);
+    assert!(verification.reads[0].checked > 30);
 }
 
 #[test]

@@ -84,8 +84,7 @@ fn counts_match_etcd_metrics() {
 }
 
 #[test]
-#[ignore = "slow: `cargo xtask prove slow` runs it"]
-fn slow_etcd_without_its_leader_loses_no_acknowledged_write() {
+fn etcd_without_its_leader_loses_no_acknowledged_write() {
     let Some(mut etcd) = EtcdCluster::start().unwrap() else { return };
     let page = PageServer::serve().unwrap();
     let browser = open_library(&page);
