@@ -73,7 +73,7 @@ pub fn report_skipped_file(error: &anyhow::Error) {
     let text = format!("{error:#}");
     crate::terminal::print_stderr_line(&format!(
         "Skipped {}",
-        text.split(". Known are").next().unwrap_or_default()
+        text.split(". Supported files").next().unwrap_or_default()
     ));
 }
 

@@ -152,7 +152,10 @@ fn startup_lines(
     }
     let addresses = listeners.first().into_iter().flatten().filter_map(|l| l.local_addr().ok());
     let addresses: Vec<String> = addresses.map(|address| address.ip().to_string()).collect();
-    lines.push(format!("lanes: {}, and l1.localhost, l2.localhost ...", addresses.join(", ")));
+    lines.push(format!(
+        "extra addresses: {}, and l1.localhost, l2.localhost ...",
+        addresses.join(", ")
+    ));
     lines.extend(gateway.policy.origins.iter().map(|origin| format!("allowed: pages of {origin}")));
     if let Some(token) = &gateway.policy.token {
         lines.push(format!("token: every path begins with {token}"));

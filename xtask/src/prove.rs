@@ -158,7 +158,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
     },
     ValidationProof {
         name: "bench",
-        description: "the engine's requests a second beside a hand-written loop's (docs/performance.md)",
+        description: "the engine's requests per second beside a hand-written loop's (docs/performance.md)",
         duration: "10 min",
         method: ProofMethod::Bench(BenchOptions { rounds: 10, seconds: 8 }),
         ci_studies: None,

@@ -569,7 +569,7 @@ pub struct CompareFlags {
 pub struct ImportFlags {
     /// How to interpret what another tool's file does not specify: the time unit, the order of day
     /// and month, the decimal separator. May be repeated
-    #[arg(long, value_name = "READING", value_parser = read_as_flag_parser())]
+    #[arg(long, value_name = "INTERPRETATION", value_parser = read_as_flag_parser())]
     pub read_as: Vec<String>,
 }
 
@@ -586,7 +586,7 @@ pub struct ConvertFlags {
     /// A file with runs; `-` is standard input
     pub file: PathBuf,
     /// The format [default: by the file extension of --output, otherwise fwit]
-    #[arg(long, value_name = "FORM", value_parser = export_format_parser())]
+    #[arg(long, value_name = "FORMAT", value_parser = export_format_parser())]
     pub to: Option<String>,
     /// Write to this file; in a folder, each run of the file gets its own [default: standard
     /// output]

@@ -1,8 +1,8 @@
 //! Runs the shell examples of the README and the guides, with shortened durations.
 //!
 //! The blocks of a page run in order, in one folder. A block with `file=NAME` is saved as that
-//! file. An `sh` block must exit with 0, or with the code of its `exit=CODE`, unless it has a
-//! comment that says why it is not run.
+//! file. An `sh` block must exit with 0, or with the code of its `exit=CODE`, unless it has
+//! `ignore`. That marks commands that compile, run until Ctrl-C, or need the user's systems.
 #![cfg(unix)]
 
 use std::io::{BufRead as _, BufReader};
@@ -16,7 +16,6 @@ use tempfile::TempDir;
 
 use crate::fwit_command;
 
-const NOT_RUN_COMMENT: &str = "# Not run by the test suite: ";
 const ETCD_PORT: &str = "2379";
 const LOCAL_CLUSTER_PORT: u16 = 7101;
 
@@ -92,11 +91,11 @@ fn run_examples(slot: u16, pages: &[&str]) {
         let blocks =
             text.split("```").skip(1).step_by(2).map(|block| block.split_once('\n').unwrap());
         // Blocks with `example=` are run by `own_api`.
-        let is_used = |(info, code): &(&str, &str)| {
+        let is_used = |(info, _): &(&str, &str)| {
             info.contains(" file=")
                 || info.split(' ').next() == Some("sh")
                     && !info.contains(" example=")
-                    && !code.contains(NOT_RUN_COMMENT)
+                    && !info.contains(" ignore")
         };
         let blocks: Vec<_> = blocks.filter(is_used).collect();
         let mentions = |word: &str| blocks.iter().any(|(_, code)| code.contains(word));

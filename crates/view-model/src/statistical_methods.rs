@@ -65,7 +65,7 @@ define_methods! {
     GROUPS "latency-groups" "Latency groups"
         "known labels first (eta squared), valley and dip test on requests, Cochran’s Q and exact \
          2- and 3-means on clients."
-    SECTIONS "sections" "Six sections with t"
+    SECTIONS "sections" "Batch means"
         "95 % confidence interval from the variation among six sections of the run: it covers the \
          noise within the runs, not what changed between them. None below 60 s."
     PERCENTILES "percentiles" "Percentiles"

@@ -76,7 +76,7 @@ async fn printed_link_includes_token() {
 async fn serves_nodes_on_requested_number_of_addresses() {
     let (first, second) = (MockNode::start().await, MockNode::start().await);
     let gateway = GatewayProcess::start(&[&first.url, &second.url], &["--lanes=3"]);
-    let printed = gateway.printed_text_after("lanes: ");
+    let printed = gateway.printed_text_after("extra addresses: ");
     let mut addresses = vec!["127.0.0.1"];
     if cfg!(target_os = "linux") {
         addresses.extend(["127.0.0.2", "127.0.0.3"]);

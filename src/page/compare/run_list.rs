@@ -206,7 +206,7 @@ fn ComparedRunRow(
                     class="button-icon"
                     disabled=move || count.get() <= 2
                     aria-label=move || format!("Take {} out of the comparison", name())
-                    title="Take out"
+                    title="Remove"
                     on:click=remove
                 >
                     <Icon name="close" />

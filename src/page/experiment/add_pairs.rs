@@ -15,7 +15,7 @@ use fwit_worker_protocol::OpenedExperiment;
 /// Maximum number of pairs that are proposed at once.
 const MAX_SUGGESTED_PAIRS: u64 = 40;
 
-/// The buttons "Go on" (for an interrupted
+/// The buttons "Resume" (for an interrupted
 /// experiment) and "Add pairs".
 #[component]
 pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
@@ -63,8 +63,8 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
                             >
                                 <Icon name="play" />
                                 {match missing_pairs {
-                                    1 => "Go on: 1 pair is missing".to_string(),
-                                    _ => format!("Go on: {missing_pairs} pairs are missing"),
+                                    1 => "Resume: 1 pair is missing".to_string(),
+                                    _ => format!("Resume: {missing_pairs} pairs are missing"),
                                 }}
                             </button>
                         }

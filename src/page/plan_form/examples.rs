@@ -15,7 +15,7 @@ type StartExampleFn = fn(PageActions, Plan) -> Result<(), String>;
 
 /// Each example's question, its simulation preset, and the function that starts it.
 const EXAMPLES: [(&str, &str, StartExampleFn); 5] = [
-    ("What does a far leader cost?", "three regions", start_near_and_far_leader),
+    ("What does a distant leader cost?", "three regions", start_near_and_far_leader),
     ("Should clients stick to the leader?", "three regions", start_example_experiment),
     ("At what load does stickiness stop paying?", "busy leader", start_example_sweep),
     ("How much load does a cluster sustain?", "busy leader", start_example_capacity_search),
@@ -34,7 +34,7 @@ fn start_near_and_far_leader(actions: PageActions, mut plan: Plan) -> Result<(),
     if let Some(sim) = &mut near.cluster.sim {
         sim.leader = sim.nodes.last().map(|node| node.name.clone()).unwrap_or_default();
     }
-    actions.run_both_and_compare(near, Plan { name: "Far leader".into(), ..plan })
+    actions.run_both_and_compare(near, Plan { name: "Distant leader".into(), ..plan })
 }
 
 fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), String> {

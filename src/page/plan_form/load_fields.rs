@@ -250,7 +250,7 @@ fn LoadModelFields(form: PlanFormState) -> impl IntoView {
                 value=Signal::derive(move || form.draft.with(|d| d.stages.clone()))
                 set=move |text: String| form.edit_draft(|d| d.stages = text)
                 hint="Empty for a load that does not change. “0→50 in 30s, 50 for 2m, 20 for 1m”: \
-                      a ramp, then levels; clients, or requests a second with a fixed rate. They \
+                      a ramp, then levels; clients, or requests per second with a fixed rate. They \
                       take the place of clients (or rate) and duration above; the warm-up is their \
                       beginning."
             />
@@ -266,7 +266,7 @@ fn ThresholdAndFaultFields(form: PlanFormState) -> impl IntoView {
             <TextAreaField
                 form
                 field="thresholds"
-                label="Thresholds, one a line"
+                label="Thresholds, one per line"
                 value=Signal::derive(move || form.draft.with(|d| d.thresholds.clone()))
                 set=move |text: String| form.edit_draft(|d| d.thresholds = text)
                 hint="Such as “get.cluster.p95 < 50ms”, “errors < 0.1%”, “rate > 200/s”, “health \

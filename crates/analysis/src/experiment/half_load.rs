@@ -30,7 +30,7 @@ pub fn with_half_load(file: &ExperimentFile) -> Option<(ExperimentFile, String)>
     let load_label = if load.model == "open" {
         let rate = load.rate_per_s? / 2.0;
         half.base.load.rate_per_s = Some(rate);
-        format!("{} requests a second", format_three_significant_digits(rate))
+        format!("{} requests per second", format_three_significant_digits(rate))
     } else {
         let clients = load.clients / 2;
         half.base.load.clients = clients;
@@ -66,7 +66,7 @@ mod tests {
 
         let mut open = file.clone();
         (open.base.load.model, open.base.load.rate_per_s) = ("open".into(), Some(90.0));
-        assert_eq!(with_half_load(&open).unwrap().1, "45.0 requests a second");
+        assert_eq!(with_half_load(&open).unwrap().1, "45.0 requests per second");
 
         let mut one_client = file.clone();
         one_client.base.load.clients = 1;

@@ -181,7 +181,7 @@ pub fn unsupported_format_error(head: &[u8]) -> ImportError {
     tools.dedup();
     let start: String = text.chars().take(60).collect();
     ImportError::UnknownFormat(format!(
-        "it begins with “{}”. Known are runs, experiments and plans of fwit, and files of {}",
+        "it begins with “{}”. Supported files are runs, experiments and plans of fwit, and files of {}",
         truncate_to_line(&start),
         tools.join(", ")
     ))

@@ -39,7 +39,7 @@ pub enum PlanSplitError {
     TooManyBrowsers {
         /// Number of browsers.
         browsers: u32,
-        /// What the plan has too little of: `entities`, `requests a second`, `keys`.
+        /// What the plan has too little of: `entities`, `requests per second`, `keys`.
         resource: &'static str,
         /// How much of it the plan has.
         available: u32,

@@ -452,7 +452,7 @@ pub fn describe_run_totals(view: &RunView) -> String {
     // Files of other tools may lack the duration of a run.
     let rate = if view.file.window.measured_s > 0.0 {
         let rate = format_three_significant_digits(view.total.rate_per_s);
-        format!(" in {}: {rate} a second", Micros::from_secs(view.file.window.measured_s))
+        format!(" in {}: {rate} per second", Micros::from_secs(view.file.window.measured_s))
     } else {
         String::new()
     };
