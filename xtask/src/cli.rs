@@ -62,7 +62,7 @@ pub struct DemoOptions {
     pub open: bool,
     /// Make the leader busy instead of distant
     #[arg(long)]
-    busy_leader: bool,
+    pub busy_leader: bool,
     /// Flags for `fwit-cluster up`
     #[arg(last = true)]
     pub cluster_flags: Vec<OsString>,

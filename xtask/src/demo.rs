@@ -165,8 +165,14 @@ mod tests {
     #[test]
     fn user_cluster_flags_come_last() {
         let cluster_flags = vec!["--hop-ms".into(), "2".into()];
-        let options =
-            DemoOptions { port: 80, nodes: 5, cluster_port: 7201, open: true, cluster_flags };
+        let options = DemoOptions {
+            busy_leader: false,
+            port: 80,
+            nodes: 5,
+            cluster_port: 7201,
+            open: true,
+            cluster_flags,
+        };
         let expected = [
             "--nodes",
             "5",

@@ -667,7 +667,9 @@ mod tests {
         for page in pages {
             let text = std::fs::read_to_string(&page).unwrap().replace("\\\n", " ");
             let blocks = text.split("```").skip(1).step_by(2);
-            let commands = blocks.filter(|b| b.starts_with("sh\n") || b.starts_with("yaml\n"));
+            let commands = blocks.filter(|b| {
+                b.starts_with("sh\n") || b.starts_with("sh ignore") || b.starts_with("yaml\n")
+            });
             for line in commands.flat_map(str::lines) {
                 let line = line.trim_start().trim_start_matches("- run: ");
                 if !line.starts_with("fwit ") || line.contains('…') {

@@ -4,9 +4,11 @@
 use super::color::{ColorName, Fill};
 use super::number::AxisQuantity;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
+#[cfg(test)]
+use super::scene::estimate_text_width;
 use super::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
-    TextLabel, TextSize, estimate_text_width,
+    TextLabel, TextSize,
 };
 use super::ticks::{self, AxisOrientation, AxisTicks};
 use super::viewport::Viewport;

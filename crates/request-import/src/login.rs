@@ -120,7 +120,7 @@ pub(super) fn add_login(
         added.add(NoteKind::AsksForCredentials, format!("Its credentials were removed. Pass user:password:client_secret in the Credentials field, or with --key-env.{hint}"));
     } else if login.request.contains("${password}") || secret_header.is_some_and(|auth| auth.basic)
     {
-        added.add(NoteKind::AsksForCredentials, 
+        added.add(NoteKind::AsksForCredentials,
             "Its credentials were removed. Pass user:password in the Credentials field, or with --key-env."
                 .into(),
         );

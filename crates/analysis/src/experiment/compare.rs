@@ -676,7 +676,7 @@ pub(super) mod tests {
         }
         let few = compare_variants_with_first(&file).unwrap();
         let headline = &few.comparisons[0].headline;
-        let begin = "Not enough pairs for a verdict: 2 count, and 6 are needed. Not significant: \
+        let begin = "Not enough pairs for a verdict: 2 count, and 6 are needed. Unconfirmed: \
                      the";
         assert!(headline.starts_with(begin) && headline.contains(". Excluded"), "{headline}");
         file.periods.clear();

@@ -158,7 +158,7 @@ fn describe_unproven_differences(primaries: &[MetricComparison]) -> String {
     if list.is_empty() {
         return String::new();
     }
-    format!(" Not significant: {}.{needed}", list.join(", "))
+    format!(" Unconfirmed: {}.{needed}", list.join(", "))
 }
 
 /// "reads are 16 % faster", "writes take 2.0× as long", "throughput is 7.1 % higher".

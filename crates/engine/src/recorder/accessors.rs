@@ -4,7 +4,6 @@ use hdrhistogram::Histogram;
 
 use super::{ClientTally, NodeConnectionTally, Recorder, SecondTally};
 use crate::run_windows::RunWindows;
-use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
 use fwit_stats::gauge::TimeWeightedGauge;

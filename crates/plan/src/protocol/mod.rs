@@ -40,9 +40,9 @@ use fwit_quantities::sample::RequestOutcome;
 
 pub use built_in::{BUILT_IN_PROTOCOLS, LEADERLESS_PROTOCOLS, built_in_protocol};
 pub use capture::CapturedValues;
+use compile::NamedPool;
 pub use compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
 pub use compile_request::MULTIPART_BOUNDARY;
-use compile_workflow::NamedPool;
 pub use encoding::{
     encode_form_value, encode_query_value, is_unsafe_path_segment, is_url_safe_char, percent_decode,
 };

@@ -23,7 +23,7 @@ pub(super) fn split_by_node(
         let mean_us = client.pooled_mean(|op| op.kind == kind).map(|mean| mean.mean_us);
         by_node.entry(client.node.as_deref()?).or_default().extend(mean_us);
     }
-    let mut nodes = Vec::new();
+    let mut nodes = Vec::<(f64, &str, Vec<f64>)>::new();
     for (name, mut means) in by_node {
         if means.len() < MIN_CLIENTS_PER_NODE {
             return None;

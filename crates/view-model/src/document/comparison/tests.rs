@@ -248,7 +248,10 @@ fn a_preview_has_the_same_first_screen_as_the_whole_view() {
         include_str!("../../../../../tests/fixtures/formats/link-2.txt"),
     ];
     let mut files = links.map(|link| decode_run_link(link.trim()).unwrap()).to_vec();
-    files.push(RunFile { series: Default::default(), ..files[1].clone() });
+    files.push(RunFile {
+        series: fwit_run_file::format::TimeSeriesRecord::new(Vec::new()),
+        ..files[1].clone()
+    });
     for file in files {
         let [preview, whole] =
             [build_first_screen_view(&file), build_run_view(&file)].map(|view| {
