@@ -32,7 +32,9 @@ fn flag_table_row(flag: &Arg) -> String {
         .unwrap_or_default()
         .replace('<', "\\<")
         .replace('*', "\\*");
-    let cells = [format!("`{short}{flag}`"), help + &values + &default];
+    let aliases = flag.get_visible_aliases().unwrap_or_default();
+    let aliases = String::from_iter(aliases.iter().flat_map(|alias| [", `--", alias, "`"]));
+    let cells = [format!("`{short}{flag}`{aliases}"), help + &values + &default];
     format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "))
 }
 

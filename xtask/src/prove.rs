@@ -168,14 +168,14 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
         description: "how long the page takes to load, beside two others from PyPI and npm \
                 (docs/performance.md)",
         duration: "5 min",
-        method: ProofMethod::BrowserStudy("load_time", "7"),
+        method: ProofMethod::BrowserStudy("load_time", "5"),
         ci_studies: None,
     },
     ValidationProof {
         name: "load-start",
         description: "how soon after the start a load sends its first request (docs/performance.md)",
         duration: "1 min",
-        method: ProofMethod::BrowserStudy("load_start", "7"),
+        method: ProofMethod::BrowserStudy("load_start", "5"),
         ci_studies: None,
     },
     ValidationProof {

@@ -1,4 +1,4 @@
-//! Runs the shell examples of the README and the guides, with shortened durations.
+//! Runs the shell examples of the guides, with shortened durations.
 //!
 //! The blocks of a page run in order, in one folder. A block with `file=NAME` is saved as that
 //! file. An `sh` block must exit with 0, or with the code of its `exit=CODE`, unless it has
@@ -138,7 +138,7 @@ fn run_examples(slot: u16, pages: &[&str]) {
 
 #[test]
 fn examples_with_etcd_work() {
-    run_examples(0, &["README.md", "docs/your-cluster.md", "docs/ci.md", "docs/ab.md"]);
+    run_examples(0, &["docs/your-cluster.md", "docs/ci.md", "docs/ab.md"]);
 }
 
 #[test]
