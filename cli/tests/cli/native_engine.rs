@@ -148,6 +148,9 @@ fn key_and_commands_are_only_for_the_named_origins() {
     let (mut page, _) = Page::connect(&server);
     let (mut plan, mut foreign) =
         (read_plan(&named_url, "/read", 2), read_plan(&other_url, "/read", 2));
+    for plan in [&mut plan, &mut foreign] {
+        plan["cluster"]["custom"]["auth"] = json!({ "header": "X-Key" });
+    }
     page.run(&foreign).unwrap();
     for plan in [&mut plan, &mut foreign] {
         plan["chaos"] = json!(["at 0s: mark n1"]);

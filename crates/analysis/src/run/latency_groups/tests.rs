@@ -113,6 +113,7 @@ fn reports_too_few_clients_or_samples() {
         "Too few clients to fall into groups: 4, and two groups take 6 at least."
     );
     let mut rare = input_with_two_groups();
+    rare.clients.iter_mut().for_each(|client| client.node = None);
     rare.clients.iter_mut().flat_map(|e| &mut e.ops).for_each(|o| o.count = 1);
     assert!(
         find_latency_groups(&rare).headline.starts_with("Too few successful requests"),
