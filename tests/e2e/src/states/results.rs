@@ -65,8 +65,8 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
         &[],
     )?;
     walker.run_user_script("all('.chart-legend button')[0].click();
-        all('.chart-plot')[2].focus();
-        for (const key of ['ArrowRight', 'ArrowRight', '+']) all('.chart-plot')[2].dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));", &[])?;
+        all('.chart-plot')[1].focus();
+        for (const key of ['ArrowRight', 'ArrowRight', '+']) all('.chart-plot')[1].dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));", &[])?;
     walker.capture_when(
         "cursor-and-legend",
         "states.all('.chart-spoken').some((p) => p.textContent)",
