@@ -240,14 +240,21 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             let nodes = view.file.nodes.iter_mut().enumerate();
             nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));
         }
+        // A closed load has idle clients in reserve, in case the user adds some.
+        let active_clients = match shared.plan.load.model {
+            fwit_plan::plan::LoadModel::Closed { .. } => shared.target_load().round() as usize,
+            fwit_plan::plan::LoadModel::Open { .. } => usize::MAX,
+        };
         let clients_at = |node| {
             self.run
                 .clients
                 .iter()
+                .take(active_clients)
                 .filter(|client| client.sticky_node.get().unwrap_or(client.home) == node)
                 .count() as u32
         };
-        let elapsed_us = now.since(recorder.window_bounds().start).0;
+        let is_starting = self.run.phase.get() == fwit_engine::live_run::LiveRunPhase::Starting;
+        let elapsed_us = if is_starting { 0 } else { now.since(recorder.window_bounds().start).0 };
         let planned_us = shared.plan.load.total_duration().0;
         let estimated_us =
             shared.request_limit.progress().map(|share| elapsed_us as f64 / share.max(1e-3));

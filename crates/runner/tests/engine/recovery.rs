@@ -90,3 +90,23 @@ fn error_names_the_damaged_checkpoint_part() {
     assert!(error.contains(&format!("part {}", parts.len())), "{error}");
     assert!(recover_run("{", &[]).is_err());
 }
+
+#[test]
+fn live_snapshots_count_only_the_active_clients() {
+    let (cluster, plan) = (FakeCluster::new(5.0), quick_plan());
+    let (clients, counted) = (plan.load.clients, Cell::new(0));
+    let run = TestRun::new(
+        plan,
+        cluster.clone(),
+        cluster.clock.clone(),
+        "r1".into(),
+        None,
+        StopHandle::default(),
+    );
+    let count = run.execute(|run| {
+        counted
+            .set(run.live_snapshot(0).clients_by_node.iter().map(|(_, count)| count).sum::<u32>())
+    });
+    cluster.clock.block_on(count).unwrap().unwrap();
+    assert_eq!(counted.get(), clients);
+}
