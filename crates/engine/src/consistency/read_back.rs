@@ -23,6 +23,8 @@ use fwit_run_file::verification::{UncheckedCount, UncheckedReason, ViolationKind
 /// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
 const MIN_CONCURRENCY: usize = 2;
 const MAX_CONCURRENCY: usize = 64;
+/// With fewer, reading the counters at a distant leader delays a small load by many seconds.
+const MIN_INITIAL_CONCURRENCY: usize = 16;
 /// After failed reads, the concurrency is divided by this.
 const BACKOFF_FACTOR: usize = 4;
 /// An item is unreadable after this many failed reads, and all are after as many rounds without a
@@ -127,8 +129,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         keys.retain(|key| {
             is_verified || !self.session.created.borrow().counters_existed.contains_key(key)
         });
-        let (mut concurrency, mut last_response) =
-            ((self.plan.load.clients as usize).clamp(1, MAX_CONCURRENCY), self.clock.now());
+        let (mut concurrency, mut last_response) = (
+            (self.plan.load.clients as usize).clamp(MIN_INITIAL_CONCURRENCY, MAX_CONCURRENCY),
+            self.clock.now(),
+        );
         for _ in 0..MAX_ATTEMPTS {
             let count = keys.len();
             let reads = stream::iter(std::mem::take(&mut keys))
