@@ -324,7 +324,9 @@ pub fn nearest_run_with_settings_hash(
 /// The name of a run's file: letters, digits and dashes from its name, followed by its ID.
 pub fn run_file_name(name: &str, id: &str) -> String {
     let mut slug = String::new();
-    for c in name.chars().take(80) {
+    // File systems allow 255 bytes, which includes the ID and the suffix of a temporary file.
+    const MAX_NAME_BYTES: usize = 140;
+    for c in name[..name.floor_char_boundary(MAX_NAME_BYTES)].chars().take(80) {
         if c.is_alphanumeric() {
             slug.push(c.to_ascii_lowercase());
         } else if !slug.ends_with('-') && !slug.is_empty() {
@@ -339,6 +341,11 @@ pub fn run_file_name(name: &str, id: &str) -> String {
 mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    #[test]
+    fn file_names_fit_in_any_script() {
+        assert!(run_file_name(&"負".repeat(100), &"x".repeat(64)).len() < 220);
+    }
 
     #[test]
     fn card_round_trips_through_json() {
