@@ -44,6 +44,11 @@ fn App() -> impl IntoView {
     provide_context(plan_form);
     provide_context(ExperimentFormState::new(plan_form));
     let notices = NoticeQueue::new();
+    Effect::new(move || {
+        if let Some(error) = engine.save_error.get() {
+            untrack(|| notices.show_error(format!("Saving the file failed: {error}.")));
+        }
+    });
     provide_context(notices);
     provide_context(ImportQueue::new());
     provide_context(ThemeSetting::new());

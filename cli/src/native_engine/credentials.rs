@@ -2,10 +2,11 @@
 //! line: only those whose origins are all named there. A page can't add to that list.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use fwit_native_transport::clock::NativeClock;
-use fwit_native_transport::transport::NativeTransport;
+use fwit_native_transport::transport::{CertificateAdvice, NativeTransport};
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_worker_protocol::native::NativeStatus;
 
@@ -19,6 +20,17 @@ pub struct EngineCredentials {
     /// For plans that reach only `origins`.
     privileged: NativeClientConfig,
     anonymous: NativeClientConfig,
+}
+
+#[derive(Debug)]
+struct UntrustedOriginAdvice(Arc<dyn CertificateAdvice>);
+
+impl CertificateAdvice for UntrustedOriginAdvice {
+    fn advice(&self) -> Option<&'static str> {
+        self.0.advice().and(Some(
+            "the node asks for a client certificate, but --trust does not name this origin",
+        ))
+    }
 }
 
 impl EngineCredentials {
@@ -51,6 +63,10 @@ impl EngineCredentials {
         sender.tls.certificate = Default::default();
         let mut anonymous = NativeClientConfig::new(&sender, &BrowserFlags::default())?;
         anonymous.network.clock = privileged.network.clock;
+        if flags.sender.tls.certificate.client_cert.is_some() {
+            let advice = &mut anonymous.network.certificate_advice;
+            *advice = advice.take().map(|inner| Arc::new(UntrustedOriginAdvice(inner)) as _);
+        }
         Ok(EngineCredentials {
             faults,
             origins: flags.trust.iter().map(parse).collect::<Result<_>>()?,

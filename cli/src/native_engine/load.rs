@@ -162,8 +162,11 @@ impl PageLoad {
             });
             let work = execute_task(host, start, self.is_experiment, self.handle.borrow().clone());
             let result = isolate(work).await.unwrap_or_else(FromWorker::Failed);
-            let line = save_result(&result, &folder, &checkpoint)
-                .unwrap_or_else(|error| format!("{error:#}"));
+            let line = save_result(&result, &folder, &checkpoint).unwrap_or_else(|error| {
+                let text = format!("{error:#}");
+                self.send(&FromWorker::SaveFailed(text.clone()));
+                text
+            });
             terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(&line));
             if self.send(&result) {
                 self.delivered.set(index + 1);

@@ -177,7 +177,7 @@ fn the_client_certificate_is_only_for_the_named_origins() {
         Page::connect(&server).0.run(&read_plan(&url, "/read", 1))
     };
     assert!(run(&url).is_ok_and(|run| run.view.total.errors() == 0));
-    assert!(run("https://127.0.0.1:1").unwrap_err().contains("asks for a client certificate"));
+    assert!(run("https://127.0.0.1:1").unwrap_err().contains("--trust does not name"));
 }
 
 #[test]

@@ -410,6 +410,8 @@ pub enum FromWorker {
         /// Whether it is the last response.
         is_final: bool,
     },
+    /// The native engine could not write the result that follows to its folder.
+    SaveFailed(String),
 }
 
 /// The saved state of a run in progress: see `fwit_analysis::run::recovery`.

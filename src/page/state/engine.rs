@@ -119,6 +119,8 @@ pub struct EngineClient {
     pub native: RwSignal<Option<NativeStatus>>,
     /// Whether the user has chosen the browser, although there is a native engine.
     prefers_browser: RwSignal<bool>,
+    /// Why the native engine could not save its last result.
+    pub save_error: RwSignal<Option<String>>,
     /// The plan of the current or last run.
     pub plan: RwSignal<Option<Plan>>,
     /// The current or last experiment; `None` if it was a single run.
@@ -216,6 +218,7 @@ impl EngineClient {
         EngineClient {
             status: RwSignal::new(EngineStatus::Idle),
             native: RwSignal::new(native_engine::stored_token().map(|_| NativeStatus::default())),
+            save_error: RwSignal::new(None),
             prefers_browser: RwSignal::new(native::stored_browser_preference()),
             plan: RwSignal::new(None),
             experiment: RwSignal::new(None),

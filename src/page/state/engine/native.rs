@@ -125,6 +125,7 @@ impl EngineClient {
                 report(Err(error.to_string()));
                 self.inner.update_value(|inner| inner.native.link = None);
             }
+            Ok(FromWorker::SaveFailed(error)) => return self.save_error.set(Some(error)),
             Ok(_) => {}
         }
         if self.is_native_run() {
