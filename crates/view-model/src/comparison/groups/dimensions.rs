@@ -444,7 +444,17 @@ fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
             urls.values.iter().map(|url| without_ephemeral_port(url)).collect(),
         );
     }
+    // The operation of a tool that loads one URL is named after its path.
+    let path = |run: &RunView| match &run.file.operations[..] {
+        [only] if run.file.source.is_some() && only.name.starts_with('/') => {
+            Some(only.name.clone())
+        }
+        _ => None,
+    };
     let mut dimensions = vec![urls];
+    if runs.iter().all(|run| path(run).is_some()) {
+        dimensions.push(stated_by(runs, DimensionKind::Setting, "path", &path));
+    }
     for name in IMPORTED_SETTINGS {
         dimensions.push(
             stated_by(runs, DimensionKind::Setting, name, &|run| {

@@ -260,11 +260,22 @@ impl GroupTable<'_> {
         }
     }
 
-    /// The broadest latencies of these, and the throughput.
+    /// The broadest latencies of these, the throughput, and an operation that changed far more.
     fn describe_changes(&self, row: usize, group: usize, mut metrics: Vec<usize>) -> String {
         let first = metrics.iter().copied().find(|metric| self.metrics[*metric].is_latency());
+        let size = |metric: usize| {
+            self.cells[row][group].metrics[metric]
+                .change
+                .as_ref()
+                .map_or(0.0, |change| change.ratio.ln().abs())
+        };
+        let operations =
+            metrics.iter().copied().filter(|metric| self.metrics[*metric].operation().is_some());
+        let outstanding = operations
+            .max_by(|a, b| size(*a).total_cmp(&size(*b)))
+            .filter(|metric| first.is_some_and(|first| size(*metric) > 2.0 * size(first)));
         metrics.retain(|metric| {
-            Some(*metric) == first
+            [first, outstanding].contains(&Some(*metric))
                 || !matches!(
                     self.metrics[*metric].kind,
                     MetricKind::TailLatency | MetricKind::LatencyOfOperation(_)
@@ -347,6 +358,14 @@ impl GroupTable<'_> {
                     ["sustains more", "sustains less"]
                 } else if self.concerns_only_tail(finding) {
                     ["has a lower tail latency", "has a higher tail latency"]
+                } else if rows.iter().all(|row| {
+                    self.rests_only_on(finding, *row, |kind| *kind == MetricKind::Throughput)
+                }) {
+                    ["has a higher throughput", "has a lower throughput"]
+                } else if is_other_side
+                    && list_findings(self).iter().any(|other| self.concerns_only_tail(other))
+                {
+                    ["is otherwise faster", "is otherwise slower"]
                 } else {
                     ["is faster", "is slower"]
                 };
@@ -361,10 +380,10 @@ impl GroupTable<'_> {
                 let limit = match narrow[..] {
                     [] => String::new(),
                     [only] => format!(
-                        " (at {} only in single operations)",
+                        " (at {} only for some operations)",
                         self.grouping.rows[*only].label
                     ),
-                    _ => format!(" (in {} rows only in single operations)", narrow.len()),
+                    _ => format!(" (in {} rows only for some operations)", narrow.len()),
                 };
                 format!(
                     "{}{scope}{limit}{most}: {changes}{}",

@@ -360,7 +360,12 @@ fn choose_dimensions<'a>(
             Dimension::new(DimensionKind::Name, BY_RUN, distinguishing_names(runs))
         }
         (_, BY_ALL) => combination(across),
-        _ if axis.is_some() && row_dimensions(all, &nothing, axis).len() == 1 => nothing.clone(),
+        _ if axis.is_some()
+            && row_dimensions(all, &nothing, axis).len() == 1
+            && !all.iter().any(|other| other.is_label() && Some(other) != axis) =>
+        {
+            nothing.clone()
+        }
         _ => {
             let candidates = all.iter().filter(|by| {
                 Some(*by) != axis

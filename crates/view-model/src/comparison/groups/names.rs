@@ -219,9 +219,14 @@ pub(super) fn independent_parts(names: &[String]) -> Vec<Vec<String>> {
                 })
                 .map(|(head, tail)| (join(head), join(tail)))
                 .unzip();
-            // Most combinations must occur.
-            if count(&heads).max(count(&tails)) < count(&whole)
-                && 2 * count(&whole) > count(&heads) * count(&tails)
+            let units =
+                tails.iter().map(|tail| Some(split_quantity(tail)?.0)).collect::<Option<Vec<_>>>();
+            let has_common_unit = units
+                .is_some_and(|units| count(&units) == 1 && !["", "v"].contains(&units[0].as_str()));
+            // Most combinations must occur, unless the heads are series over one quantity.
+            if has_common_unit && (2..=count(&whole) / 2).contains(&count(&heads))
+                || count(&heads).max(count(&tails)) < count(&whole)
+                    && 2 * count(&whole) > count(&heads) * count(&tails)
             {
                 return [independent_parts(&heads), independent_parts(&tails)].concat();
             }

@@ -216,3 +216,15 @@ fn headline_of_one_curve_names_saturation_and_overload() {
         "{text}"
     );
 }
+
+#[test]
+fn builds_without_a_common_load_stay_apart() {
+    let runs = [2, 8, 32, 4, 16, 64].map(|clients| run(clients, [1.0, 1.0, clients.into()]));
+    for separator in ['-', '/'] {
+        let paths = ["old|c{2,8,32}.txt", "new|c{4,16,64}.txt"]
+            .map(|pattern| expand(&pattern.replace('|', &separator.to_string())))
+            .concat();
+        let grouping = Grouping::new(&Vec::from_iter(&runs), &paths, &GroupingChoice::default());
+        assert!(headline(&grouping, &runs).starts_with("No row has both old"), "{grouping:?}");
+    }
+}

@@ -76,7 +76,7 @@ pub(super) fn groups_document(input: ComparisonInput, grouping: &Grouping) -> Do
     lead.extend(charts.next());
     let legend = match is_of_capacities {
 true => "Capacities are estimates. ● beyond noise · ◐ ○ not proven · no mark: not known. Changes have their 95 % confidence interval.".into(),
-false => format!("Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. ● beyond the noise between runs, corrected for all rows and metrics · ◐ possible, but not proven after that correction · ○ within noise · no mark: fewer than {MIN_REPEATS_FOR_INTERVAL} repeats · – no run, or too few requests") };
+false => format!("Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. ● beyond the noise between runs, corrected for the rows and metrics of this view · ◐ possible, but not proven after that correction · ○ within noise · no mark: fewer than {MIN_REPEATS_FOR_INTERVAL} repeats · – no run, or too few requests") };
     lead.extend([
         main_table(&table),
         hint_block(input.ignored_nodes_note()),
@@ -237,7 +237,7 @@ fn list_side_effects(grouping: &Grouping) -> Vec<RunDifference> {
         Some(RunDifference {
             label: dimension.name.clone(),
             text,
-            tone: if ["clients", "rate", "tool"].contains(&dimension.name.as_str()) {
+            tone: if ["clients", "rate", "tool", "path"].contains(&dimension.name.as_str()) {
                 ColorTone::Warn
             } else {
                 ColorTone::Plain
