@@ -138,6 +138,14 @@ fn prepare_workers_when_idle(route: CurrentRoute, engine: EngineClient) {
         worker_module::load_when_idle().await;
         is_loaded.set(worker_module::is_loaded());
     });
+    // The native engine also serves the worker's files. After it has exited, a worker that is already
+    // running can still recover, filter and share its results.
+    Effect::new(move |_| {
+        if engine.sends_natively() {
+            // The next request reports a failure.
+            let _ = library.analysis_client().ensure_worker_started();
+        }
+    });
     Effect::new(move |_| {
         let shows_form = matches!(route.get(), Route::Plan(_) | Route::Experiment(None));
         if is_loaded.get()

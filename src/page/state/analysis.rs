@@ -171,7 +171,7 @@ impl AnalysisWorkerClient {
         response.ok_or("The worker that reads files stopped. Try again.")?.await
     }
 
-    fn ensure_worker_started(&self) -> Result<(), String> {
+    pub fn ensure_worker_started(&self) -> Result<(), String> {
         let mut inner = self.inner.borrow_mut();
         if inner.link.is_none() {
             let client = self.clone();

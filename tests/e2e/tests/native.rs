@@ -134,7 +134,7 @@ fn a_sweep_continues_through_a_reload() {
 fn the_page_keeps_the_last_checkpoint_of_a_killed_process() {
     let mut setup = Setup::new();
     start_run(&setup.browser, &read_plan(&setup.url, "/read", 600));
-    setup.eval("location.hash = '#/live';");
+
     wait(&setup.browser, "fwit.live()?.elapsed_s > 7");
     setup.server.process.kill().unwrap();
     setup.wait_for_text("connection to fwit on this machine was lost");
