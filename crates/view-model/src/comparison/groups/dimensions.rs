@@ -445,10 +445,8 @@ fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
         );
     }
     // The operation of a tool that loads one URL is named after its path.
-    let path = |run: &RunView| match &run.file.operations[..] {
-        [only] if run.file.source.is_some() && only.name.starts_with('/') => {
-            Some(only.name.clone())
-        }
+    let path = |run: &RunView| match &run.ops[..] {
+        [(name, _)] if run.file.source.is_some() && name.starts_with('/') => Some(name.clone()),
         _ => None,
     };
     let mut dimensions = vec![urls];
