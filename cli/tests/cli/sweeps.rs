@@ -122,3 +122,31 @@ fn ab_fails_if_b_is_worse_at_one_value() {
         "{out}{log}"
     );
 }
+
+#[test]
+fn a_comparison_names_why_some_clients_are_slow() {
+    let distance = |ms| json!({ "mean_ms": ms, "jitter_ms": 0.5 });
+    for (last_node, writes, cause) in [
+        (json!({ "name": "n3", "distance": distance(20) }), 1, "Followers redirect"),
+        (json!({ "name": "n3", "distance": distance(200) }), 1, "Node n3 is farther away"),
+        (
+            json!({ "name": "n3", "distance": distance(20), "read": { "shape": "constant", "mean_ms": 60 } }),
+            1,
+            "Node n3 responds more slowly",
+        ),
+        (json!({ "name": "n3", "distance": distance(20) }), 0, "stickiness had no effect"),
+    ] {
+        let folder = TempDir::new().unwrap();
+        let [n1, n2] = ["n1", "n2"].map(|name| json!({ "name": name, "distance": distance(20) }));
+        let plan = json!({
+        "cluster": { "protocol": "sim", "sim": { "nodes": [n1, n2, last_node] } },
+        "load": { "clients": 18, "duration": "6s" }, "mix": { "get": 1, "set": writes },
+        });
+        std::fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+        for sticky in [true, false] {
+            run(&folder, &format!("run plan.json --set sticky={sticky} -o {sticky}.json"));
+        }
+        let (_, text, log) = run(&folder, "compare true.json false.json --markdown");
+        assert!(text.contains(cause), "{cause}: {text}{log}");
+    }
+}

@@ -116,23 +116,22 @@ pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
         _ => ("Each of the slow clients' nodes".into(), "at least "),
     };
     let rtts = format!("round-trip time is {bound}{}, against {near}", far.iter().min()?);
-    let is_redirected = run.by_op.iter().any(|row| {
-        row.redirected > row.issued / 20
-            && run
-                .file
-                .operations
-                .iter()
-                .any(|op| op.kind == kind && Some(&op.name) == row.op.as_ref())
-    });
+    let is_redirected = !is_leader
+        && run
+            .by_op
+            .iter()
+            .zip(&run.ops)
+            .any(|(row, op)| op.1 == kind && row.redirected > row.issued / 20);
     match far_count {
+        _ if is_redirected && fast.role.as_deref() == Some("leader") => {
+            Some("Followers redirect these requests to the leader, which adds a round trip.".into())
+        }
         count if count == far.len() => Some(format!("{subject} is farther away: its {rtts}.")),
-        1.. => None,
-        _ if is_leader || !is_redirected => Some(format!(
+        1.. => Some("Only some of the slow clients' nodes are farther away.".into()),
+        _ if is_redirected => None,
+        _ => Some(format!(
             "{subject} responds more slowly; distance does not explain it. Its {rtts}."
         )),
-        _ => (fast.role.as_deref() == Some("leader")).then(|| {
-            "Followers redirect these requests to the leader, which adds a round trip.".into()
-        }),
     }
 }
 
