@@ -182,7 +182,7 @@ impl Chart for HistogramChart {
             let mode = (0..s.counts.len()).max_by_key(|i| s.counts[*i]).filter(|_| total > 0);
             out += &match mode {
                 Some(i) => format!(
-                    " {}: {} values, most between {} and {}.",
+                    " {}: {} values, with a peak between {} and {}.",
                     s.label,
                     AxisQuantity::Count.format_value(total as f64),
                     q.format_value(self.edges[i]),

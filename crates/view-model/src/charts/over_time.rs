@@ -17,7 +17,7 @@ use super::time_series::{TimelineMarks, latency_axis, time_series_measure};
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
-use crate::run::stickiness::{describe_place, dividing_kind, mean_of_kind_us};
+use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
 
 /// A chart, and where it deviates from the filter because a file lacks the detail.
 pub type ChartWithNote = (Result<OptionalChart, ChartError>, String);
@@ -141,13 +141,9 @@ fn lines_by_kind(run: &ChartedRun, percentile: Percentile, shows_groups: bool) -
             add("", 0, &|bucket| bucket.percentile_of_kind_us(kind, percentile));
             continue;
         }
-        for (side, group) in run.whole.latency_groups.groups.iter().enumerate() {
-            let place = describe_place(run.whole, group);
-            add(
-                if place.is_empty() { [", fast", ", slow"][side] } else { &place },
-                2 * side,
-                &|bucket| bucket.group_medians_us[side],
-            );
+        // The seconds have no histogram per node, so the lines must not claim one.
+        for (side, label) in [", fast", ", slow"].into_iter().enumerate() {
+            add(label, 2 * side, &|bucket| bucket.group_medians_us[side]);
         }
     }
     lines.retain(|line| !line.points.is_empty());

@@ -224,7 +224,7 @@ pub(super) fn traffic_block(
     };
     diagrams_on_one_scale(
         whole_runs.iter().enumerate().filter_map(diagram).collect(),
-        if follows_filter { "" } else { "The whole run is shown." },
+        if follows_filter { "" } else { "The whole run is shown, with all operations." },
     )
 }
 

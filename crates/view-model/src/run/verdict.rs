@@ -264,7 +264,7 @@ fn describe_distant_leader(
     let others = rtts().max().map_or(String::new(), |us| {
         let are = match rtts().min() {
             _ if near.len() == 1 => "has an RTT of",
-            Some(least) if 2 * us > 3 * least => "have an RTT of up to",
+            Some(least) if us > least => "have an RTT of up to",
             _ => "have an RTT of",
         };
         format!("; {} {are} {}", format_node_names(&near), Micros(us))
