@@ -43,6 +43,14 @@ fn App() -> impl IntoView {
     let plan_form = PlanFormState::new(engine, has_token);
     provide_context(plan_form);
     provide_context(ExperimentFormState::new(plan_form));
+    // The native engine also serves the worker's files. After it has exited, a worker that is already
+    // running can still recover, filter and share its results.
+    Effect::new(move |_| {
+        if engine.sends_natively() {
+            // The next request reports a failure.
+            let _ = library.analysis_client().ensure_worker_started();
+        }
+    });
     let notices = NoticeQueue::new();
     Effect::new(move || {
         if let Some(error) = engine.save_error.get() {
@@ -137,14 +145,6 @@ fn prepare_workers_when_idle(route: CurrentRoute, engine: EngineClient) {
     leptos::task::spawn_local(async move {
         worker_module::load_when_idle().await;
         is_loaded.set(worker_module::is_loaded());
-    });
-    // The native engine also serves the worker's files. After it has exited, a worker that is already
-    // running can still recover, filter and share its results.
-    Effect::new(move |_| {
-        if engine.sends_natively() {
-            // The next request reports a failure.
-            let _ = library.analysis_client().ensure_worker_started();
-        }
     });
     Effect::new(move |_| {
         let shows_form = matches!(route.get(), Route::Plan(_) | Route::Experiment(None));

@@ -105,7 +105,7 @@ fn live_snapshots_count_only_the_active_clients() {
     );
     let count = run.execute(|run| {
         counted
-            .set(run.live_snapshot(0).clients_by_node.iter().map(|(_, count)| count).sum::<u32>())
+            .set(run.live_snapshot(0).clients_by_node.iter().map(|(_, count)| count).sum::<u32>());
     });
     cluster.clock.block_on(count).unwrap().unwrap();
     assert_eq!(counted.get(), clients);
