@@ -138,13 +138,14 @@ fn a_comparison_names_why_some_clients_are_slow() {
     ] {
         let folder = TempDir::new().unwrap();
         let [n1, n2] = ["n1", "n2"].map(|name| json!({ "name": name, "distance": distance(20) }));
-        let plan = json!({
-        "cluster": { "protocol": "sim", "sim": { "nodes": [n1, n2, last_node] } },
+        let mut plan = json!({
+            "cluster": { "protocol": "sim", "sim": { "nodes": [n1, n2, last_node] } },
         "load": { "clients": 18, "duration": "6s" }, "mix": { "get": 1, "set": writes },
         });
-        std::fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
         for sticky in [true, false] {
-            run(&folder, &format!("run plan.json --set sticky={sticky} -o {sticky}.json"));
+            plan["sticky"] = sticky.into();
+            std::fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+            run(&folder, &format!("run plan.json -o {sticky}.json"));
         }
         let (_, text, log) = run(&folder, "compare true.json false.json --markdown");
         assert!(text.contains(cause), "{cause}: {text}{log}");

@@ -331,7 +331,7 @@ mod tests {
             [
                 "Reads take 12.0 ms, writes 600 ms (medians).",
                 "Of a write, 400 ms is the round trip to n1, the leader; n2 and n3 have an RTT of \
-                 5.00 ms."
+                 up to 5.00 ms."
             ]
         );
     }
