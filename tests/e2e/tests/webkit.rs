@@ -105,5 +105,10 @@ fn demo_measures_no_less_than_the_servers_delay_and_can_be_shared() {
     let comparison =
         "location.hash.startsWith('#/compare/') && document.querySelector('.chart-plot')
         && /Not sticky: .*read/.test(document.querySelector('main').innerText)";
-    browser.wait_for(comparison, RUN_TIMEOUT).unwrap();
+    let shown = browser.wait_for(comparison, RUN_TIMEOUT);
+    assert!(
+        shown.is_ok(),
+        "{:?}",
+        browser.eval("return location.hash + document.body.innerText;", &[])
+    );
 }
