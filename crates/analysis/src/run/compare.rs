@@ -17,8 +17,8 @@ pub(in crate::run) mod plans;
 
 use super::columns::{BetterDirection, ValueUnit};
 use crate::run::view::Percentile;
-pub use notes::{ComparedRunHeader, RealOrSimulated};
-use notes::{build_comparison_notes, classify_real_or_simulated, have_different_clocks};
+pub use notes::{ComparedRunHeader, RealOrSimulated, have_different_clocks};
+use notes::{build_comparison_notes, classify_real_or_simulated};
 pub use plans::{PlanDifference, diff_plan_json, diff_run_plans};
 
 /// Whether a value improved.

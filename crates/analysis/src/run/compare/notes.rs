@@ -236,7 +236,7 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
 }
 
 /// Whether the runs were timed by different clocks.
-pub(super) fn have_different_clocks(runs: &[&RunView]) -> bool {
+pub fn have_different_clocks(runs: &[&RunView]) -> bool {
     TimeSourceCounts::have_different_clocks(
         runs.iter().filter_map(|run| run.file.time_sources.page_clock_fraction()),
     )

@@ -8,7 +8,9 @@ mod tests;
 mod tiles;
 
 use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::compare::{MetricAcrossRuns, RealOrSimulated, RunComparison};
+use fwit_analysis::run::compare::{
+    MetricAcrossRuns, RealOrSimulated, RunComparison, have_different_clocks,
+};
 use fwit_analysis::run::intervals::{
     ComparisonIntervals, MIN_SECONDS_FOR_INTERVAL, have_same_settings,
 };
@@ -115,7 +117,7 @@ fn comparison_first_screen(input: ComparisonInput) -> Document {
     let charts = time_charts_block(runs, whole_runs, styles, comparison.measure, percentile);
     let is_unfiltered = input.selection.is_whole_run()
         && percentile == Percentile::P50
-        && comparison.measure == Measure::Cluster;
+        && (comparison.measure == Measure::Cluster || have_different_clocks(runs));
     let (headline, cause) = latency_groups_headline(comparison, whole_runs)
         .filter(|_| is_unfiltered)
         .unwrap_or_else(|| {
@@ -202,6 +204,10 @@ fn list_warnings(input: ComparisonInput) -> Vec<String> {
     let warnings = [
         (kinds == RealOrSimulated::Both)
             .then(|| "simulated runs are compared with real ones".to_string()),
+        have_different_clocks(input.runs).then(|| {
+            "the browser timed the runs differently, so the changes are those of response times"
+                .into()
+        }),
         has_other_tool.then(|| "different tools made these runs".into()),
         has_other_test.then(|| "different tests are compared, which do different work".into()),
         input

@@ -274,3 +274,19 @@ fn a_difference_within_the_rounding_of_a_file_is_no_change() {
         headline(&document)
     );
 }
+
+#[test]
+fn latency_groups_are_named_also_if_the_clocks_differ() {
+    let mut files = [
+        &include_bytes!("../../../../../tools/builder/runs/sticky.json.gz")[..],
+        include_bytes!("../../../../../tools/builder/runs/not-sticky.json.gz"),
+    ]
+    .map(|bytes| fwit_analysis::run::read_run_with_view(bytes).unwrap().0);
+    let with_one_clock = compare(&files, &RunSelection::default());
+    assert!(headline(&with_one_clock).ends_with("(means)."), "{}", headline(&with_one_clock));
+    // As in WebKit, which does not time concurrent requests to one URL.
+    files[0].time_sources.page_clock = files[0].time_sources.wire;
+    let document = compare(&files, &RunSelection::default());
+    assert_eq!(headline(&document), headline(&with_one_clock));
+    assert!(format!("{:?}", document.lead).contains("the changes are those of response times"));
+}
