@@ -326,6 +326,16 @@ mod tests {
     }
 
     #[test]
+    fn only_the_parts_of_a_form_can_identify_a_record() {
+        for (part, warns) in [("html", false), ("name", true)] {
+            let command =
+                format!("curl a.test/m -F 'from=A <a@b>' --form-string '{part}=<p>x</p>'");
+            let notes = import_protocol(&command).unwrap().notes.concat();
+            assert_eq!(notes.contains("may overwrite"), warns, "{notes}");
+        }
+    }
+
+    #[test]
     fn documented_writes_use_the_id_of_their_create_or_have_no_weight() {
         let document = "openapi: 3.0.3
 paths:

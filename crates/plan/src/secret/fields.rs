@@ -118,7 +118,7 @@ fn edit_document(text: &str, is_whole_body: bool, depth: u32, edit: FieldEditor)
         let (before, word, rest) = (&text[..start], &text[start..at], &text[at..]);
         let field = multipart_field(before, rest)
             .or_else(|| element_text(before, word, rest))
-            .or_else(|| Some((word, quoted_value(rest)?)))
+            .or_else(|| Some((word, quoted_value(rest).filter(|_| !is_in_part_header(before))?)))
             .or_else(|| {
                 Some((
                     word,
@@ -151,11 +151,13 @@ fn markup_prefix(text: &str) -> &str {
     &text[..text.floor_char_boundary(MAX_MARKUP_BYTES)]
 }
 
+fn is_in_part_header(before: &str) -> bool {
+    before.trim_end().ends_with("form-data;")
+}
+
 /// The name and the content of a part, if `rest` follows the word `name` in its header.
 fn multipart_field<'a>(before: &str, rest: &'a str) -> Option<(&'a str, Range<usize>)> {
-    let header = markup_prefix(rest)
-        .strip_prefix('=')
-        .filter(|_| before.trim_end().ends_with("form-data;"))?;
+    let header = markup_prefix(rest).strip_prefix('=').filter(|_| is_in_part_header(before))?;
     let name = header.trim_start_matches('"').split(['"', ';', '\r', '\n']).next()?;
     let start = 1 + ["\r\n\r\n", "\n\n"]
         .iter()
