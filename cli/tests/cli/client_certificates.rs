@@ -173,3 +173,23 @@ fn a_url_and_ab_take_the_certificate_flags() {
         "{output:?}"
     );
 }
+
+#[test]
+fn the_wrong_scheme_gets_a_hint() {
+    let (url, folder) = start_server();
+    let plain = TcpListener::bind("127.0.0.1:0").unwrap();
+    let secure_url = format!("https://{}", plain.local_addr().unwrap());
+    std::thread::spawn(move || {
+        for mut socket in plain.incoming().flatten() {
+            let _ = socket.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n");
+            let _ = socket.read_to_end(&mut Vec::new());
+        }
+    });
+    for (url, hint) in [(url.replace("https", "http"), "use https://"), (secure_url, "use http://")]
+    {
+        let output = fwit_command(&folder, &["run", &url, "--protocol=etcd", "--insecure"])
+            .output()
+            .unwrap();
+        assert!(String::from_utf8_lossy(&output.stderr).contains(hint), "{output:?}");
+    }
+}

@@ -95,15 +95,15 @@ pub(crate) async fn connect_socket(
         TransportError(format!(
             "no TLS connection to {}: {error}{}",
             origin.root,
-            untrusted_certificate_advice(&error)
+            handshake_advice(&error)
         ))
     })?;
     let is_http2 = secure.get_ref().1.alpn_protocol() == Some(b"h2");
     Ok((Box::new(secure), is_http2))
 }
 
-/// What to do if a certificate is not trusted.
-fn untrusted_certificate_advice(error: &std::io::Error) -> &'static str {
+/// What to do about a failed TLS handshake.
+fn handshake_advice(error: &std::io::Error) -> &'static str {
     let error = error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>());
     match error {
         Some(rustls::Error::InvalidCertificate(
@@ -112,6 +112,7 @@ fn untrusted_certificate_advice(error: &std::io::Error) -> &'static str {
             ". The certificate is not from an authority that this machine trusts: give that \
              authority's, or the node's own, with --ca FILE, or trust any with --insecure"
         }
+        Some(rustls::Error::InvalidMessage(_)) => ". If the node has no TLS, use http://",
         _ => "",
     }
 }

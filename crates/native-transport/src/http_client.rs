@@ -254,6 +254,7 @@ impl ThreadHttpClient {
             && origin.was_reached.get()
             && !origin.has_responded.get()
             && !ExhaustedResource::is_exhaustion_error(&error);
+
         match self
             .settings
             .certificate_advice
@@ -316,7 +317,12 @@ impl ThreadHttpClient {
                 Err(failure) => {
                     let was_sent = failure.message().is_none();
                     if connect.is_some() || was_sent && !outgoing.request.safe {
-                        return Err(explain(to_transport_error(failure.error())));
+                        let mut error = explain(to_transport_error(failure.error()));
+                        if !outgoing.origin.base.is_secure() && !outgoing.origin.has_responded.get()
+                        {
+                            error.0 += ". If the node has TLS, use https://";
+                        }
+                        return Err(error);
                     }
                     reuses = !was_sent;
                 }
