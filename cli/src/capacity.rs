@@ -12,7 +12,8 @@ use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
 use crate::flags::CapacityFlags;
 use crate::interrupt::InterruptFlag;
-use crate::native::{self, NativeClientConfig};
+use crate::native::NativeClientConfig;
+use crate::native_load;
 use crate::progress::ProgressReporter;
 use crate::targets::Target;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
@@ -49,7 +50,7 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
             length,
         ));
         let (native, browsers) = flags.sent.into_native_flags();
-        native::run_plan_natively(
+        native_load::run_plan_natively(
             plan,
             Some(search),
             &NativeClientConfig::new(&native, &browsers)?.with_checkpoint(&checkpoint),

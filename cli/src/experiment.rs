@@ -18,7 +18,8 @@ use crate::faults::ShellFaultInjector;
 use crate::files::{self, OpenedItem};
 use crate::flags::ExperimentFlags;
 use crate::interrupt::InterruptFlag;
-use crate::native::{self, NativeClientConfig};
+use crate::native::NativeClientConfig;
+use crate::native_load;
 use crate::progress::ProgressReporter;
 use crate::save::{check_outputs_writable, check_stdout_conflict, print_result, save_result};
 use crate::targets::{Target, is_url_list};
@@ -60,7 +61,7 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         let client_config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
             .with_checkpoint(&checkpoint)
             .with_faults(faults);
-        let (file, view) = native::run_experiment_natively(
+        let (file, view) = native_load::run_experiment_natively(
             &file,
             &client_config,
             &|_| Ok(()),

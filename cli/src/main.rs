@@ -35,6 +35,8 @@ mod interrupt;
 mod metrics;
 mod native;
 mod native_engine;
+mod native_host;
+mod native_load;
 mod open;
 mod page;
 mod periods;

@@ -1,54 +1,38 @@
-//! Runs plans and experiments without a browser: the CLI sends the load itself.
+//! The settings and the runtime of a load that the CLI sends itself, without a browser.
 
-use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
+use crate::checkpoint::CheckpointFile;
 use crate::inputs;
 use fwit_engine::environment::RedirectMode;
-use fwit_engine::workload::session::WorkloadSession;
 use fwit_gateway::client_certificate::ClientCertificate;
 use fwit_native_transport::transport::CertificateAdvice;
-use fwit_plan::data::SuppliedInputs;
-use fwit_plan::secret::SecretMask;
+use fwit_plan::data::{RunInputs, SuppliedInputs};
 use std::cell::{Cell, RefCell};
 use std::num::NonZero;
 use std::path::PathBuf;
-use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
 use std::thread::available_parallelism;
 
 use anyhow::{Result, anyhow};
-use fwit_analysis::experiment::format::ExperimentFile;
-use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::experiment::{self, Experiment};
 use fwit_engine::environment::{
-    Clock as _, FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
+    FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
-use fwit_engine::live_run::{LiveRun, LiveRunPhase, RunStartError, StopHandle};
-use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_gateway::tls;
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::cpu_usage::CpuUsageSampler;
 use fwit_native_transport::open_file_limit::raise_and_get_connection_limit;
-use fwit_native_transport::runs;
 use fwit_native_transport::transport::{NativeTransport, NativeTransportConfig};
 use fwit_plan::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::RunFile;
 use fwit_run_file::health::DisturbanceKind;
-use fwit_runner::early_stop::ThresholdCheckHistory;
-use fwit_runner::report::{RunMetadata, RunReporter};
 use rustls::ClientConfig;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
 use crate::flags::{BrowserFlags, NativeSenderFlags};
-use crate::interrupt::InterruptFlag;
-use crate::periods::{self, PeriodRunnerSetup};
 use crate::progress::ProgressReporter;
-use crate::start_error::start_error_with_trust_hint;
-use crate::status_line::StatusLine;
-use crate::{files, run_metadata};
+use crate::run_metadata;
 
 /// If the CPU utilization exceeds this fraction, latencies may include delays in the load
 /// generator.
@@ -67,9 +51,9 @@ pub struct NativeClientConfig {
     tls: OnceLock<Arc<ClientConfig>>,
     pub api_key: Option<String>,
     /// Origins that requests may go to, besides the plan's nodes.
-    trusted_origins: Vec<String>,
-    inputs: SuppliedInputs,
-    checkpoint: CheckpointFile,
+    pub trusted_origins: Vec<String>,
+    pub inputs: SuppliedInputs,
+    pub checkpoint: CheckpointFile,
 }
 
 #[derive(Debug)]
@@ -124,19 +108,11 @@ impl NativeClientConfig {
     }
 
     /// Adds the trusted origins and data files to the plan, and announces it.
-    pub fn prepare(
-        &self,
-        plan: &mut Plan,
-        id: &str,
-        progress: &ProgressReporter,
-    ) -> Result<(Rc<WorkloadSession>, NativeTransport)> {
+    pub fn prepare(&self, plan: &mut Plan, progress: &ProgressReporter) -> Result<RunInputs> {
         add_trusted_origins(&mut plan.cluster, &self.trusted_origins)?;
         let inputs = inputs::load_plan_inputs(plan, self.inputs.clone())?;
         inputs::announce_plans(&[plan], progress);
-        Ok((
-            WorkloadSession::new(id, self.api_key.clone(), inputs.into()),
-            self.transport_for(&plan.cluster)?,
-        ))
+        Ok(inputs)
     }
 
     /// # Errors
@@ -212,78 +188,6 @@ pub fn describe_native_environment() -> Vec<(String, String)> {
     environment
 }
 
-/// Runs a plan without a browser.
-///
-/// # Errors
-/// When no node responds, the nodes reject the API key, or the leader's address is not trusted.
-pub fn run_plan_natively(
-    mut plan: Plan,
-    search: Option<CapacitySearch>,
-    client_config: &NativeClientConfig,
-    interrupt: &InterruptFlag,
-    progress: &ProgressReporter,
-) -> Result<RunFile> {
-    let (started_at, id, stop) =
-        (run_metadata::now_rfc3339(), run_metadata::new_run_id()?, StopHandle::default());
-    let (session, transport) = client_config.prepare(&mut plan, &id, progress)?;
-    block_on_local(async {
-        let clock = client_config.network.clock;
-        let (cluster, network) = (plan.cluster.clone(), transport.clone());
-        let run = LiveRun::in_session(session, plan, transport, clock, id, stop.clone());
-        run.capacity.replace(search.map(Rc::new));
-        let (interim_analyses, cpu_monitor) =
-            (RefCell::new(ThresholdCheckHistory::default()), CpuMonitor::default());
-        let checkpoints = RefCell::new(RunCheckpointWriter::new(client_config.checkpoint.clone()));
-        let environment = describe_native_environment();
-        let metadata = || RunMetadata {
-            started_at: started_at.clone(),
-            finished_at: run_metadata::now_rfc3339(),
-            environment: environment.clone(),
-        };
-        let last_update = Cell::new(Micros::ZERO);
-        let ended = runs::execute_native_run(&run, &|run| {
-            cpu_monitor.sample_utilization(&mut run.shared.disturbances.borrow_mut(), clock.now());
-            if interrupt.is_interrupted() {
-                stop.request_stop();
-            }
-            // With thousands of clients, a snapshot takes many milliseconds.
-            if clock.now().since(last_update.get()) < UPDATE_INTERVAL {
-                return;
-            }
-            last_update.set(clock.now());
-            let report = RunReporter::new(run);
-            // The last finished second has the current rate.
-            let last_second = clock.now().since(run.shared.windows.get().start).as_secs() as usize;
-            let snapshot = report.live_snapshot(last_second.saturating_sub(2));
-            report.enforce_abort_thresholds(&snapshot, &mut interim_analyses.borrow_mut());
-            progress.metrics.publish_run(|| {
-                Some(report.to_recovery_file(
-                    &RunMetadata { finished_at: String::new(), ..metadata() },
-                    usize::MAX,
-                ))
-            });
-            if run.phase.get() != LiveRunPhase::Starting {
-                checkpoints
-                    .borrow_mut()
-                    .write_if_due(|from| report.to_recovery_file(&metadata(), from));
-            }
-            let status_line = StatusLine::from(&snapshot);
-            progress.update(status_line.progress_fraction(), &status_line.to_text());
-        })
-        .await;
-        let ended = match ended {
-            Err(RunStartError::NoNodeResponds) => {
-                let detail = probe_first_node_error_text(&network, &cluster, clock).await;
-                let detail =
-                    SecretMask::for_api_key(client_config.api_key.as_deref()).apply(&detail);
-                return Err(anyhow!("{}{detail}", RunStartError::NoNodeResponds));
-            }
-            ended => ended.map_err(start_error_with_trust_hint)?,
-        };
-        Ok(RunReporter::new(&run).to_run_file(ended, &metadata()))
-    })?
-}
-
 /// The network error of the first node, as a sentence to append.
 pub async fn probe_first_node_error_text(
     transport: &NativeTransport,
@@ -318,51 +222,6 @@ pub async fn fetch_node_status(
         redirects: RedirectMode::SameNode,
     };
     with_timeout(&clock, STATUS_TIMEOUT, transport.send(&call)).await
-}
-
-/// Runs an experiment. `before_period` is called before each period with its variant's number.
-pub fn run_experiment_natively(
-    file: &ExperimentFile,
-    client_config: &NativeClientConfig,
-    before_period: &dyn Fn(usize) -> Result<()>,
-    interrupt: &InterruptFlag,
-    progress: &ProgressReporter,
-) -> Result<(ExperimentFile, ExperimentView)> {
-    let mut experiment = Experiment::from_file(file)
-        .map_err(|problems| files::validation_error("the experiment", &problems))?;
-    for variant in &mut experiment.variants {
-        add_trusted_origins(&mut variant.plan.cluster, &client_config.trusted_origins)?;
-    }
-    let inputs =
-        experiment.load_inputs(client_config.inputs.clone()).map_err(|message| anyhow!(message))?;
-    inputs::announce_plans(&experiment.plans(), progress);
-    let cpu_monitor = CpuMonitor::default();
-    let setup = PeriodRunnerSetup {
-        transports: experiment
-            .variants
-            .iter()
-            .map(|variant| client_config.transport_for(&variant.plan.cluster))
-            .collect::<Result<_>>()?,
-        clock: client_config.network.clock,
-        api_key: client_config.api_key.clone(),
-        inputs: inputs.into(),
-        checkpoint: client_config.checkpoint.clone(),
-        on_tick: &|disturbances, now| cpu_monitor.sample_utilization(disturbances, now),
-        before_period,
-        environment: describe_native_environment(),
-    };
-    let work = periods::run_remaining_periods(
-        file,
-        &experiment,
-        setup,
-        interrupt,
-        progress,
-        async |experiment_to_run, environment, on_event| {
-            runs::execute_native_experiment(experiment_to_run, environment, on_event).await
-        },
-    );
-    let (outcome, metadata) = block_on_local(work)??;
-    Ok(experiment::assemble_experiment_result(&experiment, outcome, metadata)?)
 }
 
 pub fn add_trusted_origins(cluster: &mut ClusterConfig, origins: &[String]) -> Result<()> {

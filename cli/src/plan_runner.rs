@@ -10,7 +10,8 @@ use crate::checkpoint::CheckpointFile;
 use crate::faults::ShellFaultInjector;
 use crate::flags::RunFlags;
 use crate::interrupt::InterruptFlag;
-use crate::native::{self, NativeClientConfig};
+use crate::native::NativeClientConfig;
+use crate::native_load;
 use crate::progress::ProgressReporter;
 use crate::simulate;
 
@@ -59,7 +60,7 @@ impl<'a> PlanRunner<'a> {
                 .with_checkpoint(checkpoint)
                 .with_faults(self.faults.clone());
             (
-                native::run_plan_natively(plan, None, &config, interrupt, progress)?,
+                native_load::run_plan_natively(plan, None, &config, interrupt, progress)?,
                 BrowserOutcomes::default(),
             )
         } else {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use fwit_worker_protocol::StartRequest;
 
 /// Characters of ids, without those that look alike.
 const ID_ALPHABET: &[u8; 31] = b"abcdefghjkmnpqrstuvwxyz23456789";
@@ -24,6 +25,16 @@ pub fn new_run_id() -> Result<String> {
     let letters = bytes.iter().filter_map(|b| ID_ALPHABET.get(usize::from(b % 31)));
     let letters: String = letters.map(|letter| char::from(*letter)).collect();
     Ok(format!("{}-{letters}", jiff::Timestamp::now().strftime("%Y%m%d-%H%M%S")))
+}
+
+/// The request for a task that begins now.
+pub fn new_start_request(environment: Vec<(String, String)>) -> Result<StartRequest> {
+    Ok(StartRequest {
+        run_id: new_run_id()?,
+        started_at: now_rfc3339(),
+        environment,
+        ..StartRequest::default()
+    })
 }
 
 /// Labels and values that describe the fwit version and the system that generated the load.

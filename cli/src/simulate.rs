@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::experiment::{self, Experiment};
 use fwit_engine::environment::Clock as _;
 use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::load::capacity::CapacitySearch;
@@ -21,10 +20,12 @@ use fwit_plan::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_runner::early_stop::ThresholdCheckHistory;
+use fwit_runner::experiment::run_experiment;
 use fwit_runner::report::{RunMetadata, RunReporter};
 
+use crate::checkpoint::CheckpointFile;
 use crate::interrupt::InterruptFlag;
-use crate::periods::{self, PeriodRunnerSetup};
+use crate::periods::{PeriodObserver, new_experiment_task};
 use crate::progress::ProgressReporter;
 use crate::status_line::StatusLine;
 use crate::{files, run_metadata};
@@ -106,32 +107,24 @@ pub fn run_simulated_experiment(
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
 ) -> Result<(ExperimentFile, ExperimentView)> {
-    let experiment = Experiment::from_file(file)
-        .map_err(|problems| files::validation_error("the experiment", &problems))?;
+    let start = run_metadata::new_start_request(describe_simulated_environment())?;
+    let mut task = new_experiment_task(file, start)?;
+    let experiment = &task.experiment;
     let sims: Vec<_> =
         experiment.variants.iter().filter_map(|a| a.plan.cluster.sim.as_ref()).collect();
     let (started, time) = (Instant::now(), VirtualClock::default());
-    let setup = PeriodRunnerSetup {
-        checkpoint: crate::checkpoint::CheckpointFile::default(),
-        transports: transports_for_variants(&sims, experiment.file.seed, &time),
-        clock: time.clone(),
-        api_key: None,
-        inputs: Default::default(),
-        on_tick: &|_, _| {},
-        before_period: &|_| Ok(()),
-        environment: describe_simulated_environment(),
-    };
-    let work = periods::run_remaining_periods(
-        file,
-        &experiment,
-        setup,
-        interrupt,
-        progress,
-        fwit_runner::experiment::run_experiment,
-    );
-    let (outcome, mut about) = time.block_on(work)??;
-    about.environment.push(("simulated time".into(), describe_simulation_time(&time, started)));
-    Ok(experiment::assemble_experiment_result(&experiment, outcome, about)?)
+    let transports = transports_for_variants(&sims, experiment.file.seed, &time);
+    let first = transports.first().context("the experiment has no cluster")?;
+    let transport = |variant| transports.get(variant).unwrap_or(first).clone();
+    let observer = PeriodObserver::new(CheckpointFile::default(), &|_| Ok(()), interrupt, progress);
+    let environment = task.environment(&transport, time.clone(), &|_, _| {}, &observer.handle);
+    let outcome = time.block_on(run_experiment(experiment, environment, &|event| {
+        observer.handle_event(&task, &event)
+    }))??;
+    task.start
+        .environment
+        .push(("simulated time".into(), describe_simulation_time(&time, started)));
+    observer.finish(&task, outcome)
 }
 
 fn describe_simulated_environment() -> Vec<(String, String)> {

@@ -28,6 +28,12 @@ pub struct StatusLine {
 }
 
 impl StatusLine {
+    pub fn is_in_first_second(&self) -> bool {
+        self.phase != LiveRunPhase::Starting
+            && self.progress.is_none()
+            && self.elapsed.as_secs() < 1.0
+    }
+
     /// The completed fraction of the run, 0 to 1.
     pub fn progress_fraction(&self) -> f64 {
         self.elapsed.0 as f64 / self.total.0.max(1) as f64

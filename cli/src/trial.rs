@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use fwit_engine::diagnostics::trial::{TrialRequestResult, send_trial_requests};
+use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 use fwit_view_model::run::messages::describe_trial;
@@ -17,7 +18,9 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
     ensure!(plan.cluster.sim.is_none(), "--trial needs real nodes, and this plan is simulated");
     // Each trial uses its own keys.
     let id = format!("trial-{}", run_metadata::new_run_id()?);
-    let (session, transport) = config.prepare(&mut plan, &id, &ProgressReporter::new())?;
+    let inputs = config.prepare(&mut plan, &ProgressReporter::new())?;
+    let session = WorkloadSession::new(&id, config.api_key.clone(), inputs.into());
+    let transport = config.transport_for(&plan.cluster)?;
     let steps =
         block_on_local(send_trial_requests(plan, session, transport, config.network.clock))?
             .map_err(start_error_with_trust_hint)?;

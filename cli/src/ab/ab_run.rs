@@ -24,7 +24,8 @@ use super::variant_build::{PORTS_PER_BUILD, VariantBuild};
 use crate::files;
 use crate::flags::BenchmarkFlags;
 use crate::interrupt::InterruptFlag;
-use crate::native::{self, NativeClientConfig};
+use crate::native::NativeClientConfig;
+use crate::native_load;
 use crate::progress::ProgressReporter;
 use std::fmt;
 
@@ -251,7 +252,7 @@ impl<'a> AbRun<'a> {
     ) -> Result<(ExperimentFile, ExperimentView)> {
         let start = |active: usize| self.ensure_builds_running(active);
         let Some(load) = &self.load.load else {
-            return native::run_experiment_natively(
+            return native_load::run_experiment_natively(
                 file,
                 self.client_config,
                 &start,

@@ -14,10 +14,11 @@ use fwit_worker_protocol::native::{NativeLoad, QueuedRun};
 use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest, ToWorker};
 
 use super::credentials::EngineCredentials;
-use super::host::{NativeHost, isolate};
+use super::frontend::{host_for_page, isolate};
 use super::socket::PageConnection;
 use crate::checkpoint::CheckpointFile;
 use crate::flags::SaveFlags;
+use crate::native_host::NativeHost;
 use crate::{native, run_metadata, save, terminal};
 
 const MAX_ID_BYTES: usize = 64;
@@ -157,7 +158,7 @@ impl PageLoad {
                 no_save: false,
             });
             let (load, file) = (self.clone(), checkpoint.clone());
-            let host = NativeHost::new(credentials.clone(), checkpoint.clone(), move |message| {
+            let host = host_for_page(credentials.clone(), checkpoint.clone(), move |message| {
                 load.report_progress(message, &file);
             });
             let work = execute_task(host, start, self.is_experiment, self.handle.borrow().clone());
@@ -184,7 +185,7 @@ impl PageLoad {
 }
 
 async fn execute_task(
-    host: NativeHost,
+    host: NativeHost<'static>,
     start: StartRequest,
     is_experiment: bool,
     handle: Rc<RunHandle>,

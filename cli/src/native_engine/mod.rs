@@ -5,7 +5,7 @@
 //! tests/e2e.
 
 mod credentials;
-mod host;
+mod frontend;
 mod load;
 mod session;
 mod socket;

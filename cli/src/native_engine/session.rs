@@ -14,7 +14,7 @@ use tokio::sync::mpsc::Receiver;
 use tokio::task::{JoinSet, spawn_local};
 
 use super::credentials::EngineCredentials;
-use super::host::{NativeHost, isolate};
+use super::frontend::{host_for_page, isolate};
 use super::load::PageLoad;
 use super::socket::{PageConnection, SessionEvent};
 use crate::checkpoint::CheckpointFile;
@@ -102,7 +102,7 @@ impl Session {
     }
 
     fn handle_query(&self, page: PageConnection, number: u32, request: QueryRequest) {
-        let host = NativeHost::new(self.credentials.clone(), CheckpointFile::default(), drop);
+        let host = host_for_page(self.credentials.clone(), CheckpointFile::default(), drop);
         match request {
             QueryRequest::CheckConnections(CheckConnections { plan_json, api_key }) => {
                 reply::<CheckConnections>(

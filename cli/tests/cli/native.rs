@@ -257,3 +257,23 @@ fn concurrent_processes_can_write_the_same_file() {
         assert!(all.into_iter().all(|mut child| child.wait().unwrap().success()));
     }
 }
+
+#[test]
+fn started_at_follows_the_search_for_the_leader() {
+    let (before, delay) = (jiff::Timestamp::now(), Duration::from_millis(900));
+    let is_first = std::sync::atomic::AtomicBool::new(true);
+    let node = fwit_test_support::plain_server::serve(move |_| {
+        if is_first.swap(false, Ordering::Relaxed) {
+            std::thread::sleep(delay);
+        }
+        ("200 OK", r#"{"status":"ok","node":"n1","role":"leader","data":""}"#.into())
+    });
+    let (folder, plan) =
+        (TempDir::new().unwrap(), plan_with_load(&node, &json!({ "duration_s": 1 })));
+    let (_, text) = wait_for_exit(spawn_native_run(folder.path(), "true", &plan));
+    let saved: Value =
+        serde_json::from_slice(&fs::read(folder.path().join("run.fwit.json")).expect(&text))
+            .unwrap();
+    let started: jiff::Timestamp = saved["started_at"].as_str().unwrap().parse().unwrap();
+    assert!(started >= before + delay, "{before} {started}");
+}

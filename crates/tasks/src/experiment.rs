@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::experiment::format::PeriodRecord;
+use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
+use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{
     self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentOutcome,
 };
@@ -26,15 +27,24 @@ pub struct ExperimentTask {
 }
 
 impl ExperimentTask {
-    pub fn from_request(mut start: StartRequest) -> Result<ExperimentTask, RunFailure> {
-        let (file, mut experiment) =
+    pub fn from_request(start: StartRequest) -> Result<ExperimentTask, RunFailure> {
+        let (file, experiment) =
             experiment::read_experiment(start.plan_json.as_bytes()).map_err(|e| e.to_string())?;
+        ExperimentTask::new(experiment, file.periods, start)
+    }
+
+    /// Loads the data files of `start`, and ignores its plan.
+    pub fn new(
+        mut experiment: Experiment,
+        finished_periods: Vec<PeriodRecord>,
+        mut start: StartRequest,
+    ) -> Result<ExperimentTask, RunFailure> {
         let inputs = Arc::new(experiment.load_inputs(std::mem::take(&mut start.inputs))?);
         Ok(ExperimentTask {
             experiment,
             start,
             calibration_facts: Vec::new(),
-            finished_periods: file.periods,
+            finished_periods,
             inputs,
         })
     }
@@ -45,6 +55,18 @@ impl ExperimentTask {
         host: &impl TaskHost,
         handle: &RunHandle,
     ) -> Result<Box<OpenedExperiment>, RunFailure> {
+        let outcome =
+            self.run_periods(host, handle, &|task, event| task.report(host, event)).await?;
+        self.to_result(host, outcome)
+    }
+
+    /// Runs the periods that have not finished yet.
+    pub async fn run_periods(
+        &mut self,
+        host: &impl TaskHost,
+        handle: &RunHandle,
+        on_event: &dyn Fn(&ExperimentTask, &ExperimentEvent<'_>),
+    ) -> Result<ExperimentOutcome, RunFailure> {
         let mut plans =
             Vec::from_iter(self.experiment.variants.iter_mut().map(|variant| &mut variant.plan));
         let transports = host.connect(&mut plans, &mut self.start.api_key)?;
@@ -53,10 +75,10 @@ impl ExperimentTask {
         let on_tick = |monitor: &mut _, now| host.report_disturbances(monitor, now);
         let environment = self.environment(&transport, host.clock(), &on_tick, handle);
         match host
-            .execute_experiment(&self.experiment, environment, &|event| self.report(host, &event))
+            .execute_experiment(&self.experiment, environment, &|event| on_event(self, &event))
             .await
         {
-            Ok(outcome) => self.to_result(host, outcome),
+            Ok(outcome) => Ok(outcome),
             Err(error) => Err(host
                 .explain_start_error(error, &self.experiment.plans()[0].cluster, &transports[0])
                 .await),
@@ -106,16 +128,23 @@ impl ExperimentTask {
         host: &impl TaskHost,
         outcome: ExperimentOutcome,
     ) -> Result<Box<OpenedExperiment>, RunFailure> {
+        let (file, view) = self.assemble_result(outcome, host.timestamp(Micros::ZERO))?;
+        Ok(Box::new(OpenedExperiment { json: fwit_plan::json::to_compact_string(&file), view }))
+    }
+
+    pub fn assemble_result(
+        &self,
+        outcome: ExperimentOutcome,
+        finished_at: String,
+    ) -> Result<(ExperimentFile, ExperimentView), RunFailure> {
         let metadata = ExperimentMetadata {
             id: self.start.run_id.clone(),
             started_at: self.start.started_at.clone(),
-            finished_at: host.timestamp(Micros::ZERO),
+            finished_at,
             environment: self.start.environment.clone(),
             calibration: self.calibration_facts.clone(),
         };
-        let (file, view) =
-            experiment::assemble_experiment_result(&self.experiment, outcome, metadata)
-                .map_err(|error| error.to_string())?;
-        Ok(Box::new(OpenedExperiment { json: fwit_plan::json::to_compact_string(&file), view }))
+        experiment::assemble_experiment_result(&self.experiment, outcome, metadata)
+            .map_err(|error| error.to_string().into())
     }
 }

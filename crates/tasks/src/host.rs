@@ -1,7 +1,7 @@
 //! What a task needs from the program that executes it.
 
 use fwit_analysis::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
-use fwit_analysis::run::view::{RunEndReason, RunFile};
+use fwit_analysis::run::view::{LiveRunPhase, RunEndReason, RunFile};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, RunStartError};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
@@ -66,8 +66,13 @@ pub trait TaskHost {
     /// Reports what has disturbed the load generator since the last call.
     fn report_disturbances(&self, monitor: &mut DisturbanceMonitor, now: Micros);
 
-    /// Called once per second. The argument returns the run so far, from the given second on.
-    fn save_checkpoint(&self, _run_so_far: &dyn Fn(usize) -> RunFile) {}
+    /// Called once per second. The function returns the run so far, from the given second on.
+    fn record_progress(&self, _phase: LiveRunPhase, _run_so_far: &dyn Fn(usize) -> RunFile) {}
+
+    /// Whether a page receives the messages, and so needs checkpoints.
+    fn has_page(&self) -> bool {
+        true
+    }
 
     /// The origin whose CORS rules apply to the requests. `None` without a browser.
     fn page_origin(&self) -> Option<String> {

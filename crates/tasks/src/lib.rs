@@ -1,7 +1,7 @@
-//! The tasks that the page gives to an engine: runs, experiments, trials and connection checks. The
-//! web worker and `fwit serve --native` differ only in their [`TaskHost`].
+//! The tasks of an engine: runs, experiments, trials and connection checks. The web worker and the
+//! CLI differ only in their [`TaskHost`].
 //!
-//! Tested in tests/e2e and cli/tests/cli/native_engine.rs.
+//! Tested in tests/e2e and cli/tests.
 
 pub mod check;
 pub mod experiment;

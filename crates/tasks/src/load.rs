@@ -1,4 +1,4 @@
-//! Runs a plan, and sends its snapshots and checkpoints to the page.
+//! Runs a plan, and sends its snapshots and checkpoints to the host.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -28,7 +28,7 @@ pub struct RunTask {
     pub plan: Plan,
     pub search: Option<Rc<CapacitySearch>>,
     pub start: StartRequest,
-    inputs: RunInputs,
+    pub inputs: RunInputs,
 }
 
 impl RunTask {
@@ -122,17 +122,18 @@ impl CheckpointSender {
     }
 
     fn send_if_due<H: TaskHost>(&self, host: &H, run: &HostRun<H>, handle: &RunHandle) {
-        if run.phase.get() == LiveRunPhase::Starting {
-            return;
-        }
+        let has_started = run.phase.get() != LiveRunPhase::Starting;
         let now = run.shared.clock.now();
-        if !self.has_load_started.replace(true) {
+        if has_started && !self.has_load_started.replace(true) {
             // The start of the run's second 0, so that a node's log can be compared with the run.
             let start = run.shared.windows.get().start;
             self.metadata.borrow_mut().started_at = host.timestamp(now.since(start));
         }
         let run_so_far = |from| RunReporter::new(run).to_recovery_file(&self.metadata(host), from);
-        host.save_checkpoint(&run_so_far);
+        host.record_progress(run.phase.get(), &run_so_far);
+        if !has_started || !host.has_page() {
+            return;
+        }
         if handle.needs_full_checkpoint.take() {
             self.seconds_sent.set(0);
         } else if now.since(self.last_sent_at.get()) < CHECKPOINT_INTERVAL {

@@ -1,11 +1,10 @@
-//! This process as the host of the page's tasks.
+//! This process as the host of tasks, which come from the command line or from a page.
 
 use std::cell::RefCell;
-use std::rc::Rc;
 use std::time::Duration;
 
 use fwit_analysis::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
-use fwit_analysis::run::view::{RunEndReason, RunFile};
+use fwit_analysis::run::view::{LiveRunPhase, RunEndReason, RunFile};
 use fwit_engine::live_run::RunStartError;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_native_transport::clock::NativeClock;
@@ -18,28 +17,43 @@ use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_tasks::TaskHost;
 use fwit_worker_protocol::{FromWorker, RunFailure};
 
-use super::credentials::EngineCredentials;
 use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
 use crate::native::{CpuMonitor, probe_first_node_error_text};
 use crate::run_metadata;
 
-pub struct NativeHost {
-    credentials: Rc<EngineCredentials>,
-    send: Box<dyn Fn(FromWorker)>,
+/// Starts a task, and shows its progress.
+pub trait Frontend {
+    fn is_page(&self) -> bool;
+
+    /// See [`TaskHost::connect`].
+    fn connect(
+        &self,
+        plans: &mut [&mut Plan],
+        api_key: &mut Option<String>,
+    ) -> anyhow::Result<Vec<NativeTransport>>;
+
+    fn receive(&self, message: FromWorker);
+
+    fn publish_metrics(&self, _run_so_far: &dyn Fn() -> RunFile) {}
+}
+
+pub struct NativeHost<'a> {
+    clock: NativeClock,
+    frontend: Box<dyn Frontend + 'a>,
     checkpoints: RefCell<RunCheckpointWriter>,
     cpu: CpuMonitor,
     key_mask: RefCell<SecretMask>,
 }
 
-impl NativeHost {
+impl<'a> NativeHost<'a> {
     pub fn new(
-        credentials: Rc<EngineCredentials>,
+        clock: NativeClock,
         checkpoint: CheckpointFile,
-        send: impl Fn(FromWorker) + 'static,
-    ) -> NativeHost {
+        frontend: impl Frontend + 'a,
+    ) -> Self {
         NativeHost {
-            credentials,
-            send: Box::new(send),
+            clock,
+            frontend: Box::new(frontend),
             checkpoints: RunCheckpointWriter::new(checkpoint).into(),
             cpu: CpuMonitor::default(),
             key_mask: SecretMask::for_api_key(None).into(),
@@ -47,25 +61,16 @@ impl NativeHost {
     }
 }
 
-/// Runs work as a task of its own, so that a panic ends only that work.
-pub async fn isolate<T: 'static, E: From<String> + 'static>(
-    work: impl Future<Output = Result<T, E>> + 'static,
-) -> Result<T, E> {
-    let crashed =
-        |_| Err("fwit has an internal error. Its terminal shows the details.".to_string().into());
-    tokio::task::spawn_local(Box::pin(work)).await.unwrap_or_else(crashed)
-}
-
-impl TaskHost for NativeHost {
+impl TaskHost for NativeHost<'_> {
     type Transport = NativeTransport;
     type Clock = NativeClock;
 
     fn send_message(&self, message: FromWorker) {
-        (self.send)(message);
+        self.frontend.receive(message);
     }
 
     fn clock(&self) -> NativeClock {
-        self.credentials.clock()
+        self.clock
     }
 
     fn timestamp(&self, ago: Micros) -> String {
@@ -77,7 +82,7 @@ impl TaskHost for NativeHost {
         plans: &mut [&mut Plan],
         api_key: &mut Option<String>,
     ) -> Result<Vec<NativeTransport>, String> {
-        let transports = self.credentials.connect(plans, api_key);
+        let transports = self.frontend.connect(plans, api_key);
         self.key_mask.replace(SecretMask::for_api_key(api_key.as_deref()));
         transports.map_err(|error| format!("{error:#}"))
     }
@@ -116,7 +121,14 @@ impl TaskHost for NativeHost {
         self.cpu.sample_utilization(monitor, now);
     }
 
-    fn save_checkpoint(&self, run_so_far: &dyn Fn(usize) -> RunFile) {
-        self.checkpoints.borrow_mut().write_if_due(run_so_far);
+    fn record_progress(&self, phase: LiveRunPhase, run_so_far: &dyn Fn(usize) -> RunFile) {
+        self.frontend.publish_metrics(&|| run_so_far(usize::MAX));
+        if phase != LiveRunPhase::Starting {
+            self.checkpoints.borrow_mut().write_if_due(run_so_far);
+        }
+    }
+
+    fn has_page(&self) -> bool {
+        self.frontend.is_page()
     }
 }

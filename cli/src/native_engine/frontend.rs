@@ -1,0 +1,52 @@
+//! A page as the origin of native tasks.
+
+use std::rc::Rc;
+
+use anyhow::Result;
+use fwit_native_transport::transport::NativeTransport;
+use fwit_plan::plan::Plan;
+use fwit_worker_protocol::FromWorker;
+
+use super::credentials::EngineCredentials;
+use crate::checkpoint::CheckpointFile;
+use crate::native_host::{Frontend, NativeHost};
+
+struct PageFrontend<S> {
+    credentials: Rc<EngineCredentials>,
+    send: S,
+}
+
+impl<S: Fn(FromWorker)> Frontend for PageFrontend<S> {
+    fn is_page(&self) -> bool {
+        true
+    }
+
+    fn connect(
+        &self,
+        plans: &mut [&mut Plan],
+        api_key: &mut Option<String>,
+    ) -> Result<Vec<NativeTransport>> {
+        self.credentials.connect(plans, api_key)
+    }
+
+    fn receive(&self, message: FromWorker) {
+        (self.send)(message);
+    }
+}
+
+pub fn host_for_page(
+    credentials: Rc<EngineCredentials>,
+    checkpoint: CheckpointFile,
+    send: impl Fn(FromWorker) + 'static,
+) -> NativeHost<'static> {
+    NativeHost::new(credentials.clock(), checkpoint, PageFrontend { credentials, send })
+}
+
+/// Runs work as a task of its own, so that a panic ends only that work.
+pub async fn isolate<T: 'static, E: From<String> + 'static>(
+    work: impl Future<Output = Result<T, E>> + 'static,
+) -> Result<T, E> {
+    let crashed =
+        |_| Err("fwit has an internal error. Its terminal shows the details.".to_string().into());
+    tokio::task::spawn_local(Box::pin(work)).await.unwrap_or_else(crashed)
+}

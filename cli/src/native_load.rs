@@ -1,0 +1,116 @@
+//! Runs the plan or the experiment of the command line without a browser.
+
+use std::rc::Rc;
+
+use anyhow::Result;
+use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::view::ExperimentView;
+use fwit_engine::load::capacity::CapacitySearch;
+use fwit_native_transport::transport::NativeTransport;
+use fwit_plan::plan::Plan;
+use fwit_run_file::format::RunFile;
+use fwit_tasks::RunHandle;
+use fwit_tasks::load::RunTask;
+use fwit_worker_protocol::{FromWorker, StartRequest};
+
+use crate::inputs;
+use crate::interrupt::InterruptFlag;
+use crate::native::{
+    NativeClientConfig, add_trusted_origins, block_on_local, describe_native_environment,
+};
+use crate::native_host::{Frontend, NativeHost};
+use crate::periods::{PeriodObserver, new_experiment_task};
+use crate::progress::ProgressReporter;
+use crate::run_metadata::new_start_request;
+use crate::start_error::start_error_with_trust_hint;
+use crate::status_line::StatusLine;
+
+struct TerminalFrontend<'a> {
+    config: &'a NativeClientConfig,
+    interrupt: &'a InterruptFlag,
+    progress: &'a ProgressReporter,
+    handle: &'a RunHandle,
+}
+
+impl<'a> TerminalFrontend<'a> {
+    fn into_host(self) -> NativeHost<'a> {
+        NativeHost::new(self.config.network.clock, self.config.checkpoint.clone(), self)
+    }
+}
+
+impl Frontend for TerminalFrontend<'_> {
+    fn is_page(&self) -> bool {
+        false
+    }
+
+    fn connect(
+        &self,
+        plans: &mut [&mut Plan],
+        api_key: &mut Option<String>,
+    ) -> Result<Vec<NativeTransport>> {
+        api_key.clone_from(&self.config.api_key);
+        plans.iter().map(|plan| self.config.transport_for(&plan.cluster)).collect()
+    }
+
+    fn receive(&self, message: FromWorker) {
+        let FromWorker::Snapshot(live) = message else { return };
+        if self.interrupt.is_interrupted() {
+            self.handle.stop.request_stop();
+        }
+        let line = StatusLine::from(&*live);
+        // There is no rate before the end of the first second.
+        if !line.is_in_first_second() {
+            self.progress.update(line.progress_fraction(), &line.to_text());
+        }
+    }
+
+    fn publish_metrics(&self, run_so_far: &dyn Fn() -> RunFile) {
+        self.progress
+            .metrics
+            .publish_run(|| Some(RunFile { finished_at: String::new(), ..run_so_far() }));
+    }
+}
+
+/// # Errors
+/// When no node responds, the nodes reject the API key, or the leader's address is not trusted.
+pub fn run_plan_natively(
+    mut plan: Plan,
+    search: Option<CapacitySearch>,
+    config: &NativeClientConfig,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
+) -> Result<RunFile> {
+    let start = new_start_request(describe_native_environment())?;
+    let inputs = config.prepare(&mut plan, progress)?;
+    let task = RunTask { plan, search: search.map(Rc::new), start, inputs };
+    let handle = &RunHandle::default();
+    let host = TerminalFrontend { config, interrupt, progress, handle }.into_host();
+    block_on_local(task.execute(&host, handle))?.map_err(start_error_with_trust_hint)
+}
+
+/// `before_period` is called before each period with its variant's index.
+pub fn run_experiment_natively(
+    file: &ExperimentFile,
+    config: &NativeClientConfig,
+    before_period: &dyn Fn(usize) -> Result<()>,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
+) -> Result<(ExperimentFile, ExperimentView)> {
+    let start = StartRequest {
+        inputs: config.inputs.clone(),
+        ..new_start_request(describe_native_environment())?
+    };
+    let mut task = new_experiment_task(file, start)?;
+    for variant in &mut task.experiment.variants {
+        add_trusted_origins(&mut variant.plan.cluster, &config.trusted_origins)?;
+    }
+    inputs::announce_plans(&task.experiment.plans(), progress);
+    let observer =
+        PeriodObserver::new(config.checkpoint.clone(), before_period, interrupt, progress);
+    let handle = &observer.handle;
+    let host = TerminalFrontend { config, interrupt, progress, handle }.into_host();
+    let outcome = block_on_local(
+        task.run_periods(&host, handle, &|task, event| observer.handle_event(task, event)),
+    )?;
+    observer.finish(&task, outcome.map_err(start_error_with_trust_hint)?)
+}
