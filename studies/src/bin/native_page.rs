@@ -20,6 +20,7 @@ const PAGE_BYTES: f64 = 4_096.0;
 
 struct Study {
     fwit: String,
+    uses_small_pages: bool,
     plan: Value,
     folder: TempDir,
     server: NativeServer,
@@ -30,15 +31,28 @@ fn main() -> Result<()> {
         bail!("arguments: FWIT PLAN ROUNDS|memory")
     };
     let folder = TempDir::new()?;
-    let server =
-        NativeServer::start(Command::new(fwit), &PageServer::dist_folder()?, folder.path(), &[]);
+    let uses_small_pages = mode == "memory";
+    let server = NativeServer::start(
+        fwit_command(fwit, uses_small_pages),
+        &PageServer::dist_folder()?,
+        folder.path(),
+        &[],
+    );
     let study = Study {
         fwit: fwit.clone(),
+        uses_small_pages,
         plan: serde_json::from_slice(&std::fs::read(plan)?)?,
         folder,
         server,
     };
     if mode == "memory" { study.compare_memory() } else { study.compare_rates(mode.parse()?) }
+}
+
+/// With transparent huge pages, the resident memory changes in steps of 2 MB, which hide its growth.
+fn fwit_command(path: &str, uses_small_pages: bool) -> Command {
+    let mut command = Command::new(path);
+    command.envs(uses_small_pages.then_some(("MIMALLOC_ALLOW_THP", "0")));
+    command
 }
 
 fn stat(process: &Child) -> Result<ProcessStat> {
@@ -63,7 +77,7 @@ impl Study {
 
     fn spawn_cli(&self) -> Result<Child> {
         std::fs::write(self.folder.path().join("plan.json"), self.plan.to_string())?;
-        let mut command = Command::new(&self.fwit);
+        let mut command = fwit_command(&self.fwit, self.uses_small_pages);
         command.args(["run", "plan.json", "--native", "-o", "cli.json"]).current_dir(&self.folder);
         Ok(command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?)
     }
@@ -124,7 +138,7 @@ impl Study {
         }
         let (mut cli, start) = (self.spawn_cli()?, Instant::now());
         println!("| MB after | `fwit serve` | `fwit run` | native page | fetch page |");
-        let result = [1, 10].into_iter().try_for_each(|minutes| {
+        let result = [1, 4, 7, 10].into_iter().try_for_each(|minutes| {
             std::thread::sleep(Duration::from_mins(minutes).saturating_sub(start.elapsed()));
             print!("| {minutes} min |");
             for process in [&self.server.process, &cli] {
