@@ -3,10 +3,11 @@
 use std::convert::Infallible;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Context;
 use axum::http::Request;
-use fwit_http_server::listen::{self, HEADER_READ_TIMEOUT, ListenScope};
+use fwit_http_server::listen::{self, HeaderLimits, ListenScope};
 use fwit_http_server::page::{static_file_router, with_page_headers_and_null_route};
 use fwit_http_server::shutdown::shutdown_signal;
 use hyper::body::Incoming;
@@ -19,6 +20,11 @@ use crate::key::GatewayApiKey;
 use crate::proxy::{GatewayState, ProxiedNode};
 use crate::tls;
 use crate::upstream::UpstreamClient;
+
+/// The timeout is longer than browsers keep unused connections. The gateway responds with 431 at a
+/// much smaller size.
+const HEADER_LIMITS: HeaderLimits =
+    HeaderLimits { timeout: Duration::from_secs(60), max_bytes: Some(256 << 10) };
 
 /// Runs until a signal, or the end of standard input, stops it.
 ///
@@ -106,7 +112,7 @@ async fn serve_until_shutdown(
     }
     if let Some((router, port_listeners)) = page {
         for listener in port_listeners {
-            tokio::spawn(listen::serve_http(listener, router.clone()));
+            tokio::spawn(listen::serve_with_limits(listener, router.clone(), HEADER_LIMITS));
         }
     }
     let stopped = shutdown_signal(flags.exit_on_stdin_eof).context("signals")?;
@@ -120,7 +126,7 @@ fn serve_node(
     gateway: Arc<GatewayState>,
     index: usize,
 ) -> impl Future<Output = ()> + Send {
-    listen::serve_connections(listener, HEADER_READ_TIMEOUT, move |local: IpAddr| {
+    listen::serve_connections(listener, HEADER_LIMITS, move |local: IpAddr| {
         let gateway = gateway.clone();
         service_fn(move |request: Request<Incoming>| {
             let gateway = gateway.clone();

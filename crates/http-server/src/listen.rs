@@ -5,7 +5,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use axum::body::Body;
 use axum::http::{Request, Response};
 use hyper::body::Incoming;
@@ -15,10 +15,17 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::net::TcpListener;
 
-/// Also applies while a connection is idle, so it is longer than browsers keep unused connections.
-pub const HEADER_READ_TIMEOUT: Duration = Duration::from_secs(60);
-/// The gateway responds with 431 at a much lower limit.
-const MAX_HEADER_BUFFER_BYTES: usize = 256 << 10;
+/// What a client may use for the headers of a request.
+#[derive(Debug, Clone, Copy)]
+pub struct HeaderLimits {
+    /// Also applies while a connection is idle.
+    pub timeout: Duration,
+    /// `None` is hyper's default.
+    pub max_bytes: Option<usize>,
+}
+
+const DEFAULT_HEADER_LIMITS: HeaderLimits =
+    HeaderLimits { timeout: Duration::from_secs(30), max_bytes: None };
 
 /// The addresses to listen on.
 #[derive(Debug, Clone, Copy)]
@@ -79,9 +86,7 @@ pub async fn bind_loopback_v4_and_v6(port: u16) -> anyhow::Result<Vec<TcpListene
 }
 
 pub async fn bind_address(address: SocketAddr) -> anyhow::Result<TcpListener> {
-    bind_if_present(address, PORT_FLAGS)
-        .await?
-        .with_context(|| format!("cannot listen on {address}: this machine has no such address"))
+    TcpListener::bind(address).await.map_err(|error| explain_bind_error(error, address, PORT_FLAGS))
 }
 
 pub fn port_in_use_message(port: u16, flag_name: &str) -> String {
@@ -95,30 +100,46 @@ async fn bind_if_present(
 ) -> anyhow::Result<Option<TcpListener>> {
     match TcpListener::bind(address).await {
         Ok(listener) => Ok(Some(listener)),
-        Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
-            anyhow::bail!(port_in_use_message(address.port(), flag_name))
+        Err(error)
+            if address.ip() == Ipv4Addr::LOCALHOST
+                || matches!(
+                    error.kind(),
+                    io::ErrorKind::AddrInUse | io::ErrorKind::PermissionDenied
+                ) =>
+        {
+            Err(explain_bind_error(error, address, flag_name))
         }
-        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
-            anyhow::bail!(
-                "port {} requires elevated privileges; choose another with {flag_name}",
-                address.port()
-            )
-        }
-        Err(_) if address.ip() != IpAddr::V4(Ipv4Addr::LOCALHOST) => Ok(None),
-        Err(error) => Err(error).with_context(|| format!("cannot listen on {address}")),
+        Err(_) => Ok(None),
     }
+}
+
+fn explain_bind_error(error: io::Error, address: SocketAddr, flag_name: &str) -> anyhow::Error {
+    let port = address.port();
+    let cause = match error.kind() {
+        io::ErrorKind::AddrInUse => anyhow!(port_in_use_message(port, flag_name)),
+        io::ErrorKind::PermissionDenied => {
+            anyhow!("port {port} requires elevated privileges; choose another with {flag_name}")
+        }
+        _ => error.into(),
+    };
+    cause.context(format!("cannot listen on {address}"))
 }
 
 /// Serves a port for as long as the process runs. `service` is called for each connection, with the
 /// local address of that connection.
 pub async fn serve_connections<S>(
     listener: TcpListener,
-    header_timeout: Duration,
+    limits: HeaderLimits,
     service: impl Fn(IpAddr) -> S,
 ) where
     S: Service<Request<Incoming>, Response = Response<Body>, Error = Infallible> + Send + 'static,
     S::Future: Send,
 {
+    let mut builder = http1::Builder::new();
+    builder.timer(TokioTimer::new()).header_read_timeout(limits.timeout);
+    if let Some(bytes) = limits.max_bytes {
+        builder.max_buf_size(bytes);
+    }
     loop {
         let Ok((stream, _)) = listener.accept().await else {
             // Perhaps there are too many open files. Wait until some are closed.
@@ -128,12 +149,8 @@ pub async fn serve_connections<S>(
         let Ok(local) = stream.local_addr() else { continue };
         // Without TCP_NODELAY, a small response can be delayed.
         let _ = stream.set_nodelay(true);
-        let connection = http1::Builder::new()
-            .timer(TokioTimer::new())
-            .header_read_timeout(header_timeout)
-            .max_buf_size(MAX_HEADER_BUFFER_BYTES)
-            .serve_connection(TokioIo::new(stream), service(local.ip()))
-            .with_upgrades();
+        let connection =
+            builder.serve_connection(TokioIo::new(stream), service(local.ip())).with_upgrades();
         tokio::spawn(async move {
             // A client that disconnects is not an error here.
             let _ = connection.await;
@@ -143,14 +160,14 @@ pub async fn serve_connections<S>(
 
 /// Serves a router for as long as the process runs.
 pub async fn serve_http(listener: TcpListener, router: axum::Router) {
-    serve_with_header_timeout(listener, router, HEADER_READ_TIMEOUT).await;
+    serve_with_limits(listener, router, DEFAULT_HEADER_LIMITS).await;
 }
 
-/// `axum::serve` has no such timeout.
-async fn serve_with_header_timeout(listener: TcpListener, router: axum::Router, timeout: Duration) {
+/// `axum::serve` has no such limits.
+pub async fn serve_with_limits(listener: TcpListener, router: axum::Router, limits: HeaderLimits) {
     // Prepare the router once, not for each request.
     let service = TowerToHyperService::new(router.with_state(()));
-    serve_connections(listener, timeout, move |_| service.clone()).await;
+    serve_connections(listener, limits, move |_| service.clone()).await;
 }
 
 #[cfg(test)]
@@ -167,7 +184,7 @@ mod tests {
 
     use super::*;
 
-    /// Far below [`HEADER_READ_TIMEOUT`], so that a test can wait for it.
+    /// Far below the default, so that a test can wait for it.
     const SHORT_HEADER_TIMEOUT: Duration = Duration::from_millis(500);
     const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -214,7 +231,11 @@ mod tests {
             .route("/", any(async || "at once"))
             .route("/slow", any(slow))
             .route("/echo", any(echo));
-        tokio::spawn(serve_with_header_timeout(listener, router, SHORT_HEADER_TIMEOUT));
+        tokio::spawn(serve_with_limits(
+            listener,
+            router,
+            HeaderLimits { timeout: SHORT_HEADER_TIMEOUT, max_bytes: None },
+        ));
 
         // On a busy machine, connecting and sending can take longer than the limit. Then try again.
         let mut response = loop {

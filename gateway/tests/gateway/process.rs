@@ -34,7 +34,8 @@ fn error_names_port_in_use() {
     let port = taken.local_addr().unwrap().port();
     let nodes = ["--node=a=http://127.0.0.1:1", "--node=b=http://127.0.0.1:2", "--token"];
     let text = startup_failure_output(&[&nodes[..], &[&format!("--port={first}")]].concat());
-    let expected = format!("port {port} is taken by another program; choose another");
+    let expected =
+        format!("127.0.0.1:{port}: port {port} is taken by another program; choose another");
     assert!(text.contains(&expected) && text.contains("--port"), "{text}");
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("index.html"), "").unwrap();
