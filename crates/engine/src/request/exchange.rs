@@ -119,6 +119,12 @@ impl Exchange {
         }
     }
 
+    /// Whether the response is one with which servers refuse a duplicate.
+    pub fn is_refusal(&self) -> bool {
+        self.outcome == RequestOutcome::Conflict
+            || [400, 422].contains(&self.status()) && !self.is_token_rejected
+    }
+
     pub fn reply(&self) -> Option<&TransportResponse> {
         self.response.as_ref().ok()?.as_ref()
     }

@@ -11,7 +11,6 @@ use fwit_plan::protocol::Operation;
 use fwit_quantities::sample::RequestOutcome;
 
 use crate::consistency::history::may_have_taken_effect;
-use crate::request::exchange::{Exchange, OperationRequest};
 
 /// Maximum number of keys that are remembered: about 200 MB if all have captured values.
 pub(super) const MAX_CREATED_KEYS: usize = 1_000_000;
@@ -136,6 +135,16 @@ pub(crate) struct CreatedItems {
     pub withheld: BTreeMap<(usize, usize), u64>,
 }
 
+/// What a create request and its response show about upserts.
+pub(crate) struct CompletedCreate<'a> {
+    pub operation: &'a Operation,
+    /// The item whose create it repeats.
+    pub repeats: Option<&'a SharedPoolItem>,
+    pub filled_columns: ColumnSet,
+    pub status: u16,
+    pub is_refusal: bool,
+}
+
 impl CreatedItems {
     /// Returns `false` if there are too many to remember it.
     pub fn try_insert(&mut self, op: usize, node: u16, item: &SharedPoolItem) -> bool {
@@ -155,8 +164,7 @@ impl CreatedItems {
     pub fn record_create(
         &mut self,
         op: usize,
-        request: &OperationRequest<'_>,
-        exchange: &Exchange,
+        create: &CompletedCreate<'_>,
         items: &[SharedPoolItem],
     ) {
         let exists = |item: &SharedPoolItem| {
@@ -164,33 +172,32 @@ impl CreatedItems {
                 .get(&item.borrow().id)
                 .is_some_and(|known| !known.may_be_deleted() && Rc::ptr_eq(&known.item, item))
         };
-        let is_valid_repetition = request.repeats.as_ref().is_some_and(exists);
+        let is_valid_repetition = create.repeats.is_some_and(exists);
         let evidence = self.evidence.entry(op).or_default();
         let is_equivalent =
-            is_valid_repetition || evidence.successes > 0 && !needs_repetition(request.operation);
+            is_valid_repetition || evidence.successes > 0 && !needs_repetition(create.operation);
         if let Some(first) = items.first().map(|item| item.borrow()) {
             if evidence.successes == 0 {
                 evidence.first_id.clone_from(&first.id.text);
             }
-            let has_duplicate = !request.operation.create.always_creates
+            let has_duplicate = !create.operation.create.always_creates
                 && items.iter().any(|item| item.borrow().is_duplicate);
-            let has_status_201 =
-                exchange.status() == 201 && !request.operation.create.always_creates;
+            let has_status_201 = create.status == 201 && !create.operation.create.always_creates;
             evidence.successes += 1;
             evidence.has_distinct_ids |= evidence.first_id != first.id.text;
             evidence.has_status_201 |= has_status_201;
             evidence.has_duplicate |= has_duplicate;
             evidence.has_duplicate_with_201 |= has_duplicate && has_status_201;
             evidence.is_tested |= is_equivalent;
-        } else if is_equivalent && is_refusal(exchange) {
+        } else if is_equivalent && create.is_refusal {
             evidence.refusals += 1;
             evidence.is_tested |= evidence.refusals >= MIN_REFUSALS;
         }
-        let is_useful = is_equivalent && (!items.is_empty() || is_refusal(exchange));
-        if let Some(values) = request.values.as_ref().filter(|_| is_useful) {
-            evidence.tested_columns |= values.filled_columns.get();
+        let is_useful = is_equivalent && (!items.is_empty() || create.is_refusal);
+        if is_useful {
+            evidence.tested_columns |= create.filled_columns;
         }
-        evidence.failed_repetitions += u32::from(request.repeats.is_some() && !is_useful);
+        evidence.failed_repetitions += u32::from(create.repeats.is_some() && !is_useful);
     }
 
     pub fn record_delete_start(&mut self, id: &ItemId) {
@@ -284,10 +291,4 @@ impl CreatedItems {
 /// Whether only a request with the same values can reveal an upsert.
 pub(super) fn needs_repetition(operation: &Operation) -> bool {
     operation.create.has_supplied_values && !operation.create.always_creates
-}
-
-/// Whether the response is one with which servers refuse a duplicate.
-pub(super) fn is_refusal(exchange: &Exchange) -> bool {
-    exchange.outcome == RequestOutcome::Conflict
-        || [400, 422].contains(&exchange.status()) && !exchange.is_token_rejected
 }

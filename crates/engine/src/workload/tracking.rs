@@ -7,7 +7,7 @@ use fwit_plan::protocol::{Operation, OperationKind, percent_decode};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
-use super::created_items::{ItemId, ItemOrigin, PoolItem, SharedPoolItem};
+use super::created_items::{CompletedCreate, ItemId, ItemOrigin, PoolItem, SharedPoolItem};
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
@@ -102,7 +102,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                         .count_write(chosen.op, RemainingReason::KeyLimit);
                 }
             }
-            created.record_create(chosen.op, request, exchange, &items);
+            let create = CompletedCreate {
+                operation: request.operation,
+                repeats: request.repeats.as_ref(),
+                filled_columns: request
+                    .values
+                    .as_ref()
+                    .map(|values| values.filled_columns.get())
+                    .unwrap_or_default(),
+                status: exchange.status(),
+                is_refusal: exchange.is_refusal(),
+            };
+            created.record_create(chosen.op, &create, &items);
         }
         // A repetition that returns the same record has written the same value again.
         for item in

@@ -6,7 +6,7 @@ use std::cell::RefCell;
 use fwit_run_file::count_format::format_count_with_noun;
 
 use super::created_items::{
-    CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem, is_refusal, needs_repetition,
+    CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem, needs_repetition,
 };
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
@@ -49,7 +49,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let (exchange, items) = self
                 .send_unmeasured_operation(chosen, &request, node, RetryPolicy::AtMostOnce)
                 .await;
-            if !is_refusal(&exchange) {
+            if !exchange.is_refusal() {
                 return items;
             }
         }
