@@ -87,7 +87,7 @@ fn a_diverged_follower_fails_only_the_comparison_of_nodes() {
             code == Some(99)
                 && failed.count() == 1
                 && text.contains("✓ counters add up")
-                && text.contains("✓ acknowledged writes are kept"),
+                && text.contains("✓ no acknowledged write is lost"),
             "{text}"
         );
         assert_eq!(

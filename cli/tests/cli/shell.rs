@@ -165,7 +165,7 @@ fn lost_writes_fail_unless_findings_are_allowed() {
     checked["verify"] = json!(true);
     fs::write(&path, checked.to_string()).unwrap();
     let (code, out, stderr) = run_fwit(dir, &["run", "kept.json", "-o", "run.json", "--details"]);
-    assert!(code == Some(0) && out.contains("✓ acknowledged writes are kept"), "{out}{stderr}");
+    assert!(code == Some(0) && out.contains("✓ no acknowledged write is lost"), "{out}{stderr}");
     let mut run: Value =
         serde_json::from_str(&fs::read_to_string(dir.join("run.json")).unwrap()).unwrap();
     run["verification"]["missing"] = json!(80);

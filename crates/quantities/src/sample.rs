@@ -80,7 +80,7 @@ impl RequestOutcome {
             RequestOutcome::NotFound => "not found",
             RequestOutcome::NotLeader => "not leader",
             RequestOutcome::RateLimited => "rate limited",
-            RequestOutcome::WrongAnswer => "wrong answer",
+            RequestOutcome::WrongAnswer => "invalid response",
             other => other.name(),
         }
     }

@@ -26,7 +26,14 @@ pub fn summarize_checks(checks: &[Check]) -> String {
 pub fn describe_check(check: &Check) -> String {
     let waiver = check.waiver.filter(|_| check.status != CheckStatus::Passed);
     let waiver = waiver.map(|waiver| format!(" ({})", waiver.label())).unwrap_or_default();
-    format!("{}: {}{waiver}", check.name_with_variant(), check.detail)
+    // JSON and JUnit keep the released names.
+    let name = match check.kind {
+        CheckKind::Requests => "requests succeed",
+        CheckKind::WritesKept => "no acknowledged write is lost",
+        _ => &check.name,
+    };
+    let variant = check.variant.as_ref().map(|variant| format!("{variant}: ")).unwrap_or_default();
+    format!("{variant}{name}: {}{waiver}", check.detail)
 }
 
 /// Describes the most serious check that failed or was not checked. Checks that are not waived take
