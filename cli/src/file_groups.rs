@@ -5,8 +5,8 @@ use std::io::Cursor;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_import::MAX_ARCHIVE_FILES;
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
+use fwit_import::{ImportError, MAX_ARCHIVE_FILES};
 
 use crate::files::{self, OpenedItem};
 use crate::flags::ImportFlags;
@@ -70,11 +70,14 @@ impl FileGroup {
 /// A folder may hold unrelated files.
 pub fn report_skipped_file(error: &anyhow::Error) {
     // The list of the known formats is too long to repeat for each file.
-    let text = format!("{error:#}");
-    crate::terminal::print_stderr_line(&format!(
-        "Skipped {}",
-        text.split(". Supported files").next().unwrap_or_default()
-    ));
+    let text = match error.downcast_ref() {
+        Some(ImportError::UnknownFormat { reason, .. }) => format!(
+            "{error}: {}",
+            ImportError::UnknownFormat { reason: reason.clone(), advice: String::new() }
+        ),
+        _ => format!("{error:#}"),
+    };
+    crate::terminal::print_stderr_line(&format!("Skipped {text}"));
 }
 
 pub fn expand_folders(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {

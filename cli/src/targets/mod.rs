@@ -156,7 +156,7 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
         });
     }
     let items = files::open_items(path).map_err(|error| match error.downcast_ref() {
-        Some(fwit_import::ImportError::UnknownFormat(_)) => anyhow!(
+        Some(fwit_import::ImportError::UnknownFormat { .. }) => anyhow!(
             "{name} is no plan: a plan has the fields `cluster` and `load`. To get one, name the request with flags, such as\n  \
              fwit plan URL -X POST --body TEXT -H 'NAME: VALUE' -c 10 --duration 30s --threshold 'p95 < 500ms' > plan.json\n  \
              fwit run plan.json --native\n\

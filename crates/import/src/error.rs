@@ -4,8 +4,12 @@
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
     /// No importer recognizes it.
-    #[error("fwit does not know this kind of file: {0}.")]
-    UnknownFormat(String),
+    #[error("fwit does not know this kind of file: {reason}.{advice}")]
+    UnknownFormat {
+        reason: String,
+        /// Empty, or a space and a sentence that lists the supported formats.
+        advice: String,
+    },
     /// An importer recognizes it, but it is damaged.
     #[error("This {format} file is damaged at {location}: {reason}.")]
     Malformed {

@@ -142,7 +142,10 @@ fn parse_file_content(
     let (text, saw_non_utf8) = Windows1252FallbackReader::wrap_with_non_utf8_flag(text);
     let mut input = ImportInput::new(name, text)?.with_overrides(overrides);
     if input.head().is_empty() {
-        return Err(ImportError::UnknownFormat("it is empty".into()));
+        return Err(ImportError::UnknownFormat {
+            reason: "it is empty".into(),
+            advice: String::new(),
+        });
     }
     if let Some(kind) = FwitFileKind::from_written_keys(input.head()) {
         let json = source::to_plain_json(&input.read_remaining_bytes()?).map_err(|error| {
@@ -246,7 +249,7 @@ fn prefer_json_syntax_error(unknown_format_error: ImportError, text: &[u8]) -> I
     let has_json_comment =
         lines.next().is_some_and(|l| l.starts_with(b"//") || l.starts_with(b"/*"))
             && lines.any(starts_with_json_object);
-    if !matches!(unknown_format_error, ImportError::UnknownFormat(_))
+    if !matches!(unknown_format_error, ImportError::UnknownFormat { .. })
         || !(is_json || has_json_comment)
     {
         return unknown_format_error;
@@ -520,7 +523,7 @@ mod tests {
             found.remove(0)
         };
         assert!(matches!(opened("{\"cluster\": {}}", true), Ok(ImportedItem::Plan(_))));
-        assert!(matches!(opened("", true), Err(ImportError::UnknownFormat(_))));
+        assert!(matches!(opened("", true), Err(ImportError::UnknownFormat { .. })));
         let sorted = |format: &str| {
             opened(
                 &format!("{{\"a\": \"{}\", \"format\": \"{format}\"}}", "y".repeat(90_000)),
@@ -529,7 +532,7 @@ mod tests {
         };
         assert!(matches!(sorted("fwit-plan"), Ok(ImportedItem::Plan(_))));
         assert!(matches!(sorted("fwit-run"), Err(ImportError::Malformed { .. })));
-        assert!(matches!(sorted("other"), Err(ImportError::UnknownFormat(_))));
+        assert!(matches!(sorted("other"), Err(ImportError::UnknownFormat { .. })));
         let long = format!("{{\"format\": \"fwit-run\", \"x\": \"{}\"}}", "y".repeat(3_000_000));
         assert!(matches!(opened(&long, false), Err(ImportError::Cancelled)));
     }

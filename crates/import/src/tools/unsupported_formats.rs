@@ -180,11 +180,13 @@ pub fn unsupported_format_error(head: &[u8]) -> ImportError {
     tools.sort_unstable_by_key(|tool| tool.to_lowercase());
     tools.dedup();
     let start: String = text.chars().take(60).collect();
-    ImportError::UnknownFormat(format!(
-        "it begins with “{}”. Supported files are runs, experiments and plans of fwit, and files of {}",
-        truncate_to_line(&start),
-        tools.join(", ")
-    ))
+    ImportError::UnknownFormat {
+        reason: format!("it begins with “{}”", truncate_to_line(&start)),
+        advice: format!(
+            " Supported files are runs, experiments and plans of fwit, and files of {}.",
+            tools.join(", ")
+        ),
+    }
 }
 
 #[cfg(test)]
