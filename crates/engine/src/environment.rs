@@ -137,7 +137,7 @@ impl TransportResponse {
         if self.too_long {
             return RequestOutcome::Rejected;
         }
-        protocol.classify_response_to(Some(operation), &self.as_protocol_response())
+        protocol.classify_response(Some(operation), &self.as_protocol_response())
     }
 
     pub(crate) fn as_protocol_response(&self) -> ProtocolResponse<'_> {

@@ -146,7 +146,11 @@ fn script_builds_and_classifies_like_engine_in_every_protocol() {
                     let outcome = found["judged"][op][i][j].as_str();
                     assert_eq!(
                         outcome,
-                        Some(protocol.classify_response(op, &response).name()),
+                        Some(
+                            protocol
+                                .classify_response(protocol.operations().get(op), &response)
+                                .name()
+                        ),
                         "{context}: {status} {text}"
                     );
                 }

@@ -228,7 +228,7 @@ proptest! {
                 let request = protocol.build_request(op, &choice);
                 prop_assert!(request.path.starts_with('/'), "{request:?}");
                 let response = ProtocolResponse { status: 200, bytes: 1, text: Some(&any) };
-                let _ = protocol.classify_response(op, &response);
+                let _ = protocol.classify_response(protocol.operations().get(op), &response);
             }
             let _ = (protocol.parse_node_status(&any), protocol.extract_published_events(&any), protocol.subscription(&any, None));
             let again = fwit_plan::json::to_compact_string(protocol.source_file());
@@ -249,7 +249,7 @@ proptest! {
                 let _ = protocol.extract_leader_hint(Some(text));
                 for op in 0..protocol.operations().len() {
                     let response = ProtocolResponse { status, bytes: text.len() as u64, text: Some(text) };
-                    let _ = protocol.classify_response(op, &response);
+                    let _ = protocol.classify_response(protocol.operations().get(op), &response);
                     let _ = (protocol.extract_value(op, text), protocol.extract_version(op, Some(text)));
                 }
             }

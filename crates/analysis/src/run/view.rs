@@ -136,6 +136,11 @@ impl StatsRow {
         }
     }
 
+    /// More than 5 %. Sticky clients are redirected only once.
+    pub fn is_often_redirected(&self) -> bool {
+        self.redirected > self.issued / 20
+    }
+
     /// The fraction of failed requests among those that were not aborted.
     pub fn error_share(&self) -> f64 {
         let ended = self.successes() + self.errors();

@@ -26,7 +26,7 @@ fn classify_response(protocol: &Protocol, op: &str, status: u16, text: &str) -> 
     // Like the engine, passes the text only if the protocol needs it.
     let body_text = protocol.needs_body_text(&protocol.operations()[op], status).then_some(text);
     protocol.classify_response(
-        op,
+        protocol.operations().get(op),
         &ProtocolResponse { status, bytes: text.len() as u64, text: body_text },
     )
 }

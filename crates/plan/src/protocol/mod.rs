@@ -271,12 +271,7 @@ impl Protocol {
 
     /// Classifies a response: by the operation's rules, then by the protocol's, then by the
     /// standard meaning of the HTTP status.
-    pub fn classify_response(&self, op: usize, response: &ProtocolResponse) -> RequestOutcome {
-        self.classify_response_to(self.operations.get(op), response)
-    }
-
-    /// Like [`Protocol::classify_response`], also for the requests of setup and teardown.
-    pub fn classify_response_to(
+    pub fn classify_response(
         &self,
         operation: Option<&Operation>,
         response: &ProtocolResponse,

@@ -187,7 +187,7 @@ pub(super) fn traffic_block(
             // The row has the requests that were sent to it first, so redirects
             // would add the leader's time.
             let median = row.cluster.percentile_us_if_enough_samples(Percentile::P50);
-            let redirected = (row.redirected > row.issued / 20).then(|| {
+            let redirected = row.is_often_redirected().then(|| {
                 format!(
                     "redirects {:.0}\u{202f}%",
                     100.0 * row.redirected as f64 / row.issued as f64

@@ -39,7 +39,7 @@ pub fn dividing_kind(run: &RunView) -> Option<OperationKind> {
 }
 
 /// ` on the leader`. Empty if its nodes have clients of other groups too, and so explain nothing.
-pub fn describe_place(run: &RunView, group: &LatencyGroup) -> String {
+fn describe_place(run: &RunView, group: &LatencyGroup) -> String {
     let others = || run.latency_groups.groups.iter().filter(|other| *other != group);
     let mut names = Vec::from_iter(
         group.nodes.iter().map(|(name, _)| name.as_str()).filter(|name| !name.is_empty()),
@@ -121,7 +121,7 @@ pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
             .by_op
             .iter()
             .zip(&run.ops)
-            .any(|(row, op)| op.1 == kind && row.redirected > row.issued / 20);
+            .any(|(row, op)| op.1 == kind && row.is_often_redirected());
     match far_count {
         _ if is_redirected && fast.role.as_deref() == Some("leader") => {
             Some("Followers redirect these requests to the leader, which adds a round trip.".into())
