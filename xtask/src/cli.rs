@@ -200,9 +200,47 @@ mod tests {
     }
 
     #[test]
+    fn parses_bench_rounds_and_seconds() {
+        for (line, rounds, seconds) in [("bench", 10, 8), ("bench --seconds 2 --rounds 1", 1, 2)] {
+            let Task::Bench(options) = parse_command_line(line).unwrap() else { panic!("{line}") };
+            assert_eq!(options, BenchOptions { rounds, seconds });
+        }
+    }
+
+    #[test]
+    fn prove_takes_names_or_the_subset() {
+        for (line, names, is_subset) in [
+            ("prove", &[][..], false),
+            ("prove --subset ci", &[], true),
+            ("prove verdicts groups", &["verdicts", "groups"], false),
+        ] {
+            let Task::Prove { proofs, subset } = parse_command_line(line).unwrap() else {
+                panic!("{line}")
+            };
+            assert_eq!(Vec::from_iter(proofs.iter().map(|proof| proof.name)), names);
+            assert_eq!(subset.is_some(), is_subset);
+        }
+    }
+
+    #[test]
+    fn help_names_every_step() {
+        let help = parse_error_message("test --help");
+        assert!(TestStep::ALL.iter().all(|step| help.contains(step.name())), "{help}");
+    }
+
+    #[test]
     fn errors_name_the_invalid_argument() {
         for (line, part) in [
+            ("", "Usage"),
+            ("dmo", "dmo"),
             ("demo --nodes 9", "--nodes"),
+            ("demo --nodes x", "--nodes"),
+            ("demo --port 99999", "--port"),
+            ("demo --port", "--port"),
+            ("demo extra", "extra"),
+            ("prove --subset all", "ci"),
+            ("screenshots", "FOLDER"),
+            ("bench 3", "3"),
             ("demo --port 7102", "7101-7103"),
             ("demo --cluster-port 65535", "no room"),
             ("test fmt nothing", "nothing"),
