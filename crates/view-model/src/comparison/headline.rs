@@ -9,7 +9,7 @@ use fwit_quantities::units::capitalize;
 use super::change::Certainty;
 use super::claims::{Claim, ClaimedMetric, LatencyScope, comparison_claims};
 use super::differences::longest_outage;
-use super::run_names::without_repeat_number;
+use super::run_names::{capitalize_generated, without_repeat_number};
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::percentile_label;
 use crate::run::selection::selection_label;
@@ -84,10 +84,7 @@ pub fn latency_groups_headline(
 }
 
 fn describe_subject(name: &str, baseline: &RunView, other: &RunView) -> String {
-    // Capitalizing a name such as “etcd” or “v1.2” would change it.
-    let first_word = name.split([' ', ',']).next().unwrap_or_default();
-    let is_generated = ["sticky", "not", "no", "with", "run"].contains(&first_word);
-    let mut subject = if is_generated { capitalize(name) } else { name.into() };
+    let mut subject = capitalize_generated(name);
     let [before, after] = [baseline, other].map(|run| run.file.concurrency.clients);
     if before != after && before.min(after) > 0 && !subject.contains("client") {
         subject += &format!(

@@ -1,10 +1,15 @@
 //! Names compared runs by what distinguishes them.
 
 use fwit_analysis::run::view::RunView;
+use fwit_quantities::units::capitalize;
 
 use super::compared_runs::MAX_NAME_CHARS;
 use super::differences::has_injected_fault;
-use super::settings::{DifferingSetting, differing_settings};
+use super::settings::{DifferingSetting, NOT_STICKY, STICKY, differing_settings};
+
+const WITH_FAULT: &str = "with fault";
+const NO_FAULT: &str = "no fault";
+const UNNAMED: &str = "run";
 
 /// One distinct name per run, such as `20 clients, sticky`. The distinct parts of the runs' own
 /// names come first, then settings and faults. Runs that differ in none of these are numbered.
@@ -20,7 +25,7 @@ pub fn distinguishing_names(runs: &[&RunView]) -> Vec<String> {
     let (load, others): (Vec<_>, Vec<_>) = settings.partition(|setting| setting.is_basic);
     let faults: Vec<String> = runs
         .iter()
-        .map(|run| if has_injected_fault(run) { "with fault" } else { "" }.into())
+        .map(|run| if has_injected_fault(run) { WITH_FAULT } else { "" }.into())
         .collect();
     load.iter().for_each(|setting| extend_ambiguous_names(&mut names, &setting.phrases));
     if faults.iter().any(String::is_empty) {
@@ -34,19 +39,31 @@ pub fn distinguishing_names(runs: &[&RunView]) -> Vec<String> {
         let lacks_fault = faults[index].is_empty() && faults.iter().any(|fault| !fault.is_empty());
         append_if_it_fits(
             name,
-            if lacks_fault { "no fault" } else { phrase.map_or("", String::as_str) },
+            if lacks_fault { NO_FAULT } else { phrase.map_or("", String::as_str) },
         );
     }
     let number = |(index, name): (usize, &String)| {
         let same = |names: &[String]| names.iter().filter(|other| *other == name).count();
         match (name.as_str(), same(&names)) {
             ("", 1) if index == 0 => "baseline".into(),
-            ("", _) => format!("run {}", index + 1),
+            ("", _) => format!("{UNNAMED} {}", index + 1),
             (_, 1) => name.clone(),
             _ => format!("{name} #{}", same(&names[..=index])),
         }
     };
     names.iter().enumerate().map(number).collect()
+}
+
+/// The name as it begins a sentence. Capitalizing a user's word, such as “etcd”, would change it.
+pub(super) fn capitalize_generated(name: &str) -> String {
+    let mut rests = [STICKY, NOT_STICKY, WITH_FAULT, NO_FAULT, UNNAMED]
+        .into_iter()
+        .filter_map(|phrase| name.strip_prefix(phrase));
+    if rests.any(|rest| rest.is_empty() || rest.starts_with([' ', ','])) {
+        capitalize(name)
+    } else {
+        name.into()
+    }
 }
 
 /// `sticky` for `sticky #2`: the name that a run shares with its repeats.

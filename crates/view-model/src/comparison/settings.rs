@@ -8,6 +8,9 @@ use crate::number_format::format_count_with_noun;
 use crate::page::plan_form::{field_label, format_field_value};
 use crate::run::messages::format_planned_duration;
 
+pub(super) const STICKY: &str = "sticky";
+pub(super) const NOT_STICKY: &str = "not sticky";
+
 const STICKINESS_PATH: &str = "disable_leader_stickiness";
 const CLIENTS_PATH: &str = "load.entities";
 /// Longer values are not shown outside the table of settings.
@@ -38,8 +41,8 @@ impl DifferingSetting {
         let label = field_label(field);
         let values: Vec<String> = values.iter().map(|v| format_field_value(field, v)).collect();
         let phrase = |value: &String| match (field.as_str(), value.as_str()) {
-            (STICKINESS_PATH, "yes") => "sticky".to_string(),
-            (STICKINESS_PATH, _) => "not sticky".into(),
+            (STICKINESS_PATH, "yes") => STICKY.to_string(),
+            (STICKINESS_PATH, _) => NOT_STICKY.into(),
             (_, "–" | "none") => String::new(),
             (_, "yes") => format!("{} on", label.to_lowercase()),
             (_, "no") => format!("{} off", label.to_lowercase()),
