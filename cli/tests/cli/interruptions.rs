@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
-use fwit_request_import::import_protocol;
+use fwit_request_import::import_selected_operations;
 use fwit_test_support::rest_api::{CREDENTIALS, RestApi, curl_commands};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
@@ -15,7 +15,7 @@ use crate::fwit_command;
 
 fn start_run(folder: &TempDir, api: &RestApi, seconds: u32, output: &[&str]) -> Child {
     let url = api.serve();
-    let protocol = import_protocol(&curl_commands(&url)).unwrap().file;
+    let protocol = import_selected_operations(&curl_commands(&url), &[]).unwrap().file;
     let plan = json!({
         "cluster": { "dialect": "custom", "custom": protocol, "nodes": [{ "name": "a", "url": url }] },
         "load": { "entities": 4, "warmup_s": 0, "duration_s": seconds, "think_ms": 20 },

@@ -105,7 +105,11 @@ mod tests {
     use super::*;
 
     fn import_protocol_into_draft(draft: &mut PlanDraft, text: &str) -> Result<String, String> {
-        Ok(apply_import_to_draft(draft, &fwit_request_import::import_protocol(text)?).join(" "))
+        Ok(apply_import_to_draft(
+            draft,
+            &fwit_request_import::import_selected_operations(text, &[])?,
+        )
+        .join(" "))
     }
 
     use fwit_plan::protocol::parse_protocol;

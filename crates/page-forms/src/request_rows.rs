@@ -352,14 +352,14 @@ fn edit_request(request: &mut RequestSpec, edit: RowEdit) {
 #[cfg(test)]
 mod tests {
     use fwit_plan::plan::preset_plan;
-    use fwit_request_import::import_protocol;
+    use fwit_request_import::import_selected_operations;
 
     use super::*;
     use crate::protocol::apply_import_to_draft;
 
     fn draft_from_curl(text: &str) -> PlanDraft {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        apply_import_to_draft(&mut draft, &import_protocol(text).unwrap());
+        apply_import_to_draft(&mut draft, &import_selected_operations(text, &[]).unwrap());
         draft
     }
 

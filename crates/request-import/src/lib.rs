@@ -114,14 +114,11 @@ struct ImportedRequest {
 /// Builds a protocol from curl commands, a HAR file's JSON, or an OpenAPI document (JSON or YAML).
 /// The format is detected from the text.
 ///
+/// Of an OpenAPI document, `only` selects operations by their ID, their path, or method and path.
+/// `*` matches any text. If it is empty, all harmless ones are imported.
+///
 /// # Errors
 /// The text has none of these formats, or no request. The error is a full sentence.
-pub fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
-    import_selected_operations(text, &[])
-}
-
-/// Like [`import_protocol`]. Of an OpenAPI document, `only` selects operations by their ID, their
-/// path, or method and path. `*` matches any text. If it is empty, all harmless ones are imported.
 pub fn import_selected_operations(text: &str, only: &[String]) -> Result<ImportedProtocol, String> {
     match detect_input(text)? {
         ImportInput::OpenApi(document) => {
@@ -404,6 +401,11 @@ pub fn escape_unknown_placeholders(text: &str) -> String {
 fn escape_unintended_placeholders(text: &str) -> String {
     let escaped = text.replace("${", "${$}{");
     escaped.replace("${$}{key}", "${key}").replace("${$}{value}", VALUE_PLACEHOLDER)
+}
+
+#[cfg(test)]
+fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
+    import_selected_operations(text, &[])
 }
 
 #[cfg(test)]

@@ -348,11 +348,6 @@ impl VerificationResult {
         self.reads.iter().map(|r| r.stale).sum()
     }
 
-    /// Keys and increments whose acknowledged writes are gone.
-    pub fn lost_write_count(&self) -> u64 {
-        self.missing.saturating_add(self.outdated).saturating_add(self.counters.lost)
-    }
-
     /// Stale reads although the protocol promises the newest value.
     pub fn forbidden_stale_read_count(&self) -> u64 {
         self.reads.iter().map(|r| r.broken.min(r.stale)).sum()

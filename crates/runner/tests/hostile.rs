@@ -221,7 +221,7 @@ proptest! {
         let name = protocol::BUILT_IN_PROTOCOLS[which % protocol::BUILT_IN_PROTOCOLS.len()];
         let built_in = fwit_plan::json::to_compact_string(protocol::built_in_protocol(name).unwrap().source_file());
         let text = String::from_utf8_lossy(&apply_mutations(built_in.as_bytes(), &edits)).into_owned();
-        let _ = fwit_request_import::import_protocol(&text);
+        let _ = fwit_request_import::import_selected_operations(&text, &[]);
         if let Ok(protocol) = protocol::parse_protocol(protocol::CUSTOM_PROTOCOL, &text) {
             let choice = OperationArgs { key: &any, value: &any, version: &any };
             for op in 0..=protocol.operations().len() {

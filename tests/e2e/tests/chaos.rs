@@ -4,6 +4,7 @@
 use fwit_analysis::run::view::{RunView, TimelineEventKind};
 use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster};
 use fwit_run_file::leadership::WriteGap;
+use fwit_test_support::lost_write_count;
 use serde_json::{Value, json};
 
 use crate::runs::{open_library, start_run, wait_for_run};
@@ -123,6 +124,6 @@ fn slow_etcds_leader_is_moved_by_the_plan() {
     let elections = view.file.leadership.as_ref().unwrap().elections();
     assert_eq!(elections.len(), 1, "{elections:?}");
     let verification = view.file.verification.as_ref().unwrap();
-    assert_eq!(verification.lost_write_count(), 0, "{verification:?}");
+    assert_eq!(lost_write_count(&verification), 0, "{verification:?}");
     assert!(view.file.subscribers.list.iter().all(|s| s.lost == 0), "{:?}", view.file.subscribers);
 }

@@ -11,3 +11,8 @@ pub mod redirecting_api;
 pub mod rest_api;
 pub mod simulated;
 pub mod test_run;
+
+/// Keys and increments whose acknowledged writes are gone.
+pub fn lost_write_count(found: &fwit_run_file::verification::VerificationResult) -> u64 {
+    found.missing + found.outdated + found.counters.lost
+}

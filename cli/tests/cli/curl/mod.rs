@@ -9,7 +9,7 @@ use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
 
-use fwit_request_import::import_protocol;
+use fwit_request_import::import_selected_operations;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -147,7 +147,7 @@ fn compare_with_curl(
     else {
         return Ok(Outcome::RefusedByCurl);
     };
-    let mut imported = import_protocol(command)?;
+    let mut imported = import_selected_operations(command, &[])?;
     imported.file.no_status_requests = true;
     let plan = json!({
         "cluster": { "protocol": "custom", "custom": imported.file, "nodes": [origin] },

@@ -4,6 +4,7 @@
 use fwit_analysis::run::view::{VerificationResult, ViolationKind};
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
+use fwit_test_support::lost_write_count;
 
 use super::cluster::FakeCluster;
 use super::cluster::store::FakeStore;
@@ -37,7 +38,7 @@ fn correct_cluster_passes_verification() {
         let (found, store) = verify_against_store(verifying_plan(clients), FakeStore::default());
         assert_eq!(store.count_missing_and_outdated(), (0, 0));
         assert_eq!(
-            (found.lost_write_count(), found.stale_read_count(), found.foreign, found.unchecked),
+            (lost_write_count(&found), found.stale_read_count(), found.foreign, found.unchecked),
             (0, 0, 0, 0)
         );
         assert!(found.present >= 38 && found.counters.right > 30, "{found:?}");
@@ -88,7 +89,7 @@ fn one_lost_write_in_a_thousand_is_found() {
     );
     let (found, _) = verify_against_store(plan, FakeStore::default());
     assert_eq!(
-        (found.lost_write_count(), found.stale_read_count(), found.counters.lost),
+        (lost_write_count(&found), found.stale_read_count(), found.counters.lost),
         (0, 0, 0),
         "{found:?}"
     );
@@ -101,7 +102,7 @@ fn stale_reads_are_counted_exactly_and_are_no_loss() {
         verifying_plan(1),
         FakeStore { read_lag: behind, lag_until: until, ..FakeStore::default() },
     );
-    assert_eq!((found.lost_write_count(), found.foreign), (0, 0), "{found:?}");
+    assert_eq!((lost_write_count(&found), found.foreign), (0, 0), "{found:?}");
     assert_eq!(found.stale_read_count(), store.incorrect_reads);
     let max_staleness_us = found.reads.iter().map(|r| r.stale_max_us).max().unwrap();
     assert!(
@@ -131,7 +132,7 @@ fn timed_out_write_may_or_may_not_be_applied() {
     let found = view.file.verification.unwrap();
     assert!(view.total.errors() > 20 && file.totals["set"].timeout > 5);
     assert_eq!(
-        (found.lost_write_count(), found.stale_read_count(), found.counters.extra),
+        (lost_write_count(&found), found.stale_read_count(), found.counters.extra),
         (0, 0, 0),
         "{found:?}"
     );

@@ -15,6 +15,7 @@ use fwit_plan::plan::{Plan, preset_plan, split::split_plan, threshold};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
+use fwit_test_support::lost_write_count;
 use fwit_test_support::test_run::TestRun;
 
 use super::browser_part;
@@ -119,7 +120,7 @@ fn a_merged_run_is_an_ordinary_one_in_any_order() {
     assert_eq!(file.started_at, "2026-11-21T10:00:00.250Z");
     assert!(file.health.hints.iter().any(|h| h.contains("1.2 s apart")), "{:?}", file.health.hints);
     let checks = file.verification.unwrap();
-    assert!(checks.present > 20 && checks.lost_write_count() == 0, "{checks:?}");
+    assert!(checks.present > 20 && lost_write_count(&checks) == 0, "{checks:?}");
     // Thresholds are checked against the merged run.
     let results: Vec<_> = file.thresholds.iter().map(|t| (t.pass, t.stopped)).collect();
     assert_eq!(results, [(Some(true), false), (Some(false), false)]);
@@ -172,7 +173,7 @@ fn wrong_and_correct_key_counts(plans: &[Plan]) -> Vec<(u64, u64)> {
     let found = |run: &TestRun| {
         let checks =
             run.to_run_file(RunEndReason::Completed, &sample_metadata()).verification.unwrap();
-        let wrong = checks.foreign + checks.lost_write_count() + checks.counters.extra;
+        let wrong = checks.foreign + lost_write_count(&checks) + checks.counters.extra;
         (wrong, checks.present + checks.counters.right)
     };
     runs.iter().map(found).collect()

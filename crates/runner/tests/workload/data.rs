@@ -233,7 +233,8 @@ fn typed_reads_a_decimal_comma_only_where_it_is_unambiguous() {
 #[test]
 fn graphql_errors_are_failures() {
     let command = r#"curl http://a:1/api --json '{"query":"query { books { title } }"}'"#;
-    let scenario = Scenario::with_protocol(&json!(import_protocol(command).unwrap().file));
+    let scenario =
+        Scenario::with_protocol(&json!(import_selected_operations(command, &[]).unwrap().file));
     for (response, has_failed) in [
         (json!({ "errors": [{ "message": "no" }] }), true),
         (json!({ "errors": [], "data": {} }), false),

@@ -19,7 +19,7 @@ use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;
-use fwit_request_import::import_protocol;
+use fwit_request_import::import_selected_operations;
 use fwit_run_file::checks::{CheckKind, CheckStatus};
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunMetadata;
@@ -39,7 +39,7 @@ struct Scenario {
 impl Scenario {
     /// The protocol that the importer makes of the usual curl commands, on three nodes.
     fn from_curl() -> Scenario {
-        let protocol = import_protocol(&curl_commands("http://a:1")).unwrap().file;
+        let protocol = import_selected_operations(&curl_commands("http://a:1"), &[]).unwrap().file;
         Scenario { key: Some(CREDENTIALS), ..Scenario::with_protocol(&json!(protocol)) }
     }
 

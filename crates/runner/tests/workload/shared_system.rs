@@ -217,7 +217,7 @@ fn protocol(case: Case) -> Value {
             .to_string()
         }
     };
-    json!(import_protocol(&source).unwrap().file)
+    json!(import_selected_operations(&source, &[]).unwrap().file)
 }
 
 fn scenario(case: Case) -> Scenario {
