@@ -119,7 +119,7 @@ pub fn run_simulated_experiment(
     let observer = PeriodObserver::new(CheckpointFile::default(), &|_| Ok(()), interrupt, progress);
     let environment = task.environment(&transport, time.clone(), &|_, _| {}, &observer.handle);
     let outcome = time.block_on(run_experiment(experiment, environment, &|event| {
-        observer.handle_event(&task, &event)
+        observer.handle_event(&task, &event);
     }))??;
     task.start
         .environment

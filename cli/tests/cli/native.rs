@@ -261,13 +261,12 @@ fn concurrent_processes_can_write_the_same_file() {
 #[test]
 fn started_at_follows_the_search_for_the_leader() {
     let (before, delay) = (jiff::Timestamp::now(), Duration::from_millis(900));
-    let is_first = std::sync::atomic::AtomicBool::new(true);
-    let node = fwit_test_support::plain_server::serve(move |_| {
-        if is_first.swap(false, Ordering::Relaxed) {
-            std::thread::sleep(delay);
-        }
-        ("200 OK", r#"{"status":"ok","node":"n1","role":"leader","data":""}"#.into())
+    let (api, mut first_delay) = (fwit_test_support::rest_api::RestApi::default(), delay);
+    api.respond_instead(move |_, _| {
+        std::thread::sleep(std::mem::take(&mut first_delay));
+        Some((200, json!({ "status": "ok", "node": "n1", "role": "leader", "data": "" })))
     });
+    let node = api.serve();
     let (folder, plan) =
         (TempDir::new().unwrap(), plan_with_load(&node, &json!({ "duration_s": 1 })));
     let (_, text) = wait_for_exit(spawn_native_run(folder.path(), "true", &plan));
