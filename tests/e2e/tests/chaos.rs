@@ -124,6 +124,6 @@ fn slow_etcds_leader_is_moved_by_the_plan() {
     let elections = view.file.leadership.as_ref().unwrap().elections();
     assert_eq!(elections.len(), 1, "{elections:?}");
     let verification = view.file.verification.as_ref().unwrap();
-    assert_eq!(lost_write_count(&verification), 0, "{verification:?}");
+    assert_eq!(lost_write_count(verification), 0, "{verification:?}");
     assert!(view.file.subscribers.list.iter().all(|s| s.lost == 0), "{:?}", view.file.subscribers);
 }

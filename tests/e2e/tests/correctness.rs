@@ -163,7 +163,7 @@ fn correct_server_has_no_violations() {
     assert_eq!(server.count_wrong_keys(), 0);
     assert_eq!(
         (
-            lost_write_count(&verification),
+            lost_write_count(verification),
             verification.stale_read_count(),
             verification.counters.extra
         ),
@@ -216,7 +216,7 @@ fn reads_that_are_stale_for_two_hundred_milliseconds_are_counted_exactly() {
     // The final check of all keys began right after the last write, so the server's count includes
     // the reads that were wrong only at first.
     assert_eq!(stale + verification.late, server.wrong_reads);
-    assert_eq!(lost_write_count(&verification), 0);
+    assert_eq!(lost_write_count(verification), 0);
     assert!(stale > 3 && max_staleness_us < 200_000 && max_staleness_us > 50_000);
     let sample = verification.findings.iter().find(|f| f.kind == ViolationKind::StaleRead).unwrap();
     assert!(sample.client == Some(0) && sample.op == "get" && sample.node == "n1");
@@ -231,7 +231,7 @@ fn slow_doubled_increments_are_counted_exactly() {
     assert_eq!(verification.counters.extra, server.doubled_increments);
     assert!(
         verification.counters.extra > 0
-            && lost_write_count(&verification) == 0
+            && lost_write_count(verification) == 0
             && verification.stale_read_count() == 0
     );
 }
