@@ -109,9 +109,6 @@ pub fn parse_args(args: impl IntoIterator<Item = OsString>) -> Result<Task, clap
             options
                 .check_ports()
                 .map_err(|error| Task::command().error(ErrorKind::ValueValidation, error))?;
-            if options.busy_leader {
-                options.cluster_flags.splice(..0, ["--read-ms=8", "--write-ms=8"].map(Into::into));
-            }
         }
         Task::Test { steps } => {
             let is_chosen = |step: &TestStep| {

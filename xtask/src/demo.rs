@@ -28,6 +28,8 @@ const DISABLE_INCREMENTAL_ARGS: [&str; 2] = ["--config", "profile.dev.incrementa
 const LEADER_RTT_MS: &str = "400";
 /// Round-trip time to the other nodes.
 const FOLLOWER_RTT_MS: &str = "5";
+/// Service times with which one node alone limits the default load.
+const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=8", "--write-ms=8"];
 /// How long a cluster may take to elect its first leader.
 const CLUSTER_READY_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -64,7 +66,7 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
         ClusterProcess::start(&program, &cluster_args(options), CLUSTER_READY_TIMEOUT)
     })?;
 
-    let has_slow_leader = !options.cluster_flags.iter().any(is_latency_flag);
+    let has_slow_leader = has_distant_leader(options);
     let mut page = page_url(server.origin(), cluster.nodes()) + &cluster.extra_ports_link_param();
     if has_slow_leader {
         page += &format!("&demo_rtt={LEADER_RTT_MS}");
@@ -117,7 +119,9 @@ fn cluster_args(options: &DemoOptions) -> Vec<OsString> {
     .into_iter()
     .flat_map(|(flag, value)| [flag.into(), value.into()])
     .collect();
-    if !options.cluster_flags.iter().any(is_latency_flag) {
+    if options.busy_leader {
+        flags.extend(BUSY_LEADER_FLAGS.map(OsString::from));
+    } else if has_distant_leader(options) {
         let others =
             std::iter::repeat_n(FOLLOWER_RTT_MS, usize::from(options.nodes).saturating_sub(1));
         let list: Vec<&str> = std::iter::once(LEADER_RTT_MS).chain(others).collect();
@@ -127,6 +131,10 @@ fn cluster_args(options: &DemoOptions) -> Vec<OsString> {
     flags.extend(["--faults".into(), "--restart-s".into(), "3".into()]);
     flags.extend(options.cluster_flags.iter().cloned());
     flags
+}
+
+fn has_distant_leader(options: &DemoOptions) -> bool {
+    !options.busy_leader && !options.cluster_flags.iter().any(is_latency_flag)
 }
 
 /// Whether a user's flag sets the cluster's latency. If so, the demo's own latencies are not used.
@@ -187,6 +195,11 @@ mod tests {
             "2",
         ];
         assert_eq!(cluster_args(&options), expected);
+        let busy = DemoOptions { busy_leader: true, cluster_flags: Vec::new(), ..options };
+        assert_eq!(
+            cluster_args(&busy)[6..],
+            ["--read-ms=8", "--write-ms=8", "--faults", "--restart-s", "3"]
+        );
         let cluster_flags = vec!["--rate=50".into()];
         let far = cluster_args(&DemoOptions { nodes: 3, cluster_flags, ..options });
         assert_eq!(
