@@ -5,11 +5,17 @@ use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{LatencySummary, PercentileVisibility, percentile_visibility};
 use fwit_quantities::units::format_three_significant_digits;
 
-/// A latency in milliseconds, with three significant digits. The unit is not included, because
-/// headings have it.
+/// A latency in milliseconds, with up to three significant digits. The unit is not included,
+/// because headings have it.
 pub fn format_ms(us: f64) -> String {
     let ms = us / 1_000.0;
-    if us > 0.0 && ms < 0.005 { "<0.01".into() } else { format_three_significant_digits(ms) }
+    if us > 0.0 && us < 1.0 {
+        "<0.001".into()
+    } else if (1.0..99.5).contains(&us) {
+        format!("{ms:.3}")
+    } else {
+        format_three_significant_digits(ms)
+    }
 }
 
 pub use fwit_run_file::count_format::{format_count_with_noun, format_integer};
@@ -174,7 +180,7 @@ mod tests {
     #[test]
     fn formats_numbers_with_units() {
         assert_eq!(format_ms(12_345.0), "12.3");
-        assert_eq!(format_ms(3.0), "<0.01");
+        assert_eq!([0.4, 3.0, 34.0, 99.6].map(format_ms), ["<0.001", "0.003", "0.034", "0.10"]);
         assert_eq!(format_ms(0.0), "0");
         assert_eq!(format_percent(0.000_01), "<0.01\u{202f}%");
         assert_eq!(format_percent(0.1234), "12.3\u{202f}%");

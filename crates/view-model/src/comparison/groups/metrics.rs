@@ -65,11 +65,7 @@ impl GroupMetric {
     }
 
     pub fn format_number(&self, value: f64) -> String {
-        match self.is_latency() {
-            true if (1.0..99.5).contains(&value) => format!("{:.3}", value / 1e3),
-            true => format_ms(value),
-            false => format_three_significant_digits(value),
-        }
+        if self.is_latency() { format_ms(value) } else { format_three_significant_digits(value) }
     }
 
     pub fn format_value(&self, value: f64) -> String {
