@@ -9,9 +9,10 @@ use std::io::{BufRead, Read};
 
 use crate::csv_cells::{THOUSANDS_SEPARATORS, is_same_column_name, strip_thousands_separators};
 use crate::csv_rows::{RecordBudgetHandle, RecordLimitedReader};
+use crate::detection::detect_importer;
+use crate::importer::Importer;
 use crate::input::{ChunkReader, ChunkSource, HEAD_BYTES};
 use crate::overrides::{ImportOverrides, ValueInterpretation};
-use crate::tools::{self, Importer};
 
 const MAX_LINES_BEFORE_HEADER: usize = 12;
 /// Rows that are examined to find out how a table writes its numbers.
@@ -108,7 +109,7 @@ impl CsvStyle {
                 // The last row may be cut off here.
                 let _ =
                     table.normalizing_reader(from).take(HEAD_BYTES as u64).read_to_end(&mut plain);
-                if tools::detect_importer(&plain).is_some_and(Importer::is_table) {
+                if detect_importer(&plain).is_some_and(Importer::is_table) {
                     return Some(table);
                 }
             }

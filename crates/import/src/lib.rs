@@ -14,6 +14,7 @@ pub mod benchmark;
 mod csv_cells;
 mod csv_normalization;
 pub mod csv_rows;
+pub mod detection;
 pub mod draft;
 mod encoding;
 pub mod error;
@@ -31,6 +32,7 @@ mod time_series;
 pub mod tools;
 pub mod units;
 mod unpack;
+mod unsupported_formats;
 pub mod zip_export;
 
 pub use error::ImportError;

@@ -10,16 +10,19 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::{RunFileError, gzip};
 
 use crate::csv_normalization::CsvStyle;
+use crate::detection::{detect_importer, detect_importer_after_preamble};
 use crate::draft::RunDraft;
 use crate::encoding::Windows1252FallbackReader;
 use crate::error::ImportError;
 use crate::file_groups::{JoinedRun, PendingFileGroups};
+use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
 use crate::input::{ChunkReader, HEAD_BYTES, ImportInput, MAX_TEXT_BYTES, cancellation_error};
 use crate::json_extraction::{self, JsonLinesExtractingReader};
 use crate::log_cleanup::LogDecoration;
 use crate::overrides::{ImportOverrides, ValueInterpretation};
-use crate::tools::{self, Importer, MAX_RUNS_PER_FILE, RecordLayout, locust_files};
+use crate::tools::locust_files;
 use crate::unpack::{ReadSeek, unpack};
+use crate::unsupported_formats::unsupported_format_error;
 
 /// Maximum number of items from one file, or from all files of an archive together.
 pub const MAX_IMPORTED_ITEMS: usize = 4_000;
@@ -180,7 +183,7 @@ fn parse_file_content(
         };
         return Ok(ParsedFileContent::Items(files.into_iter().map(parse).collect()));
     }
-    let (mut importer, mut warnings) = (tools::detect_importer(input.head()), Vec::new());
+    let (mut importer, mut warnings) = (detect_importer(input.head()), Vec::new());
     let mut ambiguous_separator = None;
     if importer.is_none_or(Importer::is_table)
         && let Some(table) = CsvStyle::detect(input.head(), importer.is_some(), overrides)
@@ -191,10 +194,10 @@ fn parse_file_content(
         (warnings, ambiguous_separator) = (table.warnings(), table.assumed_decimal_separator());
         input = ImportInput::new(name, table.normalizing_reader(input.into_reader()))?
             .with_overrides(overrides);
-        importer = tools::detect_importer(input.head());
+        importer = detect_importer(input.head());
     }
     if importer.is_none()
-        && let Some((above, below)) = tools::detect_importer_after_preamble(input.head())
+        && let Some((above, below)) = detect_importer_after_preamble(input.head())
     {
         for _ in 0..above {
             input.next_line()?;
@@ -207,14 +210,14 @@ fn parse_file_content(
     // `jq -s` puts a single result into a list.
     let is_list = importer.is_none() && input.head().trim_ascii_start().starts_with(b"[");
     if is_document && (is_list || json_extraction::needs_json_extraction(input.head())) {
-        let unknown = tools::unsupported_format_error(input.head());
+        let unknown = unsupported_format_error(input.head());
         let is_complete = input.head().len() < HEAD_BYTES;
         let unknown =
             if is_complete { prefer_json_syntax_error(unknown, input.head()) } else { unknown };
         return parse_embedded_json_results(overrides, name, input, unknown);
     }
     let Some(importer) = importer else {
-        let unknown = tools::unsupported_format_error(input.head());
+        let unknown = unsupported_format_error(input.head());
         if !starts_with_json_object(input.head()) {
             return Err(unknown);
         }
@@ -304,7 +307,7 @@ fn parse_embedded_json_results(
     let (mut all, mut first_error) = (Vec::new(), None);
     let (mut found, mut others) = (None, 0);
     while let Some(line) = input.next_line()? {
-        let Some(importer) = tools::detect_importer(line.as_bytes()) else {
+        let Some(importer) = detect_importer(line.as_bytes()) else {
             others += 1;
             if others > MAX_UNRECOGNIZED_DOCUMENTS {
                 break;

@@ -23,9 +23,8 @@ use fwit_run_file::format::RunFile;
 fn exactly_one_importer_recognizes_each_fixture() {
     for fixture in load_fixtures() {
         let head = &fixture.bytes[..fixture.bytes.len().min(64 * 1024)];
-        let knows = |i: &&&tools::Importer| (i.recognizes)(head);
-        let who: Vec<String> = tools::ALL_IMPORTERS
-            .iter()
+        let knows = |i: &&tools::Importer| (i.recognizes)(head);
+        let who: Vec<String> = fwit_import::detection::all_importers()
             .filter(knows)
             .map(|i| format!("{} {}", i.tool, i.format))
             .collect();

@@ -2,6 +2,7 @@
 #![allow(clippy::panic, reason = "a test says what is wrong")]
 
 use crate::common::{self, import_bytes, import_fixture_runs, load_fixtures};
+use fwit_import::detection::detect_importer;
 use fwit_import::tools;
 use fwit_run_file::format::RunFile;
 
@@ -70,7 +71,7 @@ fn resaved_table_yields_same_run() {
     let mut tried = 0;
     for fixture in load_fixtures() {
         let head = &fixture.bytes[..fixture.bytes.len().min(64 * 1024)];
-        if !tools::detect_importer(head).is_some_and(tools::Importer::is_table) {
+        if !detect_importer(head).is_some_and(tools::Importer::is_table) {
             continue;
         }
         let expected: Vec<RunFile> =
@@ -106,7 +107,7 @@ fn header_case_and_pipe_delimiters_yield_same_run() {
     for fixture in load_fixtures() {
         let head = &fixture.bytes[..fixture.bytes.len().min(64 * 1024)];
         let text = String::from_utf8_lossy(&fixture.bytes);
-        let is_table = tools::detect_importer(head).is_some_and(tools::Importer::is_table);
+        let is_table = detect_importer(head).is_some_and(tools::Importer::is_table);
         let Some((header, rows)) = text.split_once('\n').filter(|_| is_table) else { continue };
         let expected: Vec<RunFile> =
             import_fixture_runs(&fixture).into_iter().map(run_without_source_and_names).collect();
@@ -137,7 +138,7 @@ fn log_prefixed_result_yields_same_run() {
         let is_small = fixture.bytes.len() < 100_000 && fixture.bytes.starts_with(b"{");
         let text = String::from_utf8_lossy(&fixture.bytes);
         if !is_small
-            || tools::detect_importer(&fixture.bytes)
+            || detect_importer(&fixture.bytes)
                 .is_none_or(|i| i.layout == tools::RecordLayout::JsonLines)
         {
             continue;
@@ -320,7 +321,7 @@ fn json_from_a_terminal_or_from_jq_gives_the_same_run() {
     let mut tried = 0;
     for fixture in load_fixtures() {
         let is_small = fixture.bytes.len() < 300_000 && fixture.bytes.starts_with(b"{");
-        let Some(importer) = tools::detect_importer(&fixture.bytes).filter(|_| is_small) else {
+        let Some(importer) = detect_importer(&fixture.bytes).filter(|_| is_small) else {
             continue;
         };
         let documents = serde_json::Deserializer::from_slice(&fixture.bytes).into_iter();

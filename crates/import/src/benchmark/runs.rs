@@ -26,7 +26,7 @@ macro_rules! importer {
     };
 }
 
-pub(crate) const TEXT_IMPORTERS: [Importer; 7] = [
+pub(crate) static TEXT_IMPORTERS: [Importer; 7] = [
     importer!(K6),
     importer!(OHA),
     importer!(HEY),

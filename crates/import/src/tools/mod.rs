@@ -39,16 +39,12 @@ mod percentile_table;
 mod response_csv;
 mod skipped_rows;
 mod timestamps;
-mod unsupported_formats;
 mod vegeta;
 mod vegeta_report;
 mod wrk;
 
-pub use unsupported_formats::unsupported_format_error;
-
 use fwit_plan::protocol::OperationKind;
 
-use crate::benchmark::TEXT_IMPORTERS;
 use crate::csv_cells::is_same_column_name;
 
 use crate::error::ImportError;
@@ -56,26 +52,8 @@ pub(crate) use crate::importer::MAX_RUNS_PER_FILE;
 pub use crate::importer::{Importer, RecordLayout};
 use crate::units::TimeUnit;
 
-/// The importer that recognizes a file by its beginning.
-pub fn detect_importer(head: &[u8]) -> Option<&'static Importer> {
-    ALL_IMPORTERS.iter().copied().find(|importer| (importer.recognizes)(head))
-}
-
-/// Detects a file whose content starts after some lines of text, such as a command. Returns the
-/// number of those lines and the importer. JSON objects and tables among text are detected
-/// elsewhere.
-pub(crate) fn detect_importer_after_preamble(head: &[u8]) -> Option<(usize, &'static Importer)> {
-    const MAX_PREAMBLE_LINES: usize = 12;
-    let ends = head.iter().enumerate().filter(|(_, b)| **b == b'\n').map(|(at, _)| at + 1);
-    ends.take(MAX_PREAMBLE_LINES).enumerate().find_map(|(i, at)| {
-        let rest =
-            head.get(at..).filter(|rest| rest.starts_with(b"[") || rest.starts_with(b"<"))?;
-        detect_importer(rest).map(|importer| (i + 1, importer))
-    })
-}
-
-/// All importers. The first that recognizes a file reads it.
-pub const ALL_IMPORTERS: &[&Importer] = &[
+/// The importers of result files.
+pub(crate) const FILE_IMPORTERS: &[&Importer] = &[
     &fwit_t::LOG_IMPORTER,
     &hey::CSV_IMPORTER,
     &k6_summary::SUMMARY_IMPORTER,
@@ -104,13 +82,6 @@ pub const ALL_IMPORTERS: &[&Importer] = &[
     &gatling_binary::BINARY_LOG_IMPORTER,
     &gatling::UNSUPPORTED_IMPORTER,
     &hyperfoil::ALL_JSON_IMPORTER,
-    &TEXT_IMPORTERS[0],
-    &TEXT_IMPORTERS[1],
-    &TEXT_IMPORTERS[2],
-    &TEXT_IMPORTERS[3],
-    &TEXT_IMPORTERS[4],
-    &TEXT_IMPORTERS[5],
-    &TEXT_IMPORTERS[6],
 ];
 
 /// An importer may stop after this many runs. It is one more than are imported, so that the excess

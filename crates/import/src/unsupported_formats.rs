@@ -1,7 +1,7 @@
 //! Recognizes files that can't be imported, and tells the user which file to open or to generate
 //! instead.
 
-use super::ALL_IMPORTERS;
+use crate::detection::all_importers;
 use crate::error::{ImportError, truncate_to_line};
 
 const FWIT_EXPORT_ADVICE: &str =
@@ -176,7 +176,7 @@ pub fn unsupported_format_error(head: &[u8]) -> ImportError {
             "A spreadsheet has rounded its times. Open the file that the tool wrote.".into(),
         );
     }
-    let mut tools: Vec<&str> = ALL_IMPORTERS.iter().map(|i| i.tool).collect();
+    let mut tools: Vec<&str> = all_importers().map(|i| i.tool).collect();
     tools.sort_unstable_by_key(|tool| tool.to_lowercase());
     tools.dedup();
     let start: String = text.chars().take(60).collect();
