@@ -111,7 +111,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let delivery = ledger.delivery_latency();
         let mut file = RunFile {
             checks: self.planned_checks(),
-            faults: shared.faults.results.borrow().clone(),
+            faults: shared.faults.results_so_far(),
             started_at: metadata.started_at.clone(),
             finished_at: metadata.finished_at.clone(),
             ended,

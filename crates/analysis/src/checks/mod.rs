@@ -55,7 +55,8 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
 fn evaluate_check(check: Check, file: &RunFile) -> Check {
     let evaluation = match check.kind {
         CheckKind::Fault => {
-            file.faults.iter().find(|f| f.text == check.name).map(evaluate_fault_injection)
+            let fault = file.faults.iter().find(|f| f.text == check.name);
+            fault.map(|fault| evaluate_fault_injection(fault, file.ended))
         }
         CheckKind::LoadCompleted => Some(evaluate_load_completed(file)),
         CheckKind::Login => file.login.as_ref().map(workload::evaluate_login),
@@ -97,7 +98,7 @@ fn evaluate_threshold(result: &ThresholdResult) -> StatusAndDetail {
 }
 
 /// A fault that did not happen says nothing about the cluster, so it never counts as failed.
-fn evaluate_fault_injection(fault: &FaultResult) -> StatusAndDetail {
+fn evaluate_fault_injection(fault: &FaultResult, ended: RunEndReason) -> StatusAndDetail {
     if let Some(result) = rolling::evaluate_rolling_fault(fault) {
         return result;
     }
@@ -109,6 +110,12 @@ fn evaluate_fault_injection(fault: &FaultResult) -> StatusAndDetail {
         FaultResult { failed: 1.., .. } => {
             let attempts = fault.failed.saturating_add(fault.injected);
             (NotChecked, format!("{} of {attempts} injections failed{error}", fault.failed))
+        }
+        FaultResult { not_undone: 1.., .. } if ended == RunEndReason::Recovered => {
+            (NotChecked, "the fault was active at the last checkpoint, and may still be".into())
+        }
+        FaultResult { injected: 0, .. } if ended == RunEndReason::Recovered => {
+            (NotChecked, "the last checkpoint is older than the fault, which may be active".into())
         }
         FaultResult { not_undone: 1.., .. } => {
             (NotChecked, format!("the fault could not be undone, and may still be active{error}"))

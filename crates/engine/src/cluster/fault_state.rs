@@ -32,6 +32,20 @@ impl FaultState {
     pub(crate) fn new(plan: &Plan) -> FaultState {
         FaultState { results: RefCell::new(initial_fault_results(plan)), ..FaultState::default() }
     }
+
+    /// The results if the run ended now, without undoing its active faults.
+    pub fn results_so_far(&self) -> Vec<FaultResult> {
+        let mut results = self.results.borrow().clone();
+        for active in self.active.borrow().iter() {
+            let not_undone =
+                FaultResult { text: active.line.clone(), not_undone: 1, ..Default::default() };
+            match results.iter_mut().find(|result| result.text == active.line) {
+                Some(result) => result.merge(&not_undone),
+                None => results.push(not_undone),
+            }
+        }
+        results
+    }
 }
 
 /// The results of the plan's faults before any of them is due.

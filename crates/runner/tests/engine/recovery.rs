@@ -110,3 +110,20 @@ fn live_snapshots_count_only_the_active_clients() {
     cluster.clock.block_on(count).unwrap().unwrap();
     assert_eq!(counted.get(), clients);
 }
+
+#[test]
+fn fault_passes_only_if_it_was_undone_before_the_last_checkpoint() {
+    use fwit_analysis::checks::{CheckKind, CheckStatus};
+    for (line, status, detail) in [
+        ("at 1s: pause n2 for 1s", CheckStatus::Passed, "injected 1 time"),
+        ("at 4s: pause n2 for 5s", CheckStatus::NotChecked, "was active at the last checkpoint"),
+        ("at 9s: pause n2 for 1s", CheckStatus::NotChecked, "may be active"),
+    ] {
+        let plan = super::chaos::plan_with_fault(line);
+        let (last, parts, _) = run_saving_checkpoints_until(8.0, plan, &FakeCluster::new(5.0));
+        let json = serde_json::to_vec(&recover_run(&last.head, &parts).unwrap()).unwrap();
+        let checks = run::read_run_with_view(&json).unwrap().1.file.checks;
+        let check = checks.iter().find(|check| check.kind == CheckKind::Fault).unwrap();
+        assert!(check.status == status && check.detail.contains(detail), "{check:?}");
+    }
+}
