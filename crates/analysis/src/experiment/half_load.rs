@@ -27,7 +27,7 @@ pub fn with_half_load(file: &ExperimentFile) -> Option<(ExperimentFile, String)>
     };
     half.design.order = Vec::new();
     let original_clients = load.clients;
-    let load_label = if load.model == "open" {
+    let load_label = if load.is_open() {
         let rate = load.rate_per_s? / 2.0;
         half.base.load.rate_per_s = Some(rate);
         format!("{} requests per second", format_three_significant_digits(rate))

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::fields::{CLOSED_MODEL, numeric_field_default};
+use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::sim::SimCluster;
 use super::threshold;
 use crate::protocol::file::ProtocolFile;
@@ -204,6 +204,13 @@ pub struct StageEntry {
     /// `linear` or `step`.
     #[serde(default = "default_ramp")]
     pub ramp: String,
+}
+
+impl LoadSection {
+    /// Whether requests are due on a schedule, and not after earlier responses.
+    pub fn is_open(&self) -> bool {
+        self.model == OPEN_MODEL
+    }
 }
 
 impl Default for LoadSection {

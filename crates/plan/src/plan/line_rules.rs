@@ -46,7 +46,7 @@ pub(super) fn parse_chaos_rules(
         match chaos::parse_chaos_rule(text, protocol, &names) {
             Ok(line) => {
                 let removes = matches!(line.action, chaos::ChaosAction::RemoveClient(_));
-                if removes && file.load.model == "open" {
+                if removes && file.load.is_open() {
                     let text = "a fixed-rate load has no client to remove";
                     problems.add(&format!("chaos.{i}"), text);
                 }

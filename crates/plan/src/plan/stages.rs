@@ -158,7 +158,7 @@ pub(super) fn validate_stages(
     load: &LoadSection,
     problems: &mut ProblemCollector,
 ) -> Vec<LoadStage> {
-    let open = load.model == "open";
+    let open = load.is_open();
     let mut stages = Vec::new();
     let mut report = |text: String| problems.add("load.stages", text);
     if load.stages.len() > MAX_STAGES {

@@ -344,8 +344,12 @@ pub fn run_setup_facts(run: &RunView) -> Vec<String> {
         let tool = format!("{} {}", source.tool, source.version.as_deref().unwrap_or_default());
         return vec![tool.trim().into(), source.form.clone(), format!("from “{}”", source.file)];
     }
+    let load = &run.file.plan.load;
     if run.file.capacity.is_some() {
         facts.push("capacity search".into());
+    } else if let Some(rate) = load.rate_per_s.filter(|_| load.is_open() && load.stages.is_empty())
+    {
+        facts.push(format!("fixed rate of {rate}/s"));
     } else if run.file.concurrency.clients > 0 {
         facts.push(format_count_and_noun(run.file.concurrency.clients, "client", "clients"));
     }

@@ -234,7 +234,13 @@ fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
     let node = parts.server_us.map_or(0.0, |us| us.min(parts.service_us));
     let text = if parts.wait_us > MIN_CAUSE_FRACTION * response {
         let wait = micros(parts.wait_us);
-        format!("Before that, requests waited {wait} for a connection (mean).")
+        // At a fixed rate, the wait also includes the lateness of timers.
+        match run.file.plan.load.is_open() {
+            true => format!("Requests were sent {wait} after they were due (mean)."),
+            false => {
+                format!("Requests waited {wait} for a connection before they were sent (mean).")
+            }
+        }
     } else if parts.redirect_us > MIN_CAUSE_FRACTION * response {
         let redirect = micros(parts.redirect_us);
         let target = if run.file.plan.has_leader() { " to the leader" } else { "" };
@@ -294,7 +300,7 @@ fn describe_distant_leader(
 mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::StatsRow;
+    use fwit_analysis::run::view::{LatencyBreakdown, StatsRow};
     use fwit_quantities::sample::RequestOutcome;
 
     fn node_with_rtt(name: &str, rtt_us: Option<u64>, leads: bool) -> NodeRecord {
@@ -319,6 +325,16 @@ mod tests {
             node_with_rtt("n3", Some(4_000), false),
         ];
         run
+    }
+
+    #[test]
+    fn wait_at_a_fixed_rate_is_not_blamed_on_connections() {
+        let mut run = run_with_distant_leader();
+        run.file.nodes.clear();
+        run.total.parts = Some(LatencyBreakdown { wait_us: 1_500.0, ..Default::default() });
+        assert!(run_verdict(&run).cause.unwrap().contains("1.50 ms for a connection"));
+        run.file.plan.load.model = "open".into();
+        assert!(run_verdict(&run).cause.unwrap().contains("1.50 ms after they were due"));
     }
 
     #[test]
