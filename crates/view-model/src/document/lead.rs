@@ -196,6 +196,7 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
         .filter_map(|second| second.cluster_us)
         .any(|[_, p99]| u64::from(p99) > 2 * total.cluster.max_us);
     let warmup = if is_higher { ", excluding the slower warm-up" } else { "" };
+    let responses = if total.cluster.censored.is_some() { " of those with a response" } else { "" };
     let kinds = kinds + &format_non_error_outcomes(total);
     Block::Tiles(vec![
         plain_tile(
@@ -208,7 +209,7 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
             "p50 latency",
             value(StatColumn::Percentile(Percentile::P50)),
             "ms",
-            format!("mean {mean} ms"),
+            format!("mean {mean} ms{responses}"),
         ),
         plain_tile(
             "p99 latency",
