@@ -4,6 +4,7 @@ use fwit_view_model::document::{self, Block, CheckStatus, Document, TextStyle};
 
 use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
+    truncate_distinctly,
 };
 use fwit_view_model::tone;
 
@@ -102,15 +103,11 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
 /// A cell's change and interval are in lines below its value.
 fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTable) {
     let columns = content.headers.iter().map(|head| {
-        let text = if head.is_number {
-            crate::terminal::truncate_to_width(&head.text, MAX_HEADER_CHARS)
-        } else {
-            head.text.clone()
-        };
         if head.is_number {
-            TerminalColumn::right_aligned(&text)
+            let all = content.headers.iter().map(|other| other.text.as_str());
+            TerminalColumn::right_aligned(&truncate_distinctly(&head.text, all, MAX_HEADER_CHARS))
         } else {
-            TerminalColumn::left_aligned(&text)
+            TerminalColumn::left_aligned(&head.text)
         }
         .with_hide_priority(head.hide_priority)
     });

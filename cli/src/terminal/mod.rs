@@ -10,7 +10,9 @@ mod tone;
 
 use std::io::{self, Write as _};
 
-pub use table::{TerminalCell, TerminalColumn, TerminalTable, truncate_to_width};
+pub use table::{
+    TerminalCell, TerminalColumn, TerminalTable, truncate_distinctly, truncate_to_width,
+};
 pub use text_builder::TerminalTextBuilder;
 pub use tone::{TerminalTone, replace_control_chars_with_spaces};
 

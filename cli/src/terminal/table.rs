@@ -154,9 +154,39 @@ pub fn truncate_to_width(text: &str, width: usize) -> String {
     out + "…"
 }
 
+/// Truncates one of several texts. If another one would then look the same, the words that they
+/// share are removed from its beginning.
+pub fn truncate_distinctly<'a>(
+    text: &str,
+    all: impl Iterator<Item = &'a str>,
+    width: usize,
+) -> String {
+    let short = truncate_to_width(text, width);
+    let similar = Vec::from_iter(
+        all.filter(|other| *other != text && truncate_to_width(other, width) == short),
+    );
+    let word_starts = text.match_indices([' ', '/', ':', '-', '_', '?', '=']).map(|(at, _)| at + 1);
+    word_starts
+        .rev()
+        .find(|at| {
+            !similar.is_empty() && similar.iter().all(|other| other.starts_with(&text[..*at]))
+        })
+        .map_or(short, |at| truncate_to_width(&format!("…{}", &text[at..]), width))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn truncated_texts_stay_distinct() {
+        let texts =
+            ["GET http://host:9001/health", "GET http://host:9002/health", "a long heading"];
+        assert_eq!(
+            texts.map(|text| truncate_distinctly(text, texts.into_iter(), 12)),
+            ["…9001/health", "…9002/health", "a long head…"]
+        );
+    }
 
     fn sample_table() -> TerminalTable {
         let mut table = TerminalTable::new(vec![

@@ -104,6 +104,9 @@ fn distinct_name_parts(names: &[&str]) -> Vec<String> {
     let prefix = if prefix < 4 { 0 } else { prefix };
     let shorten = |part: &Vec<char>| {
         let skipped = part.len().saturating_sub(MAX_NAME_CHARS).min(prefix);
+        // The rest of a cut word would read as another word.
+        let word_end = (skipped..prefix).find(|at| skipped > 0 && part[*at] == ' ');
+        let skipped = word_end.unwrap_or(skipped);
         let mut short: Vec<char> = part.iter().copied().skip(skipped).collect();
         if let Some(first) = short.first_mut().filter(|_| skipped > 0 && skipped < prefix) {
             *first = '…';
@@ -146,6 +149,8 @@ mod tests {
         let long = |end: &str| format!("{}-{end}", "results-of-the-nightly-benchmark");
         let shortened = names(&[(&long("monday"), 5, true), (&long("friday"), 5, true)]);
         assert!(shortened[0].ends_with("benchmark-monday") && shortened[0].starts_with('…'));
+        let urls = ["GET http://127.0.0.1:22001/health", "GET http://127.0.0.1:22002/health"];
+        assert_eq!(names(&urls.map(|url| (url, 5, true)))[0], "…http://127.0.0.1:22001/health");
     }
 
     #[test]
