@@ -110,6 +110,7 @@ fn compare_with_inference_design(
             match out.paired_metric(file, &selector, variant, &permutations) {
                 Some(paired) => family.push(paired),
                 None if out.pairs.is_empty() => {}
+                None if !out.period_metrics.iter().any(|period| selector.applies_to(period)) => {}
                 None => {
                     let name = selector.to_compared_metric(&file.margins).name;
                     if !out.missing_metrics.contains(&name) {

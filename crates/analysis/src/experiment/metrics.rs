@@ -199,6 +199,15 @@ impl PeriodMetricSelector {
         value.filter(|v| v.is_finite() && *v > 0.0)
     }
 
+    /// Whether a period has any request that the metric is about.
+    pub(super) fn applies_to(&self, period: &PeriodMetrics) -> bool {
+        let PeriodMetricSelector::Group(group, _) = self else { return true };
+        let latencies = period.group_latencies(*group);
+        latencies.successes.sample_count() > 0
+            || latencies.censored.is_some()
+            || latencies.timeout_if_mostly_failed.is_some()
+    }
+
     /// Whether its value in a period is only a lower bound.
     pub(super) fn is_lower_bound(&self, period: &PeriodMetrics) -> bool {
         match self {
