@@ -16,6 +16,7 @@ use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::client::conn::{TrySendError, http1, http2};
 use hyper::header::HOST;
+use hyper::http::uri::InvalidUri;
 use hyper::{Request, Response, Uri};
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
@@ -190,7 +191,7 @@ impl HttpConnection {
         path: &str,
     ) -> Result<(), TransportError> {
         let uri = match self {
-            HttpConnection::Http1(_) => Uri::try_from(path),
+            HttpConnection::Http1(_) => origin.parse_path(path),
             // The plan may name another host than the URL does.
             HttpConnection::Http2(_) => match request.headers_mut().remove(HOST) {
                 Some(host) if host != origin.authority => {
@@ -252,6 +253,8 @@ pub(crate) struct OriginEndpoint {
     pub(crate) path: String,
     /// Cache of the headers of a protocol's sets, with and without the API key.
     pub(crate) headers: RefCell<BTreeMap<(u16, bool), HeaderMap>>,
+    /// The target of the last HTTP/1.1 request. A request without variables has the same one.
+    last_target: RefCell<Uri>,
     /// Idle connections. The one that was used last is taken first.
     pub(crate) idle: RefCell<Vec<IdleConnection>>,
     /// Whether a connection was opened before.
@@ -274,11 +277,20 @@ impl OriginEndpoint {
             root,
             path,
             headers: RefCell::default(),
+            last_target: RefCell::default(),
             idle: RefCell::default(),
             was_reached: Cell::default(),
             has_responded: Cell::default(),
             base,
         })
+    }
+
+    fn parse_path(&self, path: &str) -> Result<Uri, InvalidUri> {
+        let mut last = self.last_target.borrow_mut();
+        if last.path_and_query().is_none_or(|known| known.as_str() != path) {
+            *last = Uri::try_from(path)?;
+        }
+        Ok(last.clone())
     }
 
     /// Keeps a connection for later requests. The node closes it after `keep_alive_timeout`.
