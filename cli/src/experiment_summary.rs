@@ -83,7 +83,7 @@ fn describe_comparison(c: &VariantComparison, list_metrics: bool) -> String {
     let missing =
         inconclusive.filter_map(|m| Some((m.more_pairs?, m))).max_by_key(|(pairs, _)| *pairs);
     if let Some((pairs, m)) = missing {
-        return format!("Not enough pairs: about {pairs} more ({} needs them most).", m.name);
+        return format!("Not enough pairs: about {pairs} more ({} needs the most).", m.name);
     }
     let bounds = c.primaries.iter().filter_map(|m| m.ci95).flatten();
     let largest = bounds.map(|bound| (bound - 1.0).abs()).fold(0.0, f64::max);

@@ -55,7 +55,7 @@ impl StatusLine {
         let phase = match self.phase {
             LiveRunPhase::Measuring => String::new(),
             other => format!(
-                "{} ",
+                "{} · ",
                 self.progress.as_deref().unwrap_or(messages::phase_label(other, self.verify))
             ),
         };

@@ -129,7 +129,7 @@ pub struct DemoFlags {
     /// Don't open the browser
     #[arg(long)]
     pub no_open: bool,
-    /// Make the leader slow because it is busy, instead of far away
+    /// Make the leader slow because it is busy, instead of giving it a high round-trip time
     #[arg(long)]
     pub busy_leader: bool,
     /// More flags for the cluster, as for `fwit-cluster up`: --client-ms 2,40,2

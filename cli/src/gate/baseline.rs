@@ -45,7 +45,7 @@ impl BaselineRules {
         (!self.rules.is_empty() && measured < needed).then(|| {
             format!(
                 "--fail-on can't evaluate this run: it needs {} of measured time, and the plan \
-                 has {}. Set load.duration_s to {MIN_SECONDS_FOR_INTERVAL} or more.",
+                 has {}. Set the duration to {MIN_SECONDS_FOR_INTERVAL} s or more.",
                 messages::format_planned_duration(needed),
                 messages::format_planned_duration(measured)
             )

@@ -33,11 +33,7 @@ pub(super) fn format_headline(
         // A pilot shows how many pairs are needed.
         let needed = primaries.iter().filter_map(|m| Some((m.more_pairs?, m))).max_by_key(|n| n.0);
         let needed = needed.map_or_else(String::new, |(n, m)| {
-            format!(
-                " Given their variance, about {} are needed ({} most).",
-                more_pairs_label(n),
-                m.name
-            )
+            format!(" Of all metrics, {} needs the most: about {}.", m.name, more_pairs_label(n))
         });
         return format!(
             "Not enough pairs for a verdict: {} {}, and {} are needed.{}{needed}",

@@ -145,7 +145,7 @@ fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         unit: "ms",
         carries: LatencyDetail::Percentiles,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from sending a request to the first byte of its answer; answers of any status, \
+        latency: "from sending a request to the first byte of its response; responses of any status, \
                   each hop of a redirect by itself",
     });
     let all = &file.aggregate;

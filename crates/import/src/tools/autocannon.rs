@@ -92,7 +92,7 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
         unit: "ms, whole",
         carries: LatencyDetail::Percentiles,
         corrected: OmissionCorrection::Unknown,
-        latency: "from sending a request to the end of its answer; answers of any status",
+        latency: "from sending a request to the end of its response; responses of any status",
     });
     draft.name = file.title.as_str().unwrap_or_default().to_string();
     draft.duration_s = json_summary::parse_duration_s(&file.duration, 1.0);

@@ -106,7 +106,7 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
         } else {
             OmissionCorrection::Uncorrected
         },
-        latency: "from sending a request to the end of its answer; all requests, failed ones too",
+        latency: "from sending a request to the end of its response; all requests, failed ones too",
     });
     let text = |value: &Value| value.as_str().map(truncate_to_line).filter(|text| !text.is_empty());
     draft.version = text(&file.version);

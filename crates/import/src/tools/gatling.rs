@@ -96,7 +96,7 @@ pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) 
         unit: "ms",
         carries,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from the sending of a request to the last byte of its answer, connecting \
+        latency: "from the sending of a request to the last byte of its response, connecting \
                   included; failed requests too",
     }
 }

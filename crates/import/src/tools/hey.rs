@@ -37,8 +37,8 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         unit: "s, four decimals",
         carries: LatencyDetail::Samples,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from the start of a request, connecting included, to the last byte of its answer; \
-                  answered requests only",
+        latency: "from the start of a request, connecting included, to the last byte of its response; \
+                  only requests with a response",
     });
     let names =
         ResponseColumnNames { began: "offset", latency: "response-time", status: "status-code" };

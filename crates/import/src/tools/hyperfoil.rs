@@ -199,8 +199,8 @@ fn parse_hyperfoil_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Im
         unit: "ns",
         carries: LatencyDetail::Histogram,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from the sending of a request to the end of its answer, the wait for a \
-                  connection not included; answered requests only",
+        latency: "from the sending of a request to the end of its response, the wait for a \
+                  connection not included; only requests with a response",
     });
     draft.version = file.version;
     if !file.info.benchmark.is_empty() {

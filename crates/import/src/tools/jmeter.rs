@@ -95,7 +95,7 @@ impl JmeterRun {
             carries: LatencyDetail::Samples,
             corrected: OmissionCorrection::Uncorrected,
             latency: "elapsed: from just before sending, connecting included, to the last byte of \
-                      the answer; failed requests too",
+                      the response; failed requests too",
         };
         JmeterRun {
             draft: RunDraft::new(about),

@@ -21,7 +21,8 @@ use crate::script_results::ScriptPlanAndHopCounts;
 use crate::units::millis_to_micros;
 
 /// What the script measures as latency.
-const LATENCY_DESCRIPTION: &str = "the hops of each request that was answered, without connecting";
+const LATENCY_DESCRIPTION: &str =
+    "the hops of each request that got a response, without connecting";
 /// The last points of a complete run are at most this long before its end, s.
 const END_TOLERANCE_S: f64 = 1.5;
 

@@ -33,7 +33,7 @@ pub const JSON_IMPORTER: Importer = Importer {
 };
 
 /// What Locust measures as latency.
-pub(super) const LATENCY_DESCRIPTION: &str = "from the start of a request to the end of its answer, ms rounded to two \
+pub(super) const LATENCY_DESCRIPTION: &str = "from the start of a request to the end of its response, ms rounded to two \
                                   digits from 100 ms on; failed requests too";
 pub(super) const NO_FAILURE_REASONS_WARNING: &str =
     "The file does not say why requests failed: they count as network errors.";

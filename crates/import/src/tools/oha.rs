@@ -51,7 +51,7 @@ fn oha_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
         carries,
         corrected: OmissionCorrection::Unknown,
         latency: "from the start of a request, connecting included (with --latency-correction: from \
-                  when it was due), to the last byte of its answer; answers of any status",
+                  when it was due), to the last byte of its response; responses of any status",
     }
 }
 

@@ -60,7 +60,7 @@ pub(super) fn vegeta_source_info(
         unit: "ns",
         carries: latency_detail,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from sending a request, connecting included, to the last byte of its answer; all \
+        latency: "from sending a request, connecting included, to the last byte of its response; all \
                   requests, failed ones too",
     }
 }

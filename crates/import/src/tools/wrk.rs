@@ -151,19 +151,19 @@ impl WrkTestOutput {
             OmissionCorrection::Corrected
                 if self.duration_s.is_some_and(|s| s < MIN_CALIBRATED_DURATION_S) =>
             {
-                "from when a request was due to its whole answer; answered requests"
+                "from when a request was due to the end of its response; requests with a response"
             }
             OmissionCorrection::Corrected => {
-                "from when a request was due to its whole answer; answered requests after the \
+                "from when a request was due to the end of its response; requests with a response after the \
                  first ten seconds, in which wrk2 calibrates"
             }
             OmissionCorrection::Uncorrected => {
-                "from when a request was sent to its whole answer; answered requests after the \
+                "from when a request was sent to the end of its response; requests with a response after the \
                  first ten seconds, in which wrk2 calibrates"
             }
             OmissionCorrection::Unknown => {
-                "from when a request was sent to its whole answer, if that came in time; wrk adds \
-                 what it believes was omitted"
+                "from when a request was sent to the end of its response, if that came in time; wrk adds \
+                 an estimate for coordinated omission"
             }
         };
         let format = if self.is_wrk2 { "wrk2 output" } else { "output" };

@@ -197,8 +197,8 @@ fn imported_run_notes(runs: &[&RunView], headers: &[ComparedRunHeader]) -> Vec<S
     };
     if differ(&corrected) {
         notes.push(format!(
-            "Latencies are not all from the same moment, due or sent ({}): high percentiles can't \
-             be compared.",
+            "The runs differ in whether a latency starts when its request was due or sent ({}): \
+             high percentiles can't be compared.",
             list(&corrected)
         ));
     }
