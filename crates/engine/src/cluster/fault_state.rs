@@ -9,6 +9,9 @@ use fwit_plan::plan::chaos::{ChaosAction, ChaosSchedule, FaultId};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
 
+/// Maximum number of faults with a separate result. Further faults are added to the last one.
+const MAX_FAULT_RESULTS: usize = 200;
+
 #[derive(Debug, Default)]
 pub struct FaultState {
     /// Faults that must be undone.
@@ -23,7 +26,7 @@ pub struct FaultState {
     /// The manual actions that the user is prompted for. `None` once an action is done.
     pub manual_actions: RefCell<Vec<Option<String>>>,
     /// Whether the nodes' status shows that they don't offer the protocol's faults.
-    pub is_unsupported: std::cell::Cell<bool>,
+    pub is_unsupported: Cell<bool>,
     /// How many clients faults have removed.
     pub removed_clients: Cell<u32>,
 }
@@ -33,19 +36,29 @@ impl FaultState {
         FaultState { results: RefCell::new(initial_fault_results(plan)), ..FaultState::default() }
     }
 
+    /// Adds to the result of a fault's line.
+    pub(crate) fn record_result(&self, rule_text: &str, update: &FaultResult) {
+        merge_result(&mut self.results.borrow_mut(), rule_text, update);
+    }
+
     /// The results if the run ended now, without undoing its active faults.
     pub fn results_so_far(&self) -> Vec<FaultResult> {
         let mut results = self.results.borrow().clone();
+        let not_undone = FaultResult { not_undone: 1, ..FaultResult::default() };
         for active in self.active.borrow().iter() {
-            let not_undone =
-                FaultResult { text: active.line.clone(), not_undone: 1, ..Default::default() };
-            match results.iter_mut().find(|result| result.text == active.line) {
-                Some(result) => result.merge(&not_undone),
-                None => results.push(not_undone),
-            }
+            merge_result(&mut results, &active.line, &not_undone);
         }
         results
     }
+}
+
+fn merge_result(results: &mut Vec<FaultResult>, rule_text: &str, update: &FaultResult) {
+    let known = results.iter().position(|result| result.text == rule_text);
+    if known.is_none() && results.len() < MAX_FAULT_RESULTS {
+        results.push(FaultResult { text: rule_text.into(), ..FaultResult::default() });
+    }
+    let index = known.unwrap_or(results.len() - 1);
+    results[index].merge(update);
 }
 
 /// The results of the plan's faults before any of them is due.

@@ -35,9 +35,6 @@ const MAX_PENDING_PROMPTS: usize = 20;
 /// Maximum number of characters shown of a rejection's body.
 const MAX_REJECTION_CHARS: usize = 80;
 
-/// Maximum number of faults with a separate result.
-const MAX_FAULT_RESULTS: usize = 200;
-
 /// Why injecting or undoing a fault failed.
 #[derive(Debug, thiserror::Error)]
 enum FaultError {
@@ -158,25 +155,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
     }
 
-    /// Adds to the result of a fault's line.
-    fn record_fault_result(&self, rule_text: &str, update: &FaultResult) {
-        let mut results = self.state.results.borrow_mut();
-        if results.len() < MAX_FAULT_RESULTS
-            && results.iter().all(|result| result.text != rule_text)
-        {
-            results.push(FaultResult { text: rule_text.into(), ..FaultResult::default() });
-        }
-        // Beyond the limit, the last entry takes all results.
-        let index = results
-            .iter()
-            .position(|result| result.text == rule_text)
-            .unwrap_or(MAX_FAULT_RESULTS - 1);
-        results.get_mut(index).into_iter().for_each(|result| result.merge(update));
-    }
-
     pub(crate) fn record_failed_fault(&self, rule_text: &str, error: &str) {
         let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
-        self.record_fault_result(rule_text, &failed);
+        self.state.record_result(rule_text, &failed);
     }
 
     /// `None` if there is no such fault.
@@ -220,7 +201,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             .map(|(_, other)| *other)
             .find(|other| *other != node);
         if let Some(other) = other {
-            self.record_fault_result(
+            self.state.record_result(
                 rule_text,
                 &FaultResult {
                     overlapped: Some(self.run.node_name(other)),
@@ -317,11 +298,11 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
         let injected = FaultResult { injected: 1, ..FaultResult::default() };
         match self.inject_or_undo_fault(fault, node, Some(&target)).await {
-            Ok(()) => self.record_fault_result(rule_text, &injected),
+            Ok(()) => self.state.record_result(rule_text, &injected),
             Err(FaultError::NoResponse(_))
                 if protocol_fault.is_some_and(|f| f.expects_no_response) =>
             {
-                self.record_fault_result(rule_text, &injected);
+                self.state.record_result(rule_text, &injected);
             }
             // Without a response, or if only a part of it failed, the fault may still have
             // happened. So it is undone too.
@@ -401,7 +382,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             for open in self.state.active.take() {
                 self.run.excuse_event_losses_at_node(open.node, open.began, Micros::MAX);
                 let error = open.undo_error.clone();
-                self.record_fault_result(
+                self.state.record_result(
                     &open.line,
                     &FaultResult { not_undone: 1, error, ..Default::default() },
                 );

@@ -38,7 +38,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
         let nodes = self.run.plan.cluster.nodes.len();
         self.state.rolling.replace(Some(Box::new(RollingObservations::new(nodes))));
-        self.record_fault_result(rolling.rule_text, &FaultResult::default());
+        self.state.record_result(rolling.rule_text, &FaultResult::default());
         let probes = join_all((0..nodes as u16).map(|node| self.probe_continuously(node)));
         select(pin!(self.apply_to_each_node(&rolling)), pin!(probes)).await;
         self.state.rolling.take();
