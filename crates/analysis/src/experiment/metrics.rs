@@ -319,7 +319,7 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         .iter_mut()
         .zip(kinds)
         .for_each(|(group, kind)| group.timeout_if_mostly_failed = failed(kind));
-    let is_closed = run.plan.load.model == "closed" && completed > 0;
+    let is_closed = !run.plan.load.is_open() && completed > 0;
     PeriodMetrics {
         client_delay_us: run.health.own_delay_us.unwrap_or_default().map(|us| us as f64),
         cycle_us: is_closed

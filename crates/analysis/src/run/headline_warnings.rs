@@ -119,7 +119,7 @@ fn several_leaders_warning(file: &RunFile) -> Option<String> {
 fn has_continuous_demand(file: &RunFile) -> bool {
     let load = &file.plan.load;
     let changed = file.timeline.iter().any(|event| event.kind == TimelineEventKind::Level);
-    file.source.is_none() && load.model == "closed" && load.stages.is_empty() && !changed
+    file.source.is_none() && !load.is_open() && load.stages.is_empty() && !changed
 }
 
 /// How the requests before the measured time ended, if that explains why there are none in it.

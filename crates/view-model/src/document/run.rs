@@ -355,7 +355,7 @@ fn distribution_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
 fn time_series_block(run: &RunView, measure: Measure) -> Block {
     let (seconds, marks) = (charts::without_partial_last_second(run), TimelineMarks::from_run(run));
     let mut list = vec![charts::latency_heatmap(run), charts::p50_by_operation_chart(run, measure)];
-    let is_fixed_rate = run.file.plan.load.model == fwit_plan::plan::OPEN_MODEL;
+    let is_fixed_rate = run.file.plan.load.is_open();
     list.extend(is_fixed_rate.then(|| charts::planned_rate_chart(seconds, marks)));
     // A link may keep it only for seconds without a success.
     let has_concurrency = seconds
