@@ -479,10 +479,12 @@ pub struct ExperimentFlags {
     /// --protocol, compare clients that stick to the leader with clients that don't
     #[arg(required = true, value_name = "URL|FILE")]
     pub file: Vec<String>,
-    /// Number of pairs. A pair is one period of load for each variant
+    /// Number of pairs. A pair is one period of load for each variant [default: 10, or the
+    /// experiment file's]
     #[arg(long, value_name = "N")]
     pub pairs: Option<u32>,
-    /// Length of a period; its first quarter is not measured
+    /// Length of a period; its first quarter is not measured [default: 8, or the experiment
+    /// file's]
     #[arg(long, value_name = "SECONDS")]
     pub period: Option<u32>,
     /// Print the checks as JSON, and everything else on standard error
