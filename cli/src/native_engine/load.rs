@@ -23,12 +23,18 @@ use crate::{native, run_metadata, save, terminal};
 
 const MAX_ID_BYTES: usize = 64;
 
+struct EndedRun {
+    last_message: FromWorker,
+    /// Why its file is not in the output folder.
+    save_error: Option<String>,
+}
+
 #[derive(Default)]
 pub struct PageLoad {
     runs: Vec<QueuedRun>,
     is_experiment: bool,
-    /// The last message of each run that has ended. The next run is the current one.
-    results: RefCell<Vec<FromWorker>>,
+    /// The run after these is the current one.
+    results: RefCell<Vec<EndedRun>>,
     /// The current run's latest message of each kind that a page needs to catch up.
     progress: RefCell<Vec<FromWorker>>,
     handle: RefCell<Rc<RunHandle>>,
@@ -111,7 +117,10 @@ impl PageLoad {
         }
         if let Some(result) = self.results.borrow().get(index) {
             self.delivered.set(index + 1);
-            return page.send(result);
+            if let Some(error) = &result.save_error {
+                page.send(&FromWorker::SaveFailed(error.clone()));
+            }
+            return page.send(&result.last_message);
         }
         self.progress.borrow().iter().for_each(|message| page.send(message));
         self.control(ToWorker::Follow { run_id });
@@ -163,17 +172,20 @@ impl PageLoad {
             });
             let work = execute_task(host, start, self.is_experiment, self.handle.borrow().clone());
             let result = isolate(work).await.unwrap_or_else(FromWorker::Failed);
-            let line = save_result(&result, &folder, &checkpoint).unwrap_or_else(|error| {
-                let text = format!("{error:#}");
-                self.send(&FromWorker::SaveFailed(text.clone()));
-                text
-            });
-            terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(&line));
+            let saved =
+                save_result(&result, &folder, &checkpoint).map_err(|error| format!("{error:#}"));
+            let (Ok(line) | Err(line)) = &saved;
+            terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(line));
+            if let Err(error) = &saved {
+                self.send(&FromWorker::SaveFailed(error.clone()));
+            }
             if self.send(&result) {
                 self.delivered.set(index + 1);
             }
             let continues = matches!(&result, FromWorker::Finished(run) if is_finished_sweep_run(&run.view.file));
-            self.results.borrow_mut().push(result);
+            self.results
+                .borrow_mut()
+                .push(EndedRun { last_message: result, save_error: saved.err() });
             self.progress.take();
             self.handle.take();
             if !continues || self.is_stopped.get() {

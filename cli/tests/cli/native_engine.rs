@@ -25,7 +25,7 @@ const KEY: &str = "key-from-the-command-line";
 fn serve(folder: &TempDir, flags: &[&str]) -> NativeServer {
     fs::write(folder.path().join("index.html"), "").unwrap();
     let mut fwit = fwit_command(folder, &[]);
-    fwit.env("KEY", KEY);
+    fwit.env("KEY", KEY).env("TMPDIR", folder.path());
     NativeServer::start(fwit, folder.path(), folder.path(), flags)
 }
 
@@ -237,4 +237,23 @@ fn a_sweep_ends_without_its_page_and_the_next_page_gets_the_results() {
         page.result().unwrap().view.total.issued
     });
     assert_eq!(issued[0] + issued[1], api.state().requests_to("GET", "/read").len() as u64);
+}
+
+#[test]
+fn a_failed_save_is_reported_to_the_current_page_and_to_a_later_one() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let output = TempDir::new().unwrap();
+    let server = serve(&folder, &["--output", output.path().to_str().unwrap()]);
+    output.close().unwrap();
+    let start = start_request(&read_plan(&api.serve(), "/read", 1), "id");
+    for request in [ToWorker::Start(start.into()), ToWorker::Follow { run_id: "id".into() }] {
+        let (mut page, _) = Page::connect(&server);
+        page.send(&request);
+        let save_errors = page
+            .messages()
+            .take_while(|message| !matches!(message, FromWorker::Finished(_)))
+            .filter(|message| matches!(message, FromWorker::SaveFailed(_)));
+        assert_eq!(save_errors.count(), 1);
+    }
+    assert_eq!(server.saved_runs().len(), 1, "the temporary folder has the result");
 }
