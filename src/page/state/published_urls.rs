@@ -1,6 +1,7 @@
 //! Remembers where runs were opened from. Links name URLs instead of embedding the runs, and
 //! comparisons group by folders and file names.
 
+use fwit_plan::plan::BaseUrl;
 use fwit_run_file::format::RunFile;
 use fwit_view_model::comparison::groups::source_path;
 
@@ -12,7 +13,14 @@ fn preference_name(run: &RunFile) -> String {
 }
 
 pub fn published_url(run: &RunFile) -> Option<String> {
-    prefs::get_preference(&preference_name(run))
+    prefs::get_preference(&preference_name(run)).filter(|url| !is_served_by_fwit_open(url))
+}
+
+/// `fwit open` serves `./files/INDEX/NAME` on loopback until it exits. The index is not a folder.
+fn is_served_by_fwit_open(url: &str) -> bool {
+    let index_and_name = url.strip_prefix("./files/").and_then(|rest| rest.split_once('/'));
+    index_and_name.is_some_and(|(index, _)| index.parse::<usize>().is_ok())
+        && BaseUrl::parse(&document::page_origin()).is_ok_and(|origin| origin.is_loopback())
 }
 
 /// Ignores URLs that others can't use or should not see: those with a query or user name may

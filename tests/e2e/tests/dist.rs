@@ -35,7 +35,7 @@ const SIMULATE_RUN_SCRIPT: &str = "const plan = fwit.preset('three regions');
     return [Object.values(run.totals).reduce((sum, counts) => sum + counts.ok, 0), run.id,
         JSON.stringify(run)];";
 
-fn build_hosted_site(built: &Path, base_path: &str) -> (TempDir, String) {
+pub fn build_hosted_site(built: &Path, base_path: &str) -> (TempDir, String) {
     let folder = TempDir::new().unwrap();
     let build = fwit_builder::write_hosted_page(built, folder.path(), base_path).unwrap();
     (folder, build)

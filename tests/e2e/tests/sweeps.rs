@@ -1,12 +1,16 @@
 //! Sweeps in the page: running one, grouping dropped folders, and sharing the comparison.
 
 use std::process::Command;
+use std::time::Duration;
 
 use fwit_e2e::{Browser, PageServer};
 use serde_json::json;
+use tempfile::TempDir;
+use xtask::background_process::BackgroundProcess;
 
 use crate::clicks::{click_button, fill_field};
 use crate::dashboard::{choose, content_with, is_on_first_screen, shared_link, text_of, wait};
+use crate::dist::build_hosted_site;
 use crate::import::drag_and_drop_files;
 
 fn open(page: &PageServer, route: &str) -> Browser {
@@ -15,6 +19,27 @@ fn open(page: &PageServer, route: &str) -> Browser {
     browser.open(&page.url(route)).unwrap();
     wait(&browser, "window.fwit");
     browser
+}
+
+fn fwit_command(folder: &TempDir, args: &[&str]) -> Command {
+    let mut command = Command::new(fwit_e2e::fwit_binary_path().unwrap());
+    command.args(args).current_dir(folder);
+    command
+}
+
+fn fwit(folder: &TempDir, args: &[&str]) -> String {
+    String::from_utf8(fwit_command(folder, args).output().unwrap().stdout).unwrap()
+}
+
+/// The folders `v1` and `v2`, each with three repeats of three numbers of clients.
+fn simulate_two_sweeps() -> TempDir {
+    let folder = TempDir::new().unwrap();
+    let run = ["run", "busy leader", "--set=duration=4", "--set=warmup=1"];
+    for (build, seed) in [("v1", "--set=seed=1"), ("v2", "--set=seed=9")] {
+        let sweep = [seed, "--vary=clients=2,4,8", "--repeat=3", "-o", build];
+        fwit(&folder, &[&run[..], &sweep].concat());
+    }
+    folder
 }
 
 #[test]
@@ -38,31 +63,7 @@ fn lists_in_the_form_run_a_sweep_whose_curve_grows_until_stop() {
 
 #[test]
 fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
-    let (page, folder) = (PageServer::serve().unwrap(), tempfile::tempdir().unwrap());
-    let fwit = |args: &[&str]| {
-        String::from_utf8(
-            Command::new(fwit_e2e::fwit_binary_path().unwrap())
-                .args(args)
-                .current_dir(&folder)
-                .output()
-                .unwrap()
-                .stdout,
-        )
-        .unwrap()
-    };
-    for (build, seed) in [("v1", "--set=seed=1"), ("v2", "--set=seed=9")] {
-        fwit(&[
-            "run",
-            "busy leader",
-            "--set=duration=4",
-            "--set=warmup=1",
-            seed,
-            "--vary=clients=2,4,8",
-            "--repeat=3",
-            "-o",
-            build,
-        ]);
-    }
+    let (page, folder) = (PageServer::serve().unwrap(), simulate_two_sweeps());
     let browser = open(&page, "#/runs");
     drag_and_drop_files(&browser, &[&folder.path().join("v2"), &folder.path().join("v1")]);
     let all = content_with(&browser, "compare");
@@ -73,7 +74,11 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
 
     browser.eval("navigator.clipboard.writeText = async (text) => window.text = text; navigator.clipboard.write = async ([item]) => window.png = await createImageBitmap(await item.getType('image/png'));", &[]).unwrap();
     for (button, copied, expected) in [
-        ("Copy Markdown", "window.text", json!(fwit(&["compare", "v1", "v2", "--markdown"]))),
+        (
+            "Copy Markdown",
+            "window.text",
+            json!(fwit(&folder, &["compare", "v1", "v2", "--markdown"])),
+        ),
         ("Copy picture", "window.png?.height > 700", json!(true)),
     ] {
         click_button(&browser, "Share");
@@ -101,4 +106,28 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
     click_button(&browser, "All rows");
     wait(&browser, "document.body.innerText.includes('18 runs, compared')");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+#[test]
+fn fwit_open_groups_by_the_real_folders_and_its_shared_link_outlives_it() {
+    let (page, folder) = (PageServer::serve().unwrap(), simulate_two_sweeps());
+    // An installed fwit embeds the hosted page.
+    let (hosted, _) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
+    let browser = Browser::start_headless_shell().unwrap();
+    let server = BackgroundProcess::start_and_wait_until_ready(
+        "fwit open",
+        fwit_command(&folder, &["open", "v1", "v2", "--no-open", "--page"]).arg(hosted.path()),
+        Duration::from_secs(60),
+        |line| Ok(line.strip_prefix("open: ").map(|url| browser.open(url).unwrap()).is_some()),
+    )
+    .unwrap();
+    let content = content_with(&browser, "compare");
+    assert_eq!(
+        text_of(&browser, "[aria-label=Grouping] .hint"),
+        "18 runs, compared by folder across clients, 3 repeats each"
+    );
+    let link = shared_link(&browser);
+    server.stop().unwrap();
+    let recipient = open(&page, &link[link.find('#').unwrap()..]);
+    assert_eq!(content_with(&recipient, "compare"), content);
 }
