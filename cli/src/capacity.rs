@@ -28,8 +28,12 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         flags.target.duration.is_none() && flags.target.requests.is_none(),
         "a capacity search ends when it has found the rate: limit its length with --time"
     );
-    let Target { plan, inputs } =
-        Target::from_flags(&flags.plan, &flags.target, flags.sim_and_save.sim.as_deref())?;
+    let Target { plan, inputs } = Target::from_flags(
+        &flags.plan,
+        &flags.target,
+        flags.sim_and_save.sim.as_deref(),
+        flags.sent.key_env.as_deref(),
+    )?;
     flags.sent.data.from_target = inputs;
     let length = Micros::from_secs(f64::from(flags.time));
     let request = CapacityOptions { limit: flags.limit, at_most: flags.at_most, length };

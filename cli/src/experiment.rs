@@ -120,6 +120,7 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
         [path] if Path::new(path).exists() => files::open_items(Path::new(path))?.pop(),
         _ => None,
     };
+    let key_env = flags.browsers.key_env.as_deref();
     let name = args.first().map_or("", String::as_str);
     let mut file = match opened {
         Some(OpenedItem::Experiment(experiment)) if experiment.1.is_benchmark => {
@@ -130,14 +131,15 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
         // The file may be a pipe, so it is not read again.
         Some(OpenedItem::Plan(plan)) => stickiness_experiment(&plan),
         None => {
-            let Target { plan, inputs } = Target::from_flags(args, &flags.target, sim)?;
+            let Target { plan, inputs } = Target::from_flags(args, &flags.target, sim, key_env)?;
             return Ok((stickiness_experiment(&plan), inputs));
         }
     };
     let base = validate_plan(&file.base).map_err(|problems| {
         files::validation_error(&format!("the base plan of {name}"), &problems)
     })?;
-    let Target { plan, inputs } = Target::from_plan(name, base.clone(), &flags.target, sim)?;
+    let Target { plan, inputs } =
+        Target::from_plan(name, base.clone(), &flags.target, sim, key_env)?;
     if plan != base {
         file.base = to_plan_file(&plan);
     }
@@ -146,7 +148,8 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
 
 /// Each URL is a variant.
 fn compare_urls(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInputs)> {
-    let target = |url| Target::from_flags(std::slice::from_ref(url), &flags.target, None);
+    let key_env = flags.browsers.key_env.as_deref();
+    let target = |url| Target::from_flags(std::slice::from_ref(url), &flags.target, None, key_env);
     let targets: Vec<Target> = flags.file.iter().map(target).collect::<Result<_>>()?;
     let [first, _, ..] = &targets[..] else {
         bail!(

@@ -22,7 +22,7 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, show};
 
 pub fn print_plan(flags: &PlanFlags) -> Result<()> {
-    let Target { plan, inputs } = Target::from_flags(&flags.name, &flags.target, None)?;
+    let Target { plan, inputs } = Target::from_flags(&flags.name, &flags.target, None, None)?;
     terminal::print_stdout(&(serialization::plan_to_json(&plan) + "\n"))?;
     for (name, _) in &inputs.secret_headers.0 {
         terminal::print_stderr_line(&format!(
@@ -43,8 +43,12 @@ pub fn print_plan(flags: &PlanFlags) -> Result<()> {
 /// # Errors
 /// When the plan can't be read or run, or the result can't be saved.
 pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
-    let Target { plan, inputs } =
-        Target::from_flags(&flags.plan, &flags.target, flags.sim_and_save.sim.as_deref())?;
+    let Target { plan, inputs } = Target::from_flags(
+        &flags.plan,
+        &flags.target,
+        flags.sim_and_save.sim.as_deref(),
+        flags.browsers.key_env.as_deref(),
+    )?;
     flags.browsers.data.from_target = inputs;
     let flags = &flags;
     if flags.trial {

@@ -13,6 +13,7 @@ use fwit_request_import::{auth_spec_from_header, escape_unknown_placeholders};
 pub(super) fn add_headers(
     plan: &Plan,
     headers: &[String],
+    has_api_key: bool,
     secrets: &mut SecretHeaders,
 ) -> Result<Plan> {
     let mut protocol = plan.cluster.protocol.source_file().clone();
@@ -52,10 +53,16 @@ pub(super) fn add_headers(
         }
         seen.push(lower);
     }
+    if let Some(auth) = protocol.auth.as_ref().filter(|_| has_api_key) {
+        ensure!(
+            !seen.contains(&auth.header.to_ascii_lowercase()),
+            "--key-env would replace the header {}, which --header or the URL's user also sets. Leave out one of them",
+            auth.header
+        );
+    }
     // The plan for a URL says where its key belongs, for a later run with --key-env.
-    if let (true, Some((name, value))) =
-        (protocol.no_status_requests && protocol.login.is_none(), secrets.0.first())
-    {
+    let infers_key_header = !has_api_key && protocol.no_status_requests && protocol.login.is_none();
+    if let Some((name, value)) = secrets.0.first().filter(|_| infers_key_header) {
         protocol.auth = Some(auth_spec_from_header(name, value));
     }
     if protocol == *plan.cluster.protocol.source_file() {

@@ -28,19 +28,25 @@ pub struct Target {
 }
 
 impl Target {
-    /// `sim` is the value of `--sim`.
-    pub fn from_flags(args: &[String], flags: &TargetFlags, sim: Option<&str>) -> Result<Target> {
+    /// `sim` and `key_env` are the values of `--sim` and `--key-env`.
+    pub fn from_flags(
+        args: &[String],
+        flags: &TargetFlags,
+        sim: Option<&str>,
+        key_env: Option<&str>,
+    ) -> Result<Target> {
         let mut inputs = SuppliedInputs::default();
         match args {
             _ if is_url_list(args) => {
                 let plan = urls::plan_for_urls(args, flags, &mut inputs)?;
-                Target { plan, inputs }.with_flags(flags, sim)
+                Target { plan, inputs }.with_flags(flags, sim, key_env)
             }
             [name] => Target::from_plan(
                 name,
                 plan_from_file_or_preset(name, flags.protocol.as_deref())?,
                 flags,
                 sim,
+                key_env,
             ),
             _ => bail!(
                 "name one plan, or only URLs. “{}” is not a URL",
@@ -55,6 +61,7 @@ impl Target {
         plan: Plan,
         flags: &TargetFlags,
         sim: Option<&str>,
+        key_env: Option<&str>,
     ) -> Result<Target> {
         ensure!(
             flags.method.is_none() && flags.body.is_none(),
@@ -65,15 +72,24 @@ impl Target {
             flags.protocol.as_ref().is_none_or(|wanted| wanted == protocol),
             "--protocol: {name} is written for {protocol}. Change the file, or give URLs instead of it"
         );
-        Target { plan, inputs: SuppliedInputs::default() }.with_flags(flags, sim)
+        Target { plan, inputs: SuppliedInputs::default() }.with_flags(flags, sim, key_env)
     }
 
-    fn with_flags(mut self, flags: &TargetFlags, sim: Option<&str>) -> Result<Target> {
+    fn with_flags(
+        mut self,
+        flags: &TargetFlags,
+        sim: Option<&str>,
+        key_env: Option<&str>,
+    ) -> Result<Target> {
         if let Some(name) = sim {
             self.plan = simulate::ensure_simulated_cluster(self.plan, name)?;
         }
-        self.plan =
-            headers::add_headers(&self.plan, &flags.header, &mut self.inputs.secret_headers)?;
+        self.plan = headers::add_headers(
+            &self.plan,
+            &flags.header,
+            key_env.is_some(),
+            &mut self.inputs.secret_headers,
+        )?;
         let number = |count: &Option<u32>| count.map(|count| count.to_string());
         let switch = |is_on: bool| is_on.then(|| "true".to_string());
         let thresholds = self.plan.thresholds.iter().map(|threshold| &threshold.text);

@@ -134,6 +134,34 @@ fn credentials_reach_the_server_and_no_output() {
 }
 
 #[test]
+fn the_api_key_never_replaces_another_credential() {
+    let fixture = Fixture::new();
+    // Cargo sets this variable for tests.
+    let flags = "--key-env CARGO_PKG_NAME --no-save";
+    fixture.write("plan.json", fixture.succeed("plan URL/a"));
+    for target in ["URL/a", "plan.json --native"] {
+        fixture
+            .succeed(&format!("run {target} -n 1 -H 'Cookie: s=1' -H 'X-Api-Key: other' {flags}"));
+        let sent = fixture.api.state().requests[0].headers.clone();
+        assert_eq!(
+            ["authorization", "cookie", "x-api-key"].map(|name| sent.get(name).map(String::as_str)),
+            ["Bearer fwit", "s=1", "other"].map(Some)
+        );
+    }
+    for command in [
+        "run URL/a -H 'authorization: Token other'",
+        "run URL --protocol vault-kv2 -H 'X-Vault-Token: other'",
+        "capacity URL/a -H 'Authorization: Token other'",
+        "experiment URL/a URL/b -H 'Authorization: Token other'",
+        &format!("run {}", fixture.url.replace("//", "//me:other@")),
+    ] {
+        let (code, text) = fixture.run(&format!("{command} {flags}"));
+        assert!(code == 1 && text.contains("--key-env would replace"), "{command}: {text}");
+        assert_eq!(fixture.log(), []);
+    }
+}
+
+#[test]
 fn a_broken_server_fails_and_the_output_ends_with_the_reason() {
     let fixture = Fixture::new();
     let mut count = 0;
