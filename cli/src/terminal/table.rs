@@ -8,6 +8,8 @@ use super::tone::{TerminalTone, replace_control_chars_with_spaces};
 const COLUMN_GAP: usize = 2;
 /// Minimum width of a truncated text column.
 const MIN_TRUNCATED_WIDTH: usize = 8;
+/// A column of this width wraps its texts instead, because an error message ends with its cause.
+const MIN_WRAPPED_WIDTH: usize = 40;
 
 #[derive(Clone, Debug)]
 pub struct TerminalColumn {
@@ -99,7 +101,7 @@ impl TerminalTable {
             };
             visible.retain(|(i, _)| hide_priority(*i) != highest_priority);
         }
-        // If the table is still too wide, truncate the widest text column.
+        // If the table is still too wide, narrow the widest text column.
         let excess = total(&visible).saturating_sub(width);
         let text_columns = visible
             .iter_mut()
@@ -114,7 +116,9 @@ impl TerminalTable {
             .collect();
         let has_heads = self.columns.iter().any(|c| !c.header.is_empty());
         let rows = has_heads.then_some(&heads).into_iter().chain(&self.rows);
-        rows.map(|row| self.render_row(row, &visible)).collect()
+        rows.flat_map(|row| wrap_row(row, &visible))
+            .map(|row| self.render_row(&row, &visible))
+            .collect()
     }
 
     fn render_row(&self, row: &[TerminalCell], visible: &[(usize, usize)]) -> String {
@@ -136,6 +140,20 @@ impl TerminalTable {
         }
         line.trim_end().to_string()
     }
+}
+
+/// Splits a row into one row per line. `visible` has the index and width of each visible column.
+fn wrap_row(row: &[TerminalCell], visible: &[(usize, usize)]) -> Vec<Vec<TerminalCell>> {
+    let mut rows = vec![row.to_vec()];
+    for &(column, width) in visible.iter().filter(|(_, width)| *width >= MIN_WRAPPED_WIDTH) {
+        let Some(cell) = row.get(column) else { continue };
+        let lines = textwrap::wrap(&cell.text, width);
+        rows.resize(rows.len().max(lines.len()), vec![TerminalCell::default(); row.len()]);
+        for (cells, line) in rows.iter_mut().zip(lines) {
+            cells[column] = TerminalCell::new(&line, cell.tone);
+        }
+    }
+    rows
 }
 
 /// Truncates text to a display width, with an ellipsis.
@@ -213,6 +231,20 @@ mod tests {
                 "op                 p50  p99.9  max",
                 "a_long_operation   1.5     20  300",
                 "日本              11.5",
+            ]
+        );
+    }
+
+    #[test]
+    fn long_message_continues_in_its_column() {
+        let mut table = TerminalTable::new(vec![TerminalColumn::left_aligned(""); 3]);
+        let message = "can't connect to http://127.0.0.1:19003: Connection refused";
+        table.add_row(vec!["network".into(), message.into(), "n1".into()]);
+        assert_eq!(
+            table.render_lines(53),
+            [
+                "network  can't connect to http://127.0.0.1:19003:  n1",
+                "         Connection refused"
             ]
         );
     }
