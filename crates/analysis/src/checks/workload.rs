@@ -82,7 +82,7 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         RemainingReason::DeleteUnconfirmed => format!(
             "may remain: {keys}, whose delete had no clear response; other records may have these IDs now"
         ),
-        RemainingReason::NotDeleted => format!("remaining: {keys}"),
+        RemainingReason::NotDeleted => format!("not deleted: {keys}"),
         RemainingReason::NotProvenNew => format!("kept: {keys}, which may have existed before"),
         RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),
         RemainingReason::OldVersions => {

@@ -77,7 +77,7 @@ fn failed_deletes_and_teardowns_are_reported() {
         (request.method == "DELETE" && request.path != "/items/2")
             .then(|| (403, json!({ "error": "no" })))
     });
-    let expected = "1 key deleted; remaining: 5 keys of “post_items”, such as 1, 3, 4; “delete_items” failed: HTTP 403: no";
+    let expected = "1 key deleted; not deleted: 5 keys of “post_items”, such as 1, 3, 4; “delete_items” failed: HTTP 403: no";
     assert_check(
         &scenario.run(&api).unwrap(),
         CheckKind::Cleanup,
