@@ -70,7 +70,7 @@ pub fn write_saved_path(sheet: &mut TerminalTextBuilder, saved: &Result<Option<P
     if let Ok(Some(path)) = saved {
         sheet.add_blank_line();
         let text = match cfg!(feature = "page") {
-            true => format!("Saved as {}. `fwit open` shows its charts.", path.display()),
+            true => format!("Saved as {}. `fwit open FILE` shows its charts.", path.display()),
             false => format!("Saved as {}. For charts, drop it on fwit's page.", path.display()),
         };
         sheet.add_paragraph(TerminalTone::Faint, &text);
