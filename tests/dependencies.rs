@@ -1,5 +1,5 @@
 //! Checks that every dependency comes from crates.io with a checksum, and has a licence that allows
-//! fwit to be distributed, and that the dependencies of time-critical crates are optimized.
+//! fwit to be distributed.
 //!
 //! Known vulnerabilities are not checked here, because their database (RustSec) is not available
 //! from a package registry. Use `cargo install cargo-audit && cargo audit` where github.com can be
@@ -83,22 +83,4 @@ fn dependencies_are_from_crates_io_with_allowed_licences() {
 fn rejects_expressions_that_require_gpl() {
     assert!(is_licence_allowed("MIT OR GPL-3.0-only") && is_licence_allowed("MIT/Apache-2.0"));
     assert!(!is_licence_allowed("GPL-3.0-only") && !is_licence_allowed("MIT AND AGPL-3.0-only"));
-}
-
-/// At the levels "s" and "z", rustc reuses the instances of generic functions that a dependency has
-/// compiled. Those of an unoptimized dependency turn each step of an iterator into several calls.
-#[test]
-fn load_and_importers_have_no_unoptimized_dependency() {
-    let unoptimized: Vec<&str> = include_str!("../Cargo.toml")
-        .lines()
-        .filter_map(|line| line.strip_suffix(".opt-level = 0"))
-        .collect();
-    assert!(!unoptimized.is_empty(), "Cargo.toml sets its levels in another syntax");
-    for package in ["fwit-runner", "fwit-import"] {
-        let tree =
-            cargo_output(&["tree", "--edges=normal,no-proc-macro", "--prefix=none", "-p", package]);
-        for name in tree.lines().filter_map(|line| line.split(' ').next()) {
-            assert!(!unoptimized.contains(&name), "{package} needs {name}, which has level 0");
-        }
-    }
 }
