@@ -14,9 +14,9 @@ use crate::progress::{self, CargoBuild};
 use crate::tools::with_low_priority;
 use crate::{build, process, workspace};
 
-const PAGE_BUILD: CargoBuild = CargoBuild { name: "page", expected_crates: 210 };
+const PAGE_BUILD: CargoBuild = CargoBuild { name: "page", expected_crates: 246 };
 const BINDGEN_BUILD: CargoBuild = CargoBuild { name: "wasm-bindgen", expected_crates: 43 };
-const CLUSTER_BUILD: CargoBuild = CargoBuild { name: "cluster", expected_crates: 185 };
+const CLUSTER_BUILD: CargoBuild = CargoBuild { name: "cluster", expected_crates: 160 };
 
 /// An incremental build takes a quarter longer the first time. That pays off only for the page,
 /// which is the largest crate and changes most often.
