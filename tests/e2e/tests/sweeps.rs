@@ -1,17 +1,24 @@
 //! Sweeps in the page: running one, grouping dropped folders, and sharing the comparison.
 
-use std::process::Command;
-use std::time::Duration;
+use std::io::{BufRead as _, BufReader};
+use std::process::{Child, Command, Stdio};
 
 use fwit_e2e::{Browser, PageServer};
 use serde_json::json;
 use tempfile::TempDir;
-use xtask::background_process::BackgroundProcess;
 
 use crate::clicks::{click_button, fill_field};
 use crate::dashboard::{choose, content_with, is_on_first_screen, shared_link, text_of, wait};
 use crate::dist::build_hosted_site;
 use crate::import::drag_and_drop_files;
+
+struct KillOnDrop(Child);
+
+impl Drop for KillOnDrop {
+    fn drop(&mut self) {
+        let _ = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
 
 fn open(page: &PageServer, route: &str) -> Browser {
     let browser = Browser::start_headless_shell().unwrap();
@@ -114,20 +121,17 @@ fn fwit_open_groups_by_the_real_folders_and_its_shared_link_outlives_it() {
     // An installed fwit embeds the hosted page.
     let (hosted, _) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
     let browser = Browser::start_headless_shell().unwrap();
-    let server = BackgroundProcess::start_and_wait_until_ready(
-        "fwit open",
-        fwit_command(&folder, &["open", "v1", "v2", "--no-open", "--page"]).arg(hosted.path()),
-        Duration::from_secs(60),
-        |line| Ok(line.strip_prefix("open: ").map(|url| browser.open(url).unwrap()).is_some()),
-    )
-    .unwrap();
+    let mut command = fwit_command(&folder, &["open", "v1", "v2", "--no-open", "--page"]);
+    let mut server = KillOnDrop(command.arg(hosted.path()).stdout(Stdio::piped()).spawn().unwrap());
+    let mut lines = BufReader::new(server.0.stdout.take().unwrap()).lines();
+    browser.open(lines.next().unwrap().unwrap().strip_prefix("open: ").unwrap()).unwrap();
     let content = content_with(&browser, "compare");
     assert_eq!(
         text_of(&browser, "[aria-label=Grouping] .hint"),
         "18 runs, compared by folder across clients, 3 repeats each"
     );
     let link = shared_link(&browser);
-    server.stop().unwrap();
+    drop(server);
     let recipient = open(&page, &link[link.find('#').unwrap()..]);
     assert_eq!(content_with(&recipient, "compare"), content);
 }
