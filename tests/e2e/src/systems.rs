@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A child process that is killed when dropped.
 #[derive(Debug)]
-struct KillOnDrop(Child);
+pub struct KillOnDrop(pub Child);
 
 impl KillOnDrop {
     fn start(command: &mut Command) -> Result<Self> {

@@ -1,8 +1,9 @@
 //! Sweeps in the page: running one, grouping dropped folders, and sharing the comparison.
 
 use std::io::{BufRead as _, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
+use fwit_e2e::systems::KillOnDrop;
 use fwit_e2e::{Browser, PageServer};
 use serde_json::json;
 use tempfile::TempDir;
@@ -11,14 +12,6 @@ use crate::clicks::{click_button, fill_field};
 use crate::dashboard::{choose, content_with, is_on_first_screen, shared_link, text_of, wait};
 use crate::dist::build_hosted_site;
 use crate::import::drag_and_drop_files;
-
-struct KillOnDrop(Child);
-
-impl Drop for KillOnDrop {
-    fn drop(&mut self) {
-        let _ = self.0.kill().and_then(|()| self.0.wait());
-    }
-}
 
 fn open(page: &PageServer, route: &str) -> Browser {
     let browser = Browser::start_headless_shell().unwrap();
