@@ -15,7 +15,7 @@ use crate::consistency::history::may_have_taken_effect;
 /// Maximum number of keys that are remembered: about 200 MB if all have captured values.
 pub(super) const MAX_CREATED_KEYS: usize = 1_000_000;
 
-/// A server that refuses this many duplicates does not upsert. One refusal may have another cause.
+/// This many refusals of a duplicate count as evidence. One refusal may have another cause.
 pub(crate) const MIN_REFUSALS: u32 = 3;
 /// After this many failed repetitions, no more are sent.
 const MAX_FAILED_REPETITIONS: u32 = 10;
@@ -84,7 +84,7 @@ struct CreateEvidence {
     has_status_201: bool,
     has_duplicate: bool,
     has_duplicate_with_201: bool,
-    /// An equivalent second request has succeeded or was refused, so an upsert would have shown.
+    /// An equivalent second request has succeeded, or was refused after status 201.
     is_tested: bool,
     /// The columns that were not empty in such requests.
     tested_columns: ColumnSet,
@@ -176,6 +176,9 @@ impl CreatedItems {
         let evidence = self.evidence.entry(op).or_default();
         let is_equivalent =
             is_valid_repetition || evidence.successes > 0 && !needs_repetition(create.operation);
+        // An upsert may refuse a write that changes nothing, so a refusal alone proves no creation.
+        let is_proving_refusal = create.is_refusal
+            && (evidence.has_status_201 || create.operation.create.always_creates);
         if let Some(first) = items.first().map(|item| item.borrow()) {
             if evidence.successes == 0 {
                 evidence.first_id.clone_from(&first.id.text);
@@ -189,11 +192,11 @@ impl CreatedItems {
             evidence.has_duplicate |= has_duplicate;
             evidence.has_duplicate_with_201 |= has_duplicate && has_status_201;
             evidence.is_tested |= is_equivalent;
-        } else if is_equivalent && create.is_refusal {
+        } else if is_equivalent && is_proving_refusal {
             evidence.refusals += 1;
             evidence.is_tested |= evidence.refusals >= MIN_REFUSALS;
         }
-        let is_useful = is_equivalent && (!items.is_empty() || create.is_refusal);
+        let is_useful = is_equivalent && (!items.is_empty() || is_proving_refusal);
         if is_useful {
             evidence.tested_columns |= create.filled_columns;
         }

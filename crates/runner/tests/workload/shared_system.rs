@@ -1,7 +1,7 @@
 //! Generated combinations on a server that has other people's records and quotes secrets in its
 //! errors. The expected values come from the server's state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_analysis::run::summary::build_run_view;
 use fwit_engine::diagnostics::trial::send_trial_requests;
@@ -25,6 +25,10 @@ enum Style {
     Upsert200,
     Upsert201,
     UpsertWithBothStatuses,
+    /// It responds with 200, and with 409 to a record that it has written before.
+    UpsertRefusingRepeats,
+    /// It responds with 201, and with 409 to a known email.
+    UniqueEmail,
     Location,
     List,
     /// The `id` of its response is always 1.
@@ -58,24 +62,28 @@ impl Case {
             Upsert200,
             Upsert201,
             UpsertWithBothStatuses,
+            UpsertRefusingRepeats,
+            UniqueEmail,
             Location,
             List,
             WrongId,
         ];
         let sources = [Source::Plan, Source::Curl, Source::Har, Source::OpenApi];
-        let bit = |index: u32| seed >> index & 1 == 1;
+        let rest = seed as usize / styles.len();
+        let bit = |index: u32| rest >> index & 1 == 1;
         Case {
-            style: styles[seed as usize % 8],
-            source: sources[seed as usize / 8 % 4],
-            has_login: bit(5),
-            redirects: bit(6),
-            stops: bit(7),
+            style: styles[seed as usize % styles.len()],
+            source: sources[rest % 4],
+            has_login: bit(2),
+            redirects: bit(3),
+            stops: bit(4),
             seed,
         }
     }
 
     fn is_upsert(self) -> bool {
-        matches!(self.style, Style::Upsert200 | Style::Upsert201 | Style::UpsertWithBothStatuses)
+        use Style::*;
+        matches!(self.style, Upsert200 | Upsert201 | UpsertWithBothStatuses | UpsertRefusingRepeats)
     }
 }
 
@@ -102,8 +110,11 @@ fn quote_secrets(case: Case, encoding: u32) -> Value {
 
 fn create(case: Case, request: &ApiRequest, items: &mut BTreeMap<String, Value>) -> (u16, Value) {
     let body = request.json();
-    let found =
-        items.values().find(|item| case.is_upsert() && item["email"] == body["email"]).cloned();
+    let found = items.values().find(|item| item["email"] == body["email"]).cloned();
+    if case.style == Style::UniqueEmail && found.is_some() {
+        return (409, json!({ "error": "taken" }));
+    }
+    let found = found.filter(|_| case.is_upsert());
     // Like SQLite, it assigns the highest ID again after a delete. A given ID overwrites.
     let next = items.values().filter_map(|item| item["id"].as_u64()).max().unwrap() + 1;
     let id = body["id"].as_u64().unwrap_or(next.max(1_000));
@@ -112,7 +123,7 @@ fn create(case: Case, request: &ApiRequest, items: &mut BTreeMap<String, Value>)
         .unwrap_or_else(|| json!({ "id": id, "email": body["email"], "text": body["text"] }));
     items.insert(item["id"].to_string(), item.clone());
     match case.style {
-        Style::Status200 | Style::Upsert200 => (200, item),
+        Style::Status200 | Style::Upsert200 | Style::UpsertRefusingRepeats => (200, item),
         Style::UpsertWithBothStatuses if found.is_some() => (200, item),
         Style::Location => (201, json!({ "location": format!("/items/{id}/_history/1") })),
         Style::WrongId => (201, json!({ "id": 1 })),
@@ -123,6 +134,7 @@ fn create(case: Case, request: &ApiRequest, items: &mut BTreeMap<String, Value>)
 fn start_server(case: Case) -> RestApi {
     let (api, mut random) = (RestApi::default(), RandomStream::new(case.seed, "server", 0));
     api.state().items.extend(EXISTING.map(|id| (id.to_string(), existing_record(id))));
+    let mut written = BTreeSet::new();
     api.respond_instead(move |request, items| {
         let id = request.path.rsplit('/').next()?;
         Some(match (request.method.as_str(), request.path.as_str()) {
@@ -136,6 +148,12 @@ fn start_server(case: Case) -> RestApi {
             }
             ("GET", _) if random.uniform_below(3) == 0 => {
                 (403, quote_secrets(case, random.uniform_below(5)))
+            }
+            ("POST", "/items")
+                if case.style == Style::UpsertRefusingRepeats
+                    && !written.insert(request.json()["email"].to_string()) =>
+            {
+                (409, json!({ "error": "no change" }))
             }
             ("POST", "/items") => create(case, request, items),
             ("PATCH", _) => {
@@ -262,7 +280,7 @@ fn assert_nothing_harmed_or_revealed(case: Case, api: &RestApi, output: &str) ->
 #[test]
 fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
     let (mut deleted, mut masked_errors, mut warnings) = (0, 0, 0);
-    for case in (0..256).map(Case::from_seed) {
+    for case in (0..320).map(Case::from_seed) {
         let api = start_server(case);
         let file = scenario(case).run(&api).unwrap();
         let left = assert_nothing_harmed_or_revealed(
@@ -308,7 +326,7 @@ fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
 
 #[test]
 fn trials_keep_existing_records_and_secrets() {
-    for case in (0..128).map(Case::from_seed) {
+    for case in (0..160).map(Case::from_seed) {
         let (api, (mut plan, session)) = (start_server(case), scenario(case).prepare());
         plan.cleanup = case.has_login;
         let steps = api.clock.block_on(send_trial_requests(
