@@ -385,4 +385,26 @@ paths:
             );
         }
     }
+
+    #[test]
+    fn only_a_delete_of_the_item_itself_forgets_its_key() {
+        use KeySelectionSpec::{Forget, Known};
+        for (create, id) in
+            [("POST http://a/users", "4"), ("PUT 'http://a/users/${key}'", "${key}")]
+        {
+            for (method, rest, expected) in [
+                ("DELETE", "", Forget),
+                ("DELETE", "/?force=1", Forget),
+                ("DELETE", "/fines", Known),
+                ("DELETE", "/fines/${int(1,9)}", Known),
+                ("DELETE", "/fines/remove", Known),
+            ] {
+                let commands =
+                    format!("curl -d a -X {create}\ncurl -X {method} 'http://a/users/{id}{rest}'");
+                let file = import_protocol(&commands).unwrap().file;
+                assert_eq!(file.operations[1].key, expected, "{commands}");
+                fwit_plan::protocol::compile_protocol("custom", file).unwrap();
+            }
+        }
+    }
 }

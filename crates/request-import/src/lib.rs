@@ -29,7 +29,7 @@ use serde_json::Value;
 
 pub use auth::{ImportedCredentials, auth_spec_from_header};
 use fwit_plan::protocol::MAX_OPERATIONS;
-use fwit_plan::protocol::edit::{is_literal_id, unique_operation_name};
+use fwit_plan::protocol::edit::{is_literal_id, known_key_selection, unique_operation_name};
 use fwit_plan::protocol::file::{
     AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, VALUES_POOL,
 };
@@ -297,16 +297,16 @@ fn build_protocol(
                 request.body.as_ref().map(fwit_plan::json::to_compact_string).unwrap_or_default();
             request.path.contains(placeholder) || body.contains(placeholder)
         };
-        let key = match method {
-            HttpMethod::Delete if uses("${key") => KeySelectionSpec::Forget,
-            _ if (reads || uses("${version")) && uses("${key") => KeySelectionSpec::Known,
-            _ => KeySelectionSpec::Any,
-        };
+        let has_key = uses("${key");
+        let needs_known_key = reads || method == HttpMethod::Delete || uses("${version");
         let kind = if reads { OperationKind::Read } else { OperationKind::Write };
-        let pool = if uses("${key") { VALUES_POOL } else { NO_POOL };
+        let pool = if has_key { VALUES_POOL } else { NO_POOL };
         let name = unique_operation_name(&raw.name, &request, &mut names);
         id_places.extend(raw.id_place.map(|place| (name.clone(), place)));
-        let mut operation = OperationSpec::new(name, kind, key, pool, request);
+        let mut operation = OperationSpec::new(name, kind, KeySelectionSpec::Any, pool, request);
+        if has_key && needs_known_key {
+            operation.key = known_key_selection(&operation);
+        }
         graphql::adapt_operation(&mut operation, &mut notes);
         operations.push(operation);
         outputs.push(raw.outputs);

@@ -8,7 +8,7 @@ use super::urls::{is_id_or_key_name, looks_like_url, split_before_path};
 use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
 use crate::notes::Notes;
 use fwit_plan::protocol::edit::{
-    item_id_in_path, link_item_operations, make_key_provider, strip_query, use_pool,
+    item_id_in_path, link_item_operations, make_key_provider, removes_item, strip_query, use_pool,
 };
 use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
 use fwit_plan::protocol::{HttpMethod, OperationKind};
@@ -187,6 +187,7 @@ pub(super) fn connect_operations(
                 let request = &file.operations[*op].request;
                 creates
                     && request.method == HttpMethod::Delete
+                    && removes_item(&file.operations[*op])
                     && !request.contains(&format!("${{{RESPONSE_VARIABLE_PREFIX}"))
             };
             teardown.splice(0..0, users.into_iter().filter(deletes_it));

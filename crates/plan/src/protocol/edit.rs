@@ -83,12 +83,31 @@ pub fn unused_pool_name(file: &ProtocolFile, path: &str) -> String {
     names.find(|name| file.operations.iter().all(|spec| spec.pool != *name)).unwrap_or_default()
 }
 
+/// Whether an operation removes the item that it addresses. One that removes something below the
+/// item's path, such as `DELETE /users/${key}/sessions`, only updates the item.
+pub fn removes_item(spec: &OperationSpec) -> bool {
+    let path = strip_query(&spec.request.path).trim_end_matches('/');
+    let id_placeholder = if spec.request.contains("${key") { "${key" } else { "${" };
+    let below_item = path.rsplit_once(id_placeholder).and_then(|(_, rest)| rest.split_once('/'));
+    let is_removal =
+        |endpoint| spec.kind == OperationKind::Write && REMOVING_ENDPOINTS.contains(&endpoint);
+    match below_item {
+        Some((_, endpoint)) => is_removal(endpoint),
+        None => {
+            spec.request.method == HttpMethod::Delete
+                || is_removal(path.rsplit('/').next().unwrap_or_default())
+        }
+    }
+}
+
+/// How an operation on existing items selects its key.
+pub fn known_key_selection(spec: &OperationSpec) -> KeySelectionSpec {
+    if removes_item(spec) { KeySelectionSpec::Forget } else { KeySelectionSpec::Known }
+}
+
 /// Makes an operation use the keys of a pool.
 pub fn use_pool(spec: &mut OperationSpec, pool: &str) {
-    let last = strip_query(&spec.request.path).rsplit('/').next().unwrap_or_default();
-    let removes = spec.request.method == HttpMethod::Delete
-        || spec.kind == OperationKind::Write && REMOVING_ENDPOINTS.contains(&last);
-    spec.key = if removes { KeySelectionSpec::Forget } else { KeySelectionSpec::Known };
+    spec.key = known_key_selection(spec);
     spec.pool = pool.into();
     spec.request.path = spec.request.path.replace("${key|number}", "${key}");
 }

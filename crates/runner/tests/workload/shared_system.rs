@@ -160,6 +160,7 @@ fn start_server(case: Case) -> RestApi {
                 items.get_mut(id)?["text"] = request.json()["text"].take();
                 (200, items[id].clone())
             }
+            ("DELETE", _) if id == "notes" => (204, Value::Null),
             ("DELETE", _) => (200, items.remove(id)?),
             _ => return None,
         })
@@ -167,7 +168,8 @@ fn start_server(case: Case) -> RestApi {
     api
 }
 
-/// Each import has a delete at `/archive`, which no create belongs to.
+/// Each import has a delete at `/archive`, which no create belongs to. Commands and recordings also
+/// delete an item's notes, which leaves the item.
 fn protocol(case: Case) -> Value {
     let body = json!({ "email": "user3@test", "text": "${value}", "password": "Jerry26" });
     let requests = [
@@ -175,6 +177,7 @@ fn protocol(case: Case) -> Value {
         ("GET", "items"),
         ("GET", "items/7"),
         ("PATCH", "items/7"),
+        ("DELETE", "items/7/notes"),
         ("DELETE", "items/7"),
         ("DELETE", "archive/8"),
     ];
@@ -298,7 +301,7 @@ fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
         let load_deletes = file
             .totals
             .iter()
-            .filter(|(op, _)| op.starts_with("delete"))
+            .filter(|(op, _)| op.starts_with("delete") && *op != "delete_notes")
             .map(|(_, counts)| counts.ok);
         assert_eq!(cleanup.deleted + load_deletes.sum::<u64>(), server_deletes as u64, "{case:?}");
         let reported: u64 = cleanup.remaining.iter().map(|remaining| remaining.count).sum();
