@@ -57,11 +57,7 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     for note in &imported.notes {
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
-    if flags.plan && imported.file.operations.len() > 1 {
-        let note = "The weights are equal, unless noted above. Edit “mix” before you run the plan, and \
-                    remove operations that change the cluster's configuration or delete real data.";
-        sheet.add_list_item("-", TerminalTone::Plain, note);
-    }
+    sheet.add_list_item("-", TerminalTone::Plain, &imported.describe_writes());
     if flags.plan && imported.file.operations.iter().any(|operation| operation.key_from.is_some()) {
         let note = "Set “verify” to true to check the created items, and add \"cleanup\": true to delete them afterwards.";
         sheet.add_list_item("-", TerminalTone::Plain, note);

@@ -61,7 +61,10 @@ pub fn apply_import_to_draft(draft: &mut PlanDraft, imported: &ImportedProtocol)
     if !added.is_empty() && draft.nodes.len() > added.len() {
         message.push_str(&format!(" {} was added to the nodes.", added.join(", ")));
     }
-    std::iter::once(message).chain(imported.notes.iter().cloned()).collect()
+    [message, imported.describe_writes()]
+        .into_iter()
+        .chain(imported.notes.iter().cloned())
+        .collect()
 }
 
 /// Like [`apply_import_to_draft`], and also returns the pasted credentials. They are dropped if the

@@ -16,7 +16,10 @@ const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself",
 const IDENTIFYING_FIELDS: [&str; 11] =
     ["_id", "code", "email", "id", "key", "name", "sku", "slug", "uid", "username", "uuid"];
 
-fn letters_in_lower_case(text: &str) -> String {
+pub(super) const CHANGES_SELECTED_RECORDS: &str =
+    "changes the records that a query, a filter or a list of IDs selects";
+
+pub(super) fn letters_in_lower_case(text: &str) -> String {
     text.to_ascii_lowercase().replace(['_', '-'], "")
 }
 
@@ -148,7 +151,7 @@ pub(super) fn protect_existing_records(
         .iter()
         .filter(|spec| spec.kind == OperationKind::Read && spec.fills_named_pool());
     let listed_pools: Vec<String> = lists.map(|spec| spec.pool.clone()).collect();
-    for spec in &mut file.operations {
+    for spec in file.operations.iter_mut().filter(|spec| spec.off_by_default.is_none()) {
         let changes_listed = spec.changes_pool_item() && listed_pools.contains(&spec.pool);
         spec.off_by_default = find_risk(spec, is_generated)
             .or(changes_listed
@@ -168,6 +171,13 @@ pub(super) fn protect_existing_records(
             fixed_bodies.push(format!("“{}” ({})", spec.name, fields.join(", ")));
         }
     }
+    if !fixed_bodies.is_empty() {
+        notes.push(format!("Fixed values in these bodies may overwrite an existing record: {}. Write ${{uuid}} into them to avoid that.", fixed_bodies.join(", ")));
+    }
+}
+
+/// Turns off the operations that need the IDs of one that is off, and notes all that are off.
+pub(super) fn note_operations_that_are_off(file: &mut ProtocolFile, notes: &mut Notes) {
     // An operation that provides keys is sent for the others, even without a weight.
     let providers = file
         .operations
@@ -194,9 +204,6 @@ pub(super) fn protect_existing_records(
             names.join(", ")
         )
     }));
-    if !fixed_bodies.is_empty() {
-        notes.push(format!("Fixed values in these bodies may overwrite an existing record: {}. Write ${{uuid}} into them to avoid that.", fixed_bodies.join(", ")));
-    }
 }
 
 fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {
@@ -216,6 +223,7 @@ fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static st
         ExistingRecords::Fixed => {
             Some("updates or deletes by a fixed ID or path, which may be a real record")
         }
+        ExistingRecords::Selected => Some(CHANGES_SELECTED_RECORDS),
         _ if is_generated => Some("writes to guessed IDs, which may be real records"),
         // The user has written the placeholder.
         _ => None,
@@ -340,10 +348,12 @@ mod tests {
         let document = "openapi: 3.0.3
 paths:
   /repos/{repo}/issues:
+    parameters: [{name: repo, in: path, example: 1}]
     post:
       requestBody: {content: {application/json: {example: {id: 3, title: t}}}}
       responses: {'201': {content: {application/json: {schema: {properties: {id: {}, number: {}}}}}}}
   /repos/{repo}/issues/{index}:
+    parameters: [{name: repo, in: path, example: 1}]
     patch: {parameters: [{name: index, in: path, schema: {type: integer}}]}
   /items/{id}:
     delete: {parameters: [{name: id, in: path, schema: {type: integer}}]}
@@ -405,6 +415,29 @@ paths:
                 assert_eq!(file.operations[1].key, expected, "{commands}");
                 fwit_plan::protocol::compile_protocol("custom", file).unwrap();
             }
+        }
+    }
+
+    #[test]
+    fn a_post_that_changes_selected_records_is_off_and_a_search_or_create_is_on() {
+        for (weight, path, body) in [
+            ('0', "readers/query/suspend", r#"{"query":"joined < 2020"}"#),
+            ('0', "api/readers/lists", r#"{"ids":[1,2],"action":"add"}"#),
+            ('0', "readers:suspendByQuery", r#"{"where":{"age":3}}"#),
+            ('0', "bulk-suspend", r#"{"readerIds":[1,2]}"#),
+            ('0', "readers/suspend", "[1,2]"),
+            ('0', "readers/suspend", "id[]=1&id[]=2"),
+            ('0', "readers/suspend?filter[age]=3", "{}"),
+            ('1', "readers/search", r#"{"query":"a"}"#),
+            ('1', "readers/_search/template", r#"{"filter":"a"}"#),
+            ('1', "readers:batchGet", r#"{"ids":[1]}"#),
+            ('1', "collections/a/points/scroll", r#"{"filter":{}}"#),
+            ('1', "api/v1/ask", r#"{"query":"a"}"#),
+            ('1', "api/orders", r#"{"product_ids":[1]}"#),
+            ('1', "readers/4/alerts", r#"{"query":"a"}"#),
+        ] {
+            let described = describe(&format!("curl -g 'http://a/{path}' -d '{body}'"));
+            assert!(described[0].starts_with(weight), "{described:?}");
         }
     }
 }

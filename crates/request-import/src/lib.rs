@@ -14,6 +14,7 @@ mod multipart;
 mod notes;
 mod openapi;
 mod plain_urls;
+mod references;
 mod request;
 mod response_variables;
 mod service_filter;
@@ -31,7 +32,8 @@ pub use auth::{ImportedCredentials, auth_spec_from_header};
 use fwit_plan::protocol::MAX_OPERATIONS;
 use fwit_plan::protocol::edit::{is_literal_id, known_key_selection, unique_operation_name};
 use fwit_plan::protocol::file::{
-    AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, VALUES_POOL,
+    AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec,
+    VALUES_POOL,
 };
 use fwit_plan::protocol::is_request_placeholder;
 use fwit_plan::protocol::{HttpMethod, OperationKind};
@@ -82,6 +84,28 @@ impl ImportedProtocol {
         );
         Some(credentials.0)
     }
+
+    /// The writes that a run would send. fwit can't know what they do, so the user has to look.
+    pub fn describe_writes(&self) -> String {
+        let is_on = |spec: &&OperationSpec| spec.default_weight() > 0;
+        let operations = Vec::from_iter(self.file.operations.iter().filter(is_on));
+        if operations.is_empty() {
+            return "All operations are off. To switch one on, set its weight to 1: in its row of the form, or in the plan's “mix”.".into();
+        }
+        let steps = self.file.setup.iter().chain(&self.file.teardown).map(|step| &step.request);
+        let steps = steps.filter(|request| !is_read(request.method, &request.path));
+        let writes = operations.iter().filter(|spec| spec.kind != OperationKind::Read);
+        let mut seen = BTreeSet::new();
+        let labels = writes.map(|spec| &spec.request).chain(steps).map(RequestSpec::label);
+        let labels = Vec::from_iter(labels.filter(|label| seen.insert(label.clone())));
+        if labels.is_empty() {
+            return "No write is switched on.".into();
+        }
+        format!(
+            "These writes are switched on: {}. fwit can't know what they do on your server, so check each.",
+            labels.join(", ")
+        )
+    }
 }
 
 /// A request as found in a command, a recording or a document.
@@ -103,6 +127,10 @@ struct ImportedRequest {
     token: Option<CaptureSpec>,
     /// For a create, where the source shows the new ID in its response.
     id_place: Option<CaptureSpec>,
+    /// For a create, the name by which other requests refer to the ID of one of its records.
+    reference_name: Option<String>,
+    /// Why it is off, if only the source shows that.
+    risk: Option<&'static str>,
     /// Whether a browser has recorded it.
     is_recorded: bool,
     /// Whether fwit has chosen its values, from an API description.
@@ -250,7 +278,7 @@ fn build_protocol(
     let mut keys = auth::AuthHeaderCounts::default();
     let (mut names, mut seen) = (BTreeSet::new(), BTreeSet::new());
     let mut operations: Vec<OperationSpec> = Vec::new();
-    let (mut outputs, mut id_places) = (Vec::new(), BTreeMap::new());
+    let (mut outputs, mut id_places, mut creates) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
     let is_generated = requests.iter().any(|raw| raw.is_generated);
     let all_headers = Vec::from_iter(requests.iter().flat_map(|raw| raw.headers.clone()));
     for raw in requests {
@@ -302,11 +330,14 @@ fn build_protocol(
         let kind = if reads { OperationKind::Read } else { OperationKind::Write };
         let pool = if has_key { VALUES_POOL } else { NO_POOL };
         let name = unique_operation_name(&raw.name, &request, &mut names);
+        let reference = raw.reference_name.zip(raw.id_place.clone());
+        creates.extend(reference.map(|reference| (name.clone(), reference)));
         id_places.extend(raw.id_place.map(|place| (name.clone(), place)));
         let mut operation = OperationSpec::new(name, kind, KeySelectionSpec::Any, pool, request);
         if has_key && needs_known_key {
             operation.key = known_key_selection(&operation);
         }
+        operation.off_by_default = raw.risk.map(Into::into);
         graphql::adapt_operation(&mut operation, &mut notes);
         operations.push(operation);
         outputs.push(raw.outputs);
@@ -339,8 +370,13 @@ fn build_protocol(
             .as_ref()
             .and_then(|auth| ImportedCredentials::from_headers(&all_headers, auth)),
     };
-    response_variables::replace_unresolved_markers(&mut file, &variables, &mut notes);
     existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
+    if is_generated {
+        references::turn_off_unwritten_keys(&mut file);
+    }
+    references::create_referenced_records(&mut file, &creates, &mut notes);
+    references::turn_off_unresolved_references(&mut file, &variables, &mut notes);
+    existing_records::note_operations_that_are_off(&mut file, &mut notes);
     request::merge_header_notes(&mut notes);
 
     Ok(ImportedProtocol {

@@ -10,12 +10,18 @@ use crate::notes::Notes;
 use fwit_plan::protocol::edit::{
     item_id_in_path, link_item_operations, make_key_provider, removes_item, strip_query, use_pool,
 };
-use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, StepSpec};
+use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use fwit_plan::protocol::{HttpMethod, OperationKind};
 use fwit_plan::protocol::{is_identifier, is_reserved_name};
 
-/// The start of the placeholder that stands for such a variable during the import: `${~1~}`.
+/// The start of the placeholder that stands for such a variable during the import:
+/// `${~response-1~}`.
 pub(super) const RESPONSE_VARIABLE_PREFIX: char = '~';
+
+/// The placeholder that stands for a reference during the import, without the closing brace.
+pub(super) fn reference_marker(name: &str) -> String {
+    format!("${{{RESPONSE_VARIABLE_PREFIX}{name}{RESPONSE_VARIABLE_PREFIX}")
+}
 
 /// A variable that has a value of a request's response.
 #[derive(Clone, Debug)]
@@ -82,7 +88,7 @@ impl ResponseVariables {
         };
         if let Some(request) = requests.iter_mut().rev().find(has_response) {
             self.count += 1;
-            let marker = format!("${{{0}{1}{0}", RESPONSE_VARIABLE_PREFIX, self.count);
+            let marker = reference_marker(&format!("response-{}", self.count));
             self.markers.insert(name.clone(), marker.clone());
             self.collections.remove(&name);
             if header.as_deref() == Some("location") {
@@ -154,9 +160,9 @@ pub(super) fn connect_operations(
         for variable in variables {
             let is_key = key.is_some_and(|key| key.marker == variable.marker);
             let name = if is_key { "key".into() } else { variable.capture_name() };
-            file.operations
-                .iter_mut()
-                .for_each(|spec| replace_in_request(spec, &variable.marker, &format!("${{{name}")));
+            file.operations.iter_mut().for_each(|spec| {
+                replace_in_request(&mut spec.request, &variable.marker, &format!("${{{name}"));
+            });
             if !is_key {
                 file.operations[provider].capture.insert(name, variable.place(notes));
             }
@@ -217,37 +223,10 @@ pub(super) fn connect_operations(
         .collect();
 }
 
-/// Replaces the markers that remain, because their requests were left out or are the login.
-pub(super) fn replace_unresolved_markers(
-    file: &mut ProtocolFile,
-    variables: &[ResponseVariable],
-    notes: &mut Notes,
-) {
-    let start = format!("${{{RESPONSE_VARIABLE_PREFIX}");
-    let steps = file.setup.iter_mut().chain(&mut file.teardown).map(|step| &mut step.request);
-    let login = file.login.iter_mut().map(|login| &mut login.request);
-    for request in
-        file.operations.iter_mut().map(|spec| &mut spec.request).chain(steps).chain(login)
-    {
-        let mut json = fwit_plan::json::to_compact_string(request);
-        while let Some((before, rest)) = json.split_once(&start) {
-            let (number, after) = rest.split_once('}').unwrap_or((rest, ""));
-            let variable = variables
-                .iter()
-                .find(|variable| format!("{start}{number}").starts_with(&variable.marker));
-            let name = variable.map_or("VALUE", |variable| &variable.name);
-            notes
-                .push(format!("Type the value of {name} into the request: its name is there now."));
-            json = format!("{before}{name}{after}");
-        }
-        *request = fwit_plan::json::parse_json(json.as_bytes()).unwrap_or_else(|_| request.clone());
-    }
-}
-
-fn replace_in_request(spec: &mut OperationSpec, from: &str, to: &str) {
-    let json = fwit_plan::json::to_compact_string(&spec.request).replace(from, to);
-    if let Ok(request) = fwit_plan::json::parse_json(json.as_bytes()) {
-        spec.request = request;
+pub(super) fn replace_in_request(request: &mut RequestSpec, from: &str, to: &str) {
+    let json = fwit_plan::json::to_compact_string(request).replace(from, to);
+    if let Ok(replaced) = fwit_plan::json::parse_json(json.as_bytes()) {
+        *request = replaced;
     }
 }
 

@@ -251,7 +251,8 @@ pub(super) fn expand_globs_and_mark_placeholders(url: &str, notes: &mut Notes) -
 
 /// The alternatives of a list or range, or a marker for a placeholder. `None` if it is neither.
 fn glob_alternatives(inside: &str, close: char) -> Option<Vec<String>> {
-    let mark = || vec![format!("{}{}{}", VARIABLE_MARKERS[0], inside.trim(), VARIABLE_MARKERS[1])];
+    let name = inside.trim().replace(' ', "_");
+    let mark = || vec![format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1])];
     if !inside.chars().all(|c| c.is_alphanumeric() || "_-.,: ".contains(c)) {
         return None;
     }

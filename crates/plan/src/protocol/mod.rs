@@ -60,7 +60,7 @@ pub use placeholder::{
     DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
     is_identifier, is_reserved_name,
 };
-pub use record_ids::{ExistingRecords, existing_records_addressed_by};
+pub use record_ids::{ExistingRecords, changes_selected_records, existing_records_addressed_by};
 use request::RequestTemplate;
 pub use response_rules::ValueExtractor;
 use response_rules::{BodyCondition, ResponseBody};

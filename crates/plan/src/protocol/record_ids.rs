@@ -1,8 +1,10 @@
 //! What the templates of an operation say about the records that it addresses: whether they are the
 //! run's own, or may have existed before.
 
+use serde_json::Value;
+
 use super::edit::{REMOVING_ENDPOINTS, edit_body_fields, is_literal_id, strip_query};
-use super::encoding::PlaceholderEncoding;
+use super::encoding::{PlaceholderEncoding, percent_decode};
 use super::file::{CaptureSpec, KeySelectionSpec, OperationSpec, RequestSpec};
 use super::operation::CreateTraits;
 use super::placeholder::{Placeholder, TemplateVariable, parse_dynamic};
@@ -15,12 +17,40 @@ use crate::secret::split_into_lowercase_words;
 const UPDATING_ENDPOINTS: [&str; 8] =
     ["archive", "cancel", "close", "deactivate", "disable", "edit", "rename", "update"];
 
+/// Fields and parameters that select records by their content.
+const FILTER_FIELDS: [&str; 7] =
+    ["criteria", "filter", "filters", "q", "query", "selector", "where"];
+/// Words in the final path segment of a POST that only reads the records that it selects.
+const READING_WORDS: [&str; 20] = [
+    "aggregate",
+    "autocomplete",
+    "count",
+    "export",
+    "fetch",
+    "filter",
+    "find",
+    "get",
+    "graphql",
+    "list",
+    "lookup",
+    "mget",
+    "query",
+    "read",
+    "recommend",
+    "retrieve",
+    "scroll",
+    "select",
+    "stats",
+    "suggest",
+];
+
 /// How a write addresses records that may have existed before the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExistingRecords {
     Listed,
     Numbered,
     Supplied,
+    Selected,
     Fixed,
 }
 
@@ -30,6 +60,7 @@ impl ExistingRecords {
             ExistingRecords::Listed => "IDs from a list",
             ExistingRecords::Numbered => "numbered IDs",
             ExistingRecords::Supplied => "IDs from a data file or a range",
+            ExistingRecords::Selected => "a query, a filter or a list of IDs",
             ExistingRecords::Fixed => "a fixed ID or path",
         }
     }
@@ -208,7 +239,12 @@ pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRec
         ValueSource::Own => None,
         _ if spec.request.contains("${key|number") => Some(ExistingRecords::Numbered),
         _ if supplies_id(spec) => Some(ExistingRecords::Supplied),
-        _ if !changes => None,
+        _ if !changes => {
+            let is_selection = *method == HttpMethod::Post
+                && !has_own_id
+                && changes_selected_records(path, &selector_names(&spec.request));
+            is_selection.then_some(ExistingRecords::Selected)
+        }
         ValueSource::Supplied => Some(ExistingRecords::Supplied),
         _ if has_own_id && !is_foreign_id(last) => None,
         _ if source_of(&body) == ValueSource::Supplied && !is_foreign_id(last) => {
@@ -216,6 +252,59 @@ pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRec
         }
         ValueSource::Literal => Some(ExistingRecords::Fixed),
     }
+}
+
+/// Whether a POST with these parameters and top-level fields changes the records that a query, a
+/// filter or a list of IDs selects. `POST /users/suspend` does, but a create or a search does not.
+pub fn changes_selected_records(path: &str, names: &[String]) -> bool {
+    let segments = strip_query(path).split(['/', ':']).filter(|segment| !segment.is_empty());
+    let segments = Vec::from_iter(segments);
+    let Some((last, parents)) = segments.split_last() else { return false };
+    // `suspend_by_query` is no query.
+    let words = split_into_lowercase_words(last);
+    let mut action = words.iter().take_while(|word| *word != "by");
+    if action.any(|word| READING_WORDS.contains(&word.as_str()))
+        || segments.iter().any(|segment| segment.to_ascii_lowercase().ends_with("search"))
+    {
+        return false;
+    }
+    let is_item = |segment: &str| is_literal_id(segment) || segment.contains('{');
+    let mut below_last_item = parents.iter().rev().take_while(|segment| !is_item(segment));
+    let is_below_collection = below_last_item.any(|segment| segment.ends_with('s'));
+    let has_ids = names
+        .iter()
+        .any(|name| split_into_lowercase_words(name).last().is_some_and(|word| word == "ids"));
+    let has_filter =
+        names.iter().any(|name| FILTER_FIELDS.contains(&name.to_ascii_lowercase().as_str()));
+    is_below_collection && (has_ids || has_filter) || has_ids && !last.ends_with('s')
+}
+
+/// The names of a request's query parameters and top-level fields. A repeated `id` and a body that
+/// is a list of values count as `ids`.
+fn selector_names(request: &RequestSpec) -> Vec<String> {
+    let form_names = |form: &str| -> Vec<String> {
+        let names =
+            form.split('&').filter_map(|pair| Some(percent_decode(pair.split_once('=')?.0)));
+        names.map(|name| name.split('[').next().unwrap_or_default().to_string()).collect()
+    };
+    let mut names = form_names(request.path.split_once('?').unwrap_or_default().1);
+    let parsed = request
+        .body
+        .as_ref()
+        .and_then(Value::as_str)
+        .and_then(|text| crate::json::parse_json::<Value>(text.as_bytes()).ok());
+    match parsed.as_ref().or(request.body.as_ref()) {
+        Some(Value::Object(members)) => names.extend(members.keys().cloned()),
+        Some(Value::Array(items)) if !items.iter().any(Value::is_object) => {
+            names.push("ids".into());
+        }
+        Some(Value::String(form)) => names.extend(form_names(form)),
+        _ => {}
+    }
+    if names.iter().filter(|name| *name == "id").count() > 1 {
+        names.push("ids".into());
+    }
+    names
 }
 
 /// Whether a segment is an ID of random letters and digits, such as `cus_9s6XKzkNRiz8i3`.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use fwit_plan::secret::is_secret_name;
 
 use crate::notes::{NoteKind, Notes};
+use crate::response_variables::reference_marker;
 use crate::shell::{self, ShellCommand, is_curl_program, is_generator};
 use crate::urls::{
     is_key_container_name, looks_like_url, split_before_path, split_origin_and_path,
@@ -133,7 +134,7 @@ pub(super) fn substitute_non_secret_variables(text: &str, variables: &ShellVaria
 }
 
 /// Resolves the variables of a path. The last one becomes the key placeholder, unless it names a
-/// container. Others get their values or, if these are unknown, their own names.
+/// container. Others get their values or, if these are unknown, become references.
 pub(super) fn resolve_url_path_variables(
     path: &str,
     variables: &ShellVariables,
@@ -162,12 +163,7 @@ pub(super) fn resolve_url_path_variables(
                 );
                 out.push_str(&variables_to_placeholders(&mark, |_| "${key}", notes));
             }
-            _ => {
-                notes.push(format!(
-                    "Type the value of {name} into the path: its name is there now."
-                ));
-                out.push_str(name);
-            }
+            _ => out.extend([&reference_marker(name), "}"]),
         }
         out.push_str(&escape_unknown_placeholders(after));
     }

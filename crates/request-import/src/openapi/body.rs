@@ -2,9 +2,10 @@
 
 use serde_json::{Map, Value};
 
-use super::super::VALUE_MARKER;
 use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
-use super::parameter::{has_location, json_to_text, parameter_name};
+use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
+use super::collections::properties;
+use super::parameter::{has_location, is_required, json_to_text, parameter_name};
 use super::refs::resolve_ref;
 use super::schema::{self, is_file_schema};
 use crate::notes::Notes;
@@ -41,13 +42,33 @@ pub(super) fn body_and_content_type(
         };
         let named = |field: &&&Value| Some((parameter_name(field)?.to_string(), (**field).clone()));
         let properties: Map<String, Value> = fields.iter().filter_map(named).collect();
-        let schema = Map::from_iter([("properties".to_string(), Value::Object(properties))]);
-        return Some(render_body(document, kind, &Value::Object(schema), None, notes));
+        let required = fields.iter().filter(|field| is_required(field));
+        let required = Vec::from_iter(required.filter_map(|field| parameter_name(field)));
+        let schema = serde_json::json!({ "properties": properties, "required": required });
+        return Some(render_body(document, kind, &schema, None, notes));
     }
     let schema = parameters.iter().find(|p| has_location(p, "body"))?.get("schema")?;
     let kind =
         kinds.iter().min_by_key(|kind| content_type_rank(kind)).copied().unwrap_or(JSON_TYPE);
     Some(render_body(document, kind, schema, None, notes))
+}
+
+/// The names of an operation's parameters and of its body's top-level fields, also optional ones.
+pub(super) fn field_names(
+    document: &Value,
+    operation: &Value,
+    parameters: &[&Value],
+) -> Vec<String> {
+    let content = operation
+        .get("requestBody")
+        .and_then(|body| resolve_ref(document, body).get("content")?.as_object());
+    let in_body = parameters.iter().copied().filter(|p| has_location(p, "body"));
+    let bodies = content.into_iter().flat_map(Map::values).chain(in_body);
+    let fields = bodies
+        .filter_map(|body| body.get("schema"))
+        .flat_map(|schema| properties(document, schema));
+    let named = parameters.iter().filter_map(|p| parameter_name(p));
+    fields.map(|(name, _)| name.as_str()).chain(named).map(Into::into).collect()
 }
 
 /// Lower is preferred: JSON first, then forms, then types whose body the user has to write.
@@ -151,8 +172,9 @@ fn array_items_or_self(value: &Value) -> &[Value] {
 /// Encodes an object as a form: `a=b+c&d=1&d=2`.
 fn encode_as_form(value: &Value) -> String {
     let Some(fields) = value.as_object() else { return json_to_text(value) };
-    let encoded =
-        |text: &str| if text == VALUE_MARKER { text.into() } else { encode_form_value(text) };
+    let encoded = |text: &str| {
+        if text.starts_with(VARIABLE_MARKERS[0]) { text.into() } else { encode_form_value(text) }
+    };
     let pairs = fields.iter().flat_map(|(name, value)| {
         array_items_or_self(value).iter().map(move |value| {
             format!("{}={}", encode_form_value(name), encoded(&json_to_text(value)))

@@ -4,17 +4,51 @@ use serde_json::Value;
 
 use super::refs::resolve_ref;
 use super::selection::DocumentedOperation;
+use crate::existing_records::letters_in_lower_case;
 use crate::urls::is_id_or_key_name;
 use fwit_plan::protocol::HttpMethod;
 
 /// Members in which a response may wrap its item.
 const WRAPPERS: [&str; 3] = ["data", "result", "item"];
 
-/// A path with a POST, below which other paths address one item.
+/// Maximum depth of the ID in a response.
+const MAX_FIELD_DEPTH: usize = 3;
+/// Bounds the time for a response with many nested objects.
+const MAX_FIELDS: usize = 2_000;
+
+/// A path with a POST that returns the ID of a new record.
 pub(super) struct Collection<'a> {
     pub path: &'a str,
+    /// The parameter by which other paths address one item, if they do.
+    pub parameter: Option<&'a str>,
     /// Where the POST's response has the ID.
     pub id_pointer: String,
+    /// A name for one of its IDs that is unique in the document: `shelves_id`.
+    pub reference_name: String,
+}
+
+impl Collection<'_> {
+    /// Whether a field with this name, such as `shelf_id`, has the ID of one of its items.
+    pub fn is_referenced_by(&self, field: &str) -> bool {
+        self.parameter.is_some_and(|parameter| normalize(parameter) == normalize(field))
+            || referenced_noun(field).is_some_and(|noun| is_path_of(&noun, self.path))
+    }
+}
+
+/// What a field refers to: `user` for `user_id` and `userIds`. `None` if it is no reference.
+pub(super) fn referenced_noun(field: &str) -> Option<String> {
+    let noun = ["_id", "-id", "Id", "ID", "_uuid", "Uuid"]
+        .iter()
+        .find_map(|suffix| field.strip_suffix('s').unwrap_or(field).strip_suffix(suffix))?;
+    (noun.len() > 2).then(|| letters_in_lower_case(noun))
+}
+
+/// Whether a path ends with a noun or its plural.
+pub(super) fn is_path_of(noun: &str, path: &str) -> bool {
+    let last = normalize(path.trim_end_matches('/'));
+    let stem = noun.trim_end_matches('y');
+    last.strip_prefix(noun).is_some_and(|ending| ["", "s", "es"].contains(&ending))
+        || last.strip_prefix(stem) == Some("ies")
 }
 
 /// The name of the parameter that follows a collection in a path. `/silence/{id}` also belongs to
@@ -31,18 +65,33 @@ pub(super) fn find_collections<'a>(
     let creates = operations
         .iter()
         .filter(|found| found.method == HttpMethod::Post && !found.path.ends_with('}'));
-    let collections = creates.filter_map(|create| {
-        let parameter =
-            operations.iter().find_map(|other| item_parameter(create.path, other.path))?;
-        Some(Collection {
-            path: create.path,
-            id_pointer: find_id_pointer(document, create.operation, parameter)?,
-        })
-    });
-    collections.collect()
+    let mut collections: Vec<Collection> = Vec::new();
+    for create in creates {
+        let parameter = operations.iter().find_map(|other| item_parameter(create.path, other.path));
+        let fields = response_fields(document, create.operation);
+        // Without paths for its items, only a documented ID shows that it creates one.
+        if parameter.is_none() && (fields.is_empty() || create.path.contains('{')) {
+            continue;
+        }
+        let Some(id_pointer) = find_id_pointer(&fields, create.path, parameter.unwrap_or("id"))
+        else {
+            continue;
+        };
+        let mut noun = normalize(create.path.trim_end_matches('/'));
+        noun.retain(|c| c.is_ascii_lowercase());
+        noun.truncate(30);
+        let is_taken = noun.is_empty()
+            || collections.iter().any(|other| other.reference_name == format!("{noun}_id"));
+        let reference_name = match is_taken {
+            true => format!("{noun}record_{}_id", collections.len()),
+            false => format!("{noun}_id"),
+        };
+        collections.push(Collection { path: create.path, parameter, id_pointer, reference_name });
+    }
+    collections
 }
 
-/// The pointers of the fields in an operation's successful response.
+/// The pointers of the fields in an operation's successful response, the outer ones first.
 fn response_fields(document: &Value, create: &Value) -> Vec<String> {
     let responses = ["201", "200", "202", "2XX"]
         .iter()
@@ -53,18 +102,28 @@ fn response_fields(document: &Value, create: &Value) -> Vec<String> {
         })
     });
     let mut pointers = Vec::new();
-    for (name, schema) in schema.into_iter().flat_map(|schema| properties(document, schema)) {
-        pointers.push(format!("/{name}"));
-        if WRAPPERS.contains(&name.as_str()) {
-            pointers
-                .extend(properties(document, schema).map(|(inner, _)| format!("/{name}/{inner}")));
-        }
+    let mut level = Vec::from_iter(schema.map(|schema| (String::new(), schema)));
+    for _ in 0..MAX_FIELD_DEPTH {
+        let children = level.iter().flat_map(|(parent, schema)| {
+            let items = resolve_ref(document, schema).get("items");
+            let parent = if items.is_some() { format!("{parent}/0") } else { parent.clone() };
+            properties(document, items.unwrap_or(schema))
+                .map(move |(name, field)| (format!("{parent}/{name}"), field))
+        });
+        level = children.take(MAX_FIELDS).collect();
+        pointers.extend(level.iter().map(|(pointer, _)| pointer.clone()));
     }
     pointers
 }
 
+/// Whether a field belongs to the response's own item, and not to one that the item contains.
+fn is_of_own_item(pointer: &str, path: &str) -> bool {
+    let parents = pointer.rsplit('/').skip(1).filter(|name| !["", "0"].contains(name));
+    parents.into_iter().all(|name| WRAPPERS.contains(&name) || is_path_of(&normalize(name), path))
+}
+
 fn normalize(pointer: &str) -> String {
-    pointer.rsplit('/').next().unwrap_or_default().to_ascii_lowercase().replace(['_', '-'], "")
+    letters_in_lower_case(pointer.rsplit('/').next().unwrap_or_default())
 }
 
 pub(super) fn find_token_pointer(document: &Value, login: &Value) -> Option<String> {
@@ -76,23 +135,28 @@ pub(super) fn find_token_pointer(document: &Value, login: &Value) -> Option<Stri
 
 /// The field that fits the name of the items' parameter. `id` is not assumed for a parameter such
 /// as `index`, where it would address another item.
-fn find_id_pointer(document: &Value, create: &Value, parameter: &str) -> Option<String> {
-    let pointers = response_fields(document, create);
+fn find_id_pointer(fields: &[String], path: &str, parameter: &str) -> Option<String> {
+    if fields.is_empty() {
+        return (is_id_or_key_name(parameter) || parameter.ends_with("ID")).then(|| "/id".into());
+    }
     let wanted = normalize(parameter);
-    let fits = |field: &str| {
-        field.len() > 1 && wanted.ends_with(field)
-            || (wanted.as_str(), field) == ("index", "number")
+    let fits = |pointer: &&String| {
+        let field = normalize(pointer);
+        if !is_of_own_item(pointer, path) {
+            return field == wanted && referenced_noun(parameter).is_some();
+        }
+        field.len() > 1 && wanted.ends_with(&field)
+            || wanted == "index" && field == "number"
+            || wanted == "id" && field.strip_suffix("id").is_some_and(|noun| is_path_of(noun, path))
     };
-    let best = pointers
-        .into_iter()
-        .filter(|pointer| fits(&normalize(pointer)))
-        .max_by_key(|pointer| normalize(pointer).len());
-    best.or_else(|| {
-        (is_id_or_key_name(parameter) || parameter.ends_with("ID")).then(|| "/id".into())
-    })
+    let rank = |pointer: &&String| {
+        let field = normalize(pointer);
+        (!is_of_own_item(pointer, path), field != wanted, std::cmp::Reverse(field.len()))
+    };
+    fields.iter().filter(fits).min_by_key(rank).cloned()
 }
 
-fn properties<'a>(
+pub(super) fn properties<'a>(
     document: &'a Value,
     schema: &'a Value,
 ) -> impl Iterator<Item = (&'a String, &'a Value)> {

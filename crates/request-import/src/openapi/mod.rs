@@ -11,17 +11,20 @@ mod security;
 mod selection;
 mod server;
 
-use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::CaptureSpec;
+use fwit_plan::protocol::{HttpMethod, changes_selected_records, encode_query_value};
 use fwit_plan::secret::is_secret_name;
 use serde_json::Value;
 
 use super::{
-    ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
+    ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS,
     escape_unintended_placeholders, last_path_segment, service_filter,
 };
+use crate::existing_records::CHANGES_SELECTED_RECORDS;
 use crate::notes::Notes;
+use crate::response_variables::reference_marker;
 use crate::service_filter::LOGIN_ENDPOINTS;
+use collections::{Collection, is_path_of, referenced_noun};
 use parameter::{KeyParameter, has_location, is_required, parameter_name};
 pub use selection::OperationChoice;
 use selection::{DocumentedOperation, find_operations, select_operations};
@@ -47,14 +50,22 @@ pub(super) fn collect_openapi_requests(
         (collections::find_collections(document, &selected), Vec::new());
     for DocumentedOperation { method, path, item, operation, .. } in selected {
         let created = collections.iter().find(|collection| collection.path == path);
-        let parents = collections
-            .iter()
-            .filter(|collection| collections::item_parameter(collection.path, path).is_some());
-        let key = match parents.max_by_key(|collection| collection.path.len()) {
-            _ if created.is_some() => KeyParameter::None,
-            Some(parent) => KeyParameter::At(parent.path.matches('{').count()),
+        let is_parent =
+            |collection: &&Collection| collections::item_parameter(collection.path, path).is_some();
+        let depth = |collection: &Collection| collection.path.matches('{').count();
+        let parents = collections.iter().filter(is_parent);
+        let creates_items = created.is_some_and(|collection| collection.parameter.is_some());
+        let keyed =
+            parents.clone().max_by_key(|parent| parent.path.len()).filter(|_| !creates_items);
+        let key = match keyed {
+            Some(parent) => KeyParameter::At(depth(parent)),
+            None if creates_items => KeyParameter::None,
             None => KeyParameter::LastIfSuitable,
         };
+        let parents = parents
+            .map(|parent| (depth(parent), reference_marker(&parent.reference_name) + "}"))
+            .collect();
+        let resolve = |text: &str| resolve_references(text, path, keyed, &collections);
         let parameters = parameter::merge_path_and_operation_parameters(
             document,
             item.get("parameters"),
@@ -69,9 +80,7 @@ pub(super) fn collect_openapi_requests(
                 body::body_and_content_type(document, operation, &parameters, &mut notes)
         {
             headers.push(("Content-Type".to_string(), kind));
-            text = Some(
-                escape_unintended_placeholders(&body).replace(VALUE_MARKER, VALUE_PLACEHOLDER),
-            );
+            text = Some(resolve(&escape_unintended_placeholders(&body)));
         }
         // The specification says to ignore parameters with these names.
         let ignored = |name: &str| {
@@ -92,13 +101,25 @@ pub(super) fn collect_openapi_requests(
             .flatten()
             .map(CaptureSpec::Pointer);
         let name = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
+        let filled_path = parameter::fill_path_and_query(
+            document,
+            path,
+            &parameters,
+            key,
+            &parents,
+            &mut examples,
+        );
+        // Without its optional filter, it may change all records.
+        let changes_selection = method == HttpMethod::Post
+            && keyed.is_none()
+            && changes_selected_records(path, &body::field_names(document, operation, &parameters));
+        let created = created.filter(|_| method == HttpMethod::Post);
         requests.push(ImportedRequest {
             method: Some(method),
             origin,
-            path: format!(
-                "{base}{}",
-                parameter::fill_path_and_query(document, path, &parameters, key, &mut examples)
-            ),
+            path: format!("{base}{}", resolve(&filled_path)),
+            risk: changes_selection.then_some(CHANGES_SELECTED_RECORDS),
+            reference_name: created.map(|collection| collection.reference_name.clone()),
             headers,
             auth: security::operation_auth(document, operation, &mut notes),
             name: name.to_string(),
@@ -129,6 +150,35 @@ pub(super) fn collect_openapi_requests(
         ));
     }
     Ok((service_filter::keep_main_service_requests(requests, &mut notes), notes))
+}
+
+/// Replaces the variable markers in a generated text of the operation at `path`. `keyed` is the
+/// collection that supplies the operation's key.
+fn resolve_references(
+    text: &str,
+    path: &str,
+    keyed: Option<&Collection>,
+    collections: &[Collection],
+) -> String {
+    let text = text.replace(VALUE_MARKER, VALUE_PLACEHOLDER);
+    let mut parts = text.split(VARIABLE_MARKERS[0]);
+    let mut out = parts.next().unwrap_or_default().to_string();
+    for part in parts {
+        let (marked, after) = part.split_once(VARIABLE_MARKERS[1]).unwrap_or((part, ""));
+        let (field, encoder) = marked.split_at(marked.find('|').unwrap_or(marked.len()));
+        let is_own_id = referenced_noun(field).is_some_and(|noun| is_path_of(&noun, path));
+        let referenced = collections.iter().find(|collection| collection.is_referenced_by(field));
+        let start = match referenced {
+            _ if keyed.is_some_and(|collection| collection.is_referenced_by(field)) => {
+                "${key".into()
+            }
+            _ if is_own_id && encoder.is_empty() => "${uuid".into(),
+            Some(collection) => reference_marker(&collection.reference_name),
+            None => reference_marker(&encode_query_value(field)),
+        };
+        out.extend([&start, encoder, "}", after]);
+    }
+    out
 }
 
 fn has_credentials(body: &str) -> bool {

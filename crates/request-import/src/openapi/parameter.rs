@@ -1,11 +1,14 @@
 //! Parameters in paths, queries and headers.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value};
 
-use super::super::VALUE_MARKER;
 use super::super::urls::is_key_container_name;
+use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
 use super::refs::resolve_ref;
 use super::schema;
+use crate::response_variables::reference_marker;
 use fwit_plan::protocol::encode_query_value;
 
 pub(super) fn has_location(parameter: &Value, location: &str) -> bool {
@@ -62,7 +65,9 @@ fn example_value(document: &Value, parameter: &Value) -> Value {
 /// Replaces the value markers by literal text.
 fn replace_markers_with_literal(value: Value) -> Value {
     match value {
-        Value::String(text) => Value::String(text.replace(VALUE_MARKER, "text")),
+        Value::String(text) => {
+            Value::String(text.replace(VALUE_MARKER, "text").replace(VARIABLE_MARKERS, ""))
+        }
         Value::Array(list) => {
             Value::Array(list.into_iter().map(replace_markers_with_literal).collect())
         }
@@ -99,13 +104,15 @@ pub(super) enum KeyParameter {
     LastIfSuitable,
 }
 
-/// The path with the key, and with examples for its other parameters, which are added to
-/// `examples`. Required query parameters are appended.
+/// The path with the key and the required query parameters. Another parameter of the path gets its
+/// entry in `parents`, or else its documented value, which is added to `examples`. Otherwise it
+/// remains an unresolved reference.
 pub(super) fn fill_path_and_query(
     document: &Value,
     path: &str,
     parameters: &[&Value],
     key_parameter: KeyParameter,
+    parents: &BTreeMap<usize, String>,
     examples: &mut Vec<String>,
 ) -> String {
     let mut out = path.to_string();
@@ -123,16 +130,25 @@ pub(super) fn fill_path_and_query(
                 key.filter(|_| i + 1 == variables.len() && !is_key_container_name(variable))
             }
         };
-        let example =
-            || known.map_or_else(|| "1".into(), |p| encode_query_value(&example_text(document, p)));
-        let text = key.map_or_else(example, Into::into);
-        examples.extend(key.is_none().then(|| format!("{variable} = {text}")));
+        let text = if let Some(id) = key.or(parents.get(&i).map(String::as_str)) {
+            id.to_string()
+        } else if let Some(known) = known.filter(|p| schema::has_documented_value(document, p)) {
+            let example = encode_query_value(&example_text(document, known));
+            examples.push(format!("{variable} = {example}"));
+            example
+        } else {
+            reference_marker(&encode_query_value(variable)) + "}"
+        };
         out = out.replacen(&format!("{{{variable}}}"), &text, 1);
     }
+    let encode = |text: &str| match text.starts_with(VARIABLE_MARKERS[0]) {
+        true => text.into(),
+        false => encode_query_value(text),
+    };
     for parameter in parameters.iter().filter(|p| has_location(p, "query") && is_required(p)) {
         for (name, value) in query_pairs(document, parameter) {
             out.push(if out.contains('?') { '&' } else { '?' });
-            out.push_str(&format!("{}={}", encode_query_value(&name), encode_query_value(&value)));
+            out.push_str(&format!("{}={}", encode_query_value(&name), encode(&value)));
         }
     }
     out
@@ -189,7 +205,8 @@ fn query_pairs(document: &Value, parameter: &Value) -> Vec<(String, String)> {
             .map(|(field, value)| (format!("{name}[{field}]"), json_to_text(value)))
             .collect()
     };
-    let value = match example_value(document, parameter) {
+    let reference = schema::reference_sample(document, name, parameter);
+    let value = match reference.unwrap_or_else(|| example_value(document, parameter)) {
         Value::Object(fields) if schema::first_example(document, parameter).is_none() => {
             Value::Object(retain_required_or_example_fields(document, parameter, fields))
         }

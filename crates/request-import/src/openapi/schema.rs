@@ -2,7 +2,8 @@
 
 use serde_json::{Map, Value, json};
 
-use super::super::VALUE_MARKER;
+use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
+use super::collections::referenced_noun;
 use super::refs::resolve_ref;
 
 const MAX_SCHEMA_DEPTH: usize = 12;
@@ -21,7 +22,7 @@ struct SchemaSampleGenerator<'a> {
 }
 
 /// A value that matches a schema: its example, its default, or a generated one. Free-form strings
-/// become the value marker.
+/// become the value marker. A reference to another record is left out, or marked if it is required.
 pub(super) fn generate_sample(document: &Value, schema: &Value) -> Value {
     let mut generator = SchemaSampleGenerator {
         json: document,
@@ -131,6 +132,18 @@ impl<'a> SchemaSampleGenerator<'a> {
         Some(Value::Object(all))
     }
 
+    /// Whether the object that is being generated requires a field, also in a part of `allOf`.
+    fn is_required(&self, name: &str) -> bool {
+        let composed =
+            self.ancestors.iter().rev().skip(1).take_while(|outer| outer.get("allOf").is_some());
+        let parts = composed
+            .flat_map(|outer| outer["allOf"].as_array().into_iter().flatten().chain([*outer]));
+        parts
+            .chain(self.ancestors.last().copied())
+            .filter_map(|schema| resolve_ref(self.json, schema).get("required")?.as_array())
+            .any(|names| names.iter().any(|required| required == name))
+    }
+
     fn generate_by_type(&mut self, schema: &'a Value) -> Option<Value> {
         match schema_type(schema) {
             "integer" | "number" => Some(sample_number(schema)),
@@ -150,14 +163,42 @@ impl<'a> SchemaSampleGenerator<'a> {
                     let read_only = [field, resolve_ref(self.json, field)]
                         .iter()
                         .any(|field| field.get("readOnly") == Some(&Value::Bool(true)));
-                    if !read_only && let Some(value) = self.generate(field) {
-                        object.insert(name.clone(), value);
+                    if read_only {
+                        continue;
                     }
+                    let value = match reference_sample(self.json, name, field) {
+                        Some(reference) => self.is_required(name).then_some(reference),
+                        None => self.generate(field),
+                    };
+                    object.extend(value.map(|value| (name.clone(), value)));
                 }
                 Some(Value::Object(object))
             }
         }
     }
+}
+
+/// Whether the document gives a value for a schema or a parameter.
+pub(super) fn has_documented_value(document: &Value, owner: &Value) -> bool {
+    let schema = owner.get("schema").unwrap_or(owner);
+    let whole = resolve_ref(document, schema);
+    let items = whole.get("items").map(|items| resolve_ref(document, items));
+    let mut sources = [owner, schema, whole].into_iter().chain(items);
+    sources.any(|source| example_or_default_value(document, source).is_some())
+}
+
+/// For a field such as `user_id` without a documented value: its name between variable markers.
+pub(super) fn reference_sample(document: &Value, name: &str, field: &Value) -> Option<Value> {
+    referenced_noun(name).filter(|_| !has_documented_value(document, field))?;
+    let schema = resolve_ref(document, field.get("schema").unwrap_or(field));
+    let items = schema.get("items").map(|items| resolve_ref(document, items));
+    let encoder = match schema_type(items.unwrap_or(schema)) {
+        "integer" | "number" => "|typed",
+        "boolean" | "object" => return None,
+        _ => "",
+    };
+    let marker = json!(format!("{}{name}{encoder}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]));
+    Some(if items.is_some() { json!([marker]) } else { marker })
 }
 
 /// The schema's example, default, constant or first enum value.

@@ -61,7 +61,7 @@ fn recursive_schema_gives_a_bounded_body() {
     });
     let imported = import_protocol(&text.to_string()).unwrap();
     let request = &imported.file.operations[0].request;
-    assert_eq!(request.path, "/x/text/${key}");
+    assert_eq!(request.path, "/x/a/${key}");
     assert!(fwit_plan::json::to_compact_string(&request.body).len() < 65_536);
 }
 
@@ -328,11 +328,7 @@ fn key_placeholder_matches_parameter_schema() {
         ("/items/{id}", json!({ "type": "integer", "example": 10 }), "/items/${key|number}"),
         ("/items/{id}", json!({ "type": "string" }), "/items/${key}"),
         ("/items/{id}", json!({ "enum": ["a", "b"] }), "/items/a"),
-        (
-            "/items/{id}",
-            json!({ "type": "string", "format": "uuid" }),
-            "/items/3fa85f64-5717-4562-b3fc-2c963f66afa6",
-        ),
+        ("/items/{id}", json!({ "type": "string", "format": "uuid" }), "/items/id"),
         ("/c/{collection_name}/points", json!({ "example": "lamps" }), "/c/lamps/points"),
     ] {
         let name = path.split(['{', '}']).nth(1).unwrap();

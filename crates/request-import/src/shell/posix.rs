@@ -161,7 +161,12 @@ impl<'t> PosixParser<'t> {
                         push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME);
                     }
                 }
-                '<' if !begins && self.is_angle_placeholder() => self.push_char(c),
+                '<' if !begins && self.is_angle_placeholder() => {
+                    self.push_char(c);
+                    while let Some(c) = self.chars.next_if(|c| *c != '>') {
+                        self.push_char(c);
+                    }
+                }
                 '>' if self.word.as_ref().is_some_and(|word| word.contains('<')) => {
                     self.push_char(c);
                 }
@@ -270,11 +275,9 @@ impl<'t> PosixParser<'t> {
     /// Whether `<` begins a placeholder such as `<id>`.
     fn is_angle_placeholder(&self) -> bool {
         let mut ahead = self.chars.clone();
-        let mut length = 0;
-        while ahead.next_if(|c| c.is_alphanumeric() || "-_".contains(*c)).is_some() {
-            length += 1;
-        }
-        length > 0 && ahead.next() == Some('>')
+        let is_name = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
+        let name: String = std::iter::from_fn(|| ahead.next_if(is_name)).collect();
+        !name.is_empty() && name.trim() == name && ahead.next() == Some('>')
     }
 
     /// Skips a redirection to or from a file, also `2>` and `>>`. It does not affect the request.

@@ -1,0 +1,261 @@
+//! Fills in the IDs by which a request refers to other records. None is invented: it comes from a
+//! create, or the operation is off.
+
+use std::collections::BTreeMap;
+
+use fwit_plan::protocol::edit::edit_body_fields;
+use fwit_plan::protocol::file::{
+    CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
+};
+
+use crate::VALUE_PLACEHOLDER;
+use crate::notes::Notes;
+use crate::response_variables::{
+    RESPONSE_VARIABLE_PREFIX, ResponseVariable, reference_marker, replace_in_request,
+};
+
+/// A setup request has no `${value}`.
+const SETUP_VALUE: &str = "fwit-${run}";
+
+fn has_marker(request: &RequestSpec) -> bool {
+    request.contains(&format!("${{{RESPONSE_VARIABLE_PREFIX}"))
+}
+
+/// Creates one record before the load for each reference that a create can supply. `creates` has
+/// the name of the reference by the name of its create.
+pub(super) fn create_referenced_records(
+    file: &mut ProtocolFile,
+    creates: &BTreeMap<String, (String, CaptureSpec)>,
+    notes: &mut Notes,
+) {
+    let is_on = |spec: &&OperationSpec| spec.off_by_default.is_none();
+    loop {
+        // A create may itself wait for a reference.
+        let ready = file.operations.iter().filter(is_on).find_map(|create| {
+            let (name, place) = creates.get(&create.name)?;
+            let marker = reference_marker(name);
+            let is_needed =
+                file.operations.iter().filter(is_on).any(|spec| spec.request.contains(&marker));
+            let is_complete = !has_marker(&create.request) && !create.request.contains("${key");
+            (is_needed && is_complete).then(|| (create.clone(), name, place, marker))
+        });
+        let Some((create, name, place, marker)) = ready else { return };
+        let placeholder = format!("${{{name}");
+        for spec in &mut file.operations {
+            replace_in_request(&mut spec.request, &marker, &placeholder);
+        }
+        let delete = file.operations.iter().filter(is_on).find(|spec| {
+            spec.key == KeySelectionSpec::Forget
+                && create.fills_named_pool()
+                && spec.pool == create.pool
+                && !has_marker(&spec.request)
+        });
+        let teardown = delete.filter(|_| has_only_unique_texts(&create.request)).map(|delete| {
+            let mut step = step_for(&delete.request);
+            replace_in_request(&mut step.request, "${key", &placeholder);
+            step
+        });
+        notes.push(format!(
+            "{} is also sent once before the load, because other requests need the ID at {place}. That record {}.",
+            create.request.label(),
+            if teardown.is_some() { "is deleted afterwards" } else { "remains" }
+        ));
+        let capture = [(name.clone(), place.clone())].into();
+        file.setup.push(StepSpec { capture, ..step_for(&create.request) });
+        file.teardown.splice(0..0, teardown);
+    }
+}
+
+fn step_for(request: &RequestSpec) -> StepSpec {
+    let mut request = request.clone();
+    replace_in_request(&mut request, VALUE_PLACEHOLDER, SETUP_VALUE);
+    StepSpec { request, response_rules: Vec::new(), capture: BTreeMap::new() }
+}
+
+/// Whether a create has nothing by which an upsert could find an existing record.
+fn has_only_unique_texts(create: &RequestSpec) -> bool {
+    let mut texts = Vec::new();
+    edit_body_fields(&mut create.clone(), &mut |_, text| texts.push(text.clone()));
+    texts.iter().any(|text| [VALUE_PLACEHOLDER, "${uuid}"].contains(&text.as_str()))
+        && texts.iter().all(|text| text.contains("${"))
+}
+
+/// Turns off the operations of an API description whose keys nothing writes.
+pub(super) fn turn_off_unwritten_keys(file: &mut ProtocolFile) {
+    let collection = |spec: &OperationSpec| {
+        let (before, after) = spec.request.path.split_once("${key")?;
+        let is_item =
+            !after.split('?').next().unwrap_or_default().trim_end_matches('/').contains('/');
+        (!spec.has_named_pool()).then(|| (before.to_string(), is_item))
+    };
+    let writes = file.operations.iter().filter(|spec| {
+        spec.key == KeySelectionSpec::Any
+            && spec.off_by_default.is_none()
+            && spec.request.method != fwit_plan::protocol::HttpMethod::Patch
+    });
+    let written = Vec::from_iter(writes.filter_map(collection));
+    for spec in &mut file.operations {
+        if collection(spec).is_some_and(|(path, _)| !written.contains(&(path, true))) {
+            spec.off_by_default.get_or_insert_with(|| "needs an ID that no create returns".into());
+        }
+    }
+}
+
+/// Replaces the markers that remain by their names, and turns off their operations.
+pub(super) fn turn_off_unresolved_references(
+    file: &mut ProtocolFile,
+    variables: &[ResponseVariable],
+    notes: &mut Notes,
+) {
+    for spec in &mut file.operations {
+        if let Some(name) = replace_markers_by_names(&mut spec.request, variables).first() {
+            spec.off_by_default
+                .get_or_insert_with(|| format!("needs a value of yours in place of “{name}”"));
+        }
+    }
+    let steps = file.setup.iter_mut().chain(&mut file.teardown).map(|step| &mut step.request);
+    for request in steps.chain(file.login.iter_mut().map(|login| &mut login.request)) {
+        for name in replace_markers_by_names(request, variables) {
+            notes.push(format!("Type the value of {name} into {}.", request.label()));
+        }
+    }
+}
+
+fn replace_markers_by_names(
+    request: &mut RequestSpec,
+    variables: &[ResponseVariable],
+) -> Vec<String> {
+    let start = format!("${{{RESPONSE_VARIABLE_PREFIX}");
+    let (mut json, mut names) = (fwit_plan::json::to_compact_string(request), Vec::new());
+    while let Some((before, rest)) = json.split_once(&start) {
+        let (inside, after) = rest.split_once('}').unwrap_or((rest, ""));
+        let id = inside.split(RESPONSE_VARIABLE_PREFIX).next().unwrap_or_default();
+        let variable = variables.iter().find(|variable| variable.marker == reference_marker(id));
+        let name = variable.map_or(id, |variable| &variable.name).to_string();
+        json = format!("{before}{name}{after}");
+        names.push(name);
+    }
+    if let Ok(replaced) = fwit_plan::json::parse_json(json.as_bytes()) {
+        *request = replaced;
+    }
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::import_protocol;
+
+    /// Each request with its role or weight.
+    fn describe(source: &str) -> Vec<String> {
+        let file = import_protocol(source).unwrap().file;
+        fwit_plan::protocol::compile_protocol("custom", file.clone()).unwrap();
+        let setup = file.setup.iter().map(|step| ("setup".into(), &step.request));
+        let load = file.operations.iter().map(|op| (op.default_weight().to_string(), &op.request));
+        let teardown = file.teardown.iter().map(|step| ("teardown".into(), &step.request));
+        let lines = setup.chain(load).chain(teardown).map(|(role, request)| {
+            let body = request.body.as_ref().map(ToString::to_string).unwrap_or_default();
+            format!("{role} {} {body}", request.label()).trim_end().into()
+        });
+        lines.collect()
+    }
+
+    fn create(body: &str, response: &str) -> String {
+        format!(
+            "{{requestBody: {{content: {{application/json: {{schema: {body}}}}}}}, responses: \
+             {{'201': {{content: {{application/json: {{schema: {{properties: {response}}}}}}}}}}}}}"
+        )
+    }
+
+    #[test]
+    fn the_parent_of_a_nested_collection_is_created_before_the_load() {
+        let document = |label: &str| {
+            let create = create(&format!("{{properties: {{label: {label}}}}}"), "{id: {}}");
+            format!(
+                "openapi: 3.0.3
+paths:
+  /shelves/{{shelfId}}/books: {{post: {create}}}
+  /shelves/{{shelfId}}/books/{{bookId}}: {{get: {{}}}}
+  /shelves: {{post: {create}}}
+  /shelves/{{shelfId}}: {{delete: {{}}}}
+  /rooms/{{room}}/lamps/{{lampId}}: {{get: {{}}}}
+  /doors/{{doorId}}: {{get: {{}}}}"
+            )
+        };
+        assert_eq!(
+            describe(&document("{type: string}")),
+            [
+                r#"setup POST /shelves {"label":"fwit-${run}"}"#,
+                r#"1 POST /shelves/${shelves_id}/books {"label":"${value}"}"#,
+                "1 GET /shelves/${shelves_id}/books/${key}",
+                r#"1 POST /shelves {"label":"${value}"}"#,
+                "1 DELETE /shelves/${key}",
+                "0 GET /rooms/room/lamps/${key}",
+                "0 GET /doors/${key}",
+                "teardown DELETE /shelves/${shelves_id}",
+            ]
+        );
+        let may_be_existing_shelf = describe(&document("{example: Fiction}"));
+        assert!(!may_be_existing_shelf.concat().contains("teardown"));
+    }
+
+    #[test]
+    fn a_reference_in_a_body_is_created_or_left_out_or_turns_its_operation_off() {
+        let post = |required: &str| {
+            let fields =
+                "{loan_id: {type: string}, bookIds: {items: {type: integer}}, coupon_id: {}}";
+            let document = format!(
+                "openapi: 3.0.3\npaths:\n  /loans: {{post: {}}}\n  /books: {{post: {}}}",
+                create(&format!("{{properties: {fields}, required: [{required}]}}"), "{}"),
+                create("{}", "{book: {properties: {id: {}}}}"),
+            );
+            describe(&document).join("; ")
+        };
+        assert_eq!(post("loan_id"), r#"1 POST /loans {"loan_id":"${uuid}"}; 1 POST /books {}"#);
+        assert_eq!(
+            post("coupon_id"),
+            r#"0 POST /loans {"coupon_id":"coupon_id"}; 1 POST /books {}"#
+        );
+        assert_eq!(
+            post("bookIds"),
+            r#"setup POST /books {}; 1 POST /loans {"bookIds":["${books_id|typed}"]}; 1 POST /books {}"#
+        );
+    }
+
+    #[test]
+    fn an_id_is_taken_only_from_where_the_schema_has_it() {
+        for (response, pointer) in [
+            ("{loans: {items: {properties: {id: {}, batch_id: {}}}}}", Some("/loans/0/batch_id")),
+            ("{owner: {properties: {id: {}}}}", None),
+        ] {
+            let document = format!(
+                "openapi: 3.0.3\npaths:\n  /batch: {{post: {}}}\n  /batch/{{batchId}}: {{get: {{}}}}",
+                create("{}", response)
+            );
+            let operations = import_protocol(&document).unwrap().file.operations;
+            let expected = pointer.map(|pointer| super::CaptureSpec::Pointer(pointer.into()));
+            assert_eq!(operations[1].default_weight(), u32::from(expected.is_some()));
+            assert_eq!(operations[0].key_from, expected);
+        }
+    }
+
+    #[test]
+    fn a_placeholder_of_several_words_is_one_reference() {
+        let commands = "curl http://a/books -d a\ncurl http://a/books/<YOUR BOOK ID>\n\
+                        curl http://a/<THE SHOP>/books/<ID> -i";
+        assert_eq!(
+            describe(commands)[1..],
+            ["1 GET /books/${key}", "0 GET /THE_SHOP/books/${key}"]
+        );
+    }
+
+    #[test]
+    fn every_import_lists_the_writes_that_are_on() {
+        let writes = |source: &str| import_protocol(source).unwrap().describe_writes();
+        let commands = "curl http://a/a -d a\ncurl http://a/b\ncurl -X PUT http://a/c/5";
+        assert!(writes(commands).starts_with("These writes are switched on: POST /a. "));
+        assert_eq!(writes("http://a/b"), "No write is switched on.");
+        let optional_filter = "openapi: 3.0.3\npaths:\n  /users/suspend: \
+                               {post: {parameters: [{name: filter, in: query}]}}";
+        assert!(writes(optional_filter).starts_with("All operations are off. To switch one on"));
+    }
+}
