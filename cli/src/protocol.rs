@@ -32,7 +32,12 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     let imported = import_selected_operations(&text, &flags.only).map_err(in_file)?;
     let json = if flags.plan {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").context("quick")?);
+        let local_nodes = draft.nodes.clone();
         apply_import_to_draft(&mut draft, &imported);
+        // A plan needs nodes. The user can replace these with --nodes.
+        if draft.nodes.is_empty() {
+            draft.nodes = local_nodes;
+        }
         // If all weights are 0, the plan is written for the user to correct.
         draft.mix.iter_mut().for_each(|(_, weight)| *weight = "1".into());
         let mut plan =

@@ -1,6 +1,6 @@
 //! The protocol section of the plan form: its options, notes on the selected protocol, and imports.
 
-use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
+use fwit_plan::plan::{NodeDraft, PlanDraft};
 use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, built_in_protocol};
 use fwit_request_import::ImportedProtocol;
 use fwit_view_model::page::plan_form;
@@ -36,16 +36,14 @@ pub fn custom_protocol_json_from_built_in(name: &str) -> Option<String> {
     Some(fwit_plan::json::to_pretty_string(&file))
 }
 
-/// The initial JSON of a custom protocol: a plain key-value API.
+/// The initial JSON of a custom protocol. It only reads, because nothing is known about the server.
 pub fn default_custom_protocol_json() -> String {
     include_str!("first_custom.json").trim_end().into()
 }
 
-/// Puts an imported protocol into the draft, and adds its nodes to those that the user has entered.
-/// Returns sentences about what was imported and what was left out.
+/// Replaces the draft's requests, nodes and trusted origins by those of an import, so that no
+/// earlier host gets the new requests. Returns sentences about what was imported and left out.
 pub fn apply_import_to_draft(draft: &mut PlanDraft, imported: &ImportedProtocol) -> Vec<String> {
-    let count = imported.file.operations.len();
-    let mut added = Vec::new();
     plan_form::edit_draft_updating_name(draft, |draft| {
         draft.custom = fwit_plan::json::to_pretty_string(&imported.file);
         if draft.protocol != CUSTOM_PROTOCOL {
@@ -54,53 +52,17 @@ pub fn apply_import_to_draft(draft: &mut PlanDraft, imported: &ImportedProtocol)
         // An earlier operation of the same name must not pass on its weight.
         draft.mix.clear();
         draft.adapt_to_new_protocol();
-        added = add_missing_nodes(&mut draft.nodes, &imported.nodes);
+        draft.trusted_origins.clear();
+        let nodes = imported.nodes.iter().zip(1..).map(|(url, number)| {
+            // A node that stays keeps its extra addresses.
+            let known = draft.nodes.iter().find(|node| node.url == *url).cloned();
+            NodeDraft { name: format!("n{number}"), url: url.clone(), ..known.unwrap_or_default() }
+        });
+        draft.nodes = nodes.collect();
     });
-    let operations = if count == 1 { "operation was" } else { "operations were" };
-    let mut message = format!("{count} {operations} made; “Send one of each” tries them.");
-    if !added.is_empty() && draft.nodes.len() > added.len() {
-        message.push_str(&format!(" {} was added to the nodes.", added.join(", ")));
-    }
-    [message, imported.describe_writes()]
-        .into_iter()
-        .chain(imported.notes.iter().cloned())
-        .collect()
-}
-
-/// Like [`apply_import_to_draft`], and also returns the pasted credentials. They are dropped if the
-/// form has other nodes, which would get them too.
-pub fn apply_import_with_credentials(
-    draft: &mut PlanDraft,
-    mut imported: ImportedProtocol,
-) -> (Vec<String>, Option<String>) {
-    let mut nodes = draft.nodes.clone();
-    add_missing_nodes(&mut nodes, &imported.nodes);
-    let credentials =
-        (nodes.len() == imported.nodes.len()).then(|| imported.take_credentials()).flatten();
-    (apply_import_to_draft(draft, &imported), credentials)
-}
-
-/// Adds the addresses that are not in the list yet, and returns them. The default addresses are
-/// replaced.
-fn add_missing_nodes(nodes: &mut Vec<NodeDraft>, found: &[String]) -> Vec<String> {
-    let normalize = |url: &str| BaseUrl::parse(url).ok().map(|url| url.with_localhost_name());
-    let defaults: Vec<_> =
-        default_nodes().iter().map(|n| Some(n.url.with_localhost_name())).collect();
-    if !found.is_empty() && nodes.iter().map(|node| normalize(&node.url)).eq(defaults) {
-        nodes.clear();
-    }
-    let mut added = Vec::new();
-    for url in found {
-        if nodes.iter().any(|node| normalize(&node.url) == normalize(url)) {
-            continue;
-        }
-        let names = (nodes.len() + 1..).map(|number| format!("n{number}"));
-        let name = names.into_iter().find(|name| nodes.iter().all(|node| node.name != *name));
-        let (url, name) = (url.clone(), name.unwrap_or_default());
-        added.push(url.clone());
-        nodes.push(NodeDraft { raft: None, name, url, extra_addresses: String::new() });
-    }
-    added
+    let no_host =
+        imported.nodes.is_empty().then(|| "The text names no server: enter its URL.".into());
+    no_host.into_iter().chain([imported.describe_writes()]).chain(imported.notes.clone()).collect()
 }
 
 #[cfg(test)]
@@ -132,7 +94,8 @@ mod tests {
         let text = "curl -X PUT http://a:8080/items/${key} -d hello -H 'X-Api-Key: s3cret'";
         let message = import_protocol_into_draft(&mut draft, text).unwrap();
         assert!(
-            message.starts_with("1 operation was made") && message.contains("X-Api-Key"),
+            message.starts_with("These writes are switched on: PUT /items/${key}.")
+                && message.contains("X-Api-Key"),
             "{message}"
         );
         let changed = draft.to_plan().unwrap();
@@ -155,23 +118,18 @@ mod tests {
     }
 
     #[test]
-    fn one_command_leaves_the_other_nodes_in_the_form() {
+    fn an_import_replaces_the_earlier_hosts() {
         let mut draft = PlanDraft::from_plan(&fwit_plan::plan::preset_plan("quick").unwrap());
-        let node = |(i, port): (usize, u32)| NodeDraft {
-            raft: None,
-            name: format!("v{i}"),
-            url: format!("http://127.0.0.1:{port}"),
-            extra_addresses: String::new(),
-        };
-        draft.nodes = [22001, 22002, 22003].into_iter().enumerate().map(node).collect();
-        let before = draft.nodes.clone();
-        let message =
-            import_protocol_into_draft(&mut draft, "curl http://localhost:22002/v1/kv/a").unwrap();
-        assert!(draft.nodes == before && !message.contains("added"), "{message}");
-        let message =
-            import_protocol_into_draft(&mut draft, "curl http://127.0.0.1:22004/v1/kv/a").unwrap();
-        assert_eq!((draft.nodes.len(), draft.nodes[3].name.as_str()), (4, "n4"));
-        assert!(message.contains("http://127.0.0.1:22004 was added to the nodes."), "{message}");
+        draft.trusted_origins = "http://trusted:1".into();
+        for (text, urls) in [
+            ("http://a:1/x", &["http://a:1"][..]),
+            ("http://b:1/y", &["http://b:1"]),
+            ("curl $H/z", &[]),
+        ] {
+            import_protocol_into_draft(&mut draft, text).unwrap();
+            assert_eq!(Vec::from_iter(draft.nodes.iter().map(|node| &node.url)), urls);
+            assert_eq!(draft.trusted_origins, "");
+        }
     }
 
     #[test]

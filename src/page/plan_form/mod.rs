@@ -44,7 +44,7 @@ use self::trial::ProtocolTrialReport;
 use super::actions::PageActions;
 use super::components::FilePicker;
 use super::published::PublishedRunsSection;
-use super::state::{EngineClient, NoticeQueue, PlanFormState};
+use super::state::{EngineClient, NoticeQueue, PastedText, PlanFormState};
 use crate::browser::document;
 use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_view_model::page::plan_form::field_label;
@@ -133,6 +133,10 @@ fn PendingComparisonNote() -> impl IntoView {
 
 /// Returns the plan. If the draft is invalid, shows the problems and focuses them instead.
 pub fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
+    if form.pasted_text.get_untracked() != PastedText::Applied {
+        document::reveal_and_focus("f-custom-import");
+        return None;
+    }
     let plan = form.draft.with_untracked(PlanDraft::to_plan).ok();
     if plan.is_none() {
         form.validation.submit_attempted.set(true);

@@ -9,7 +9,7 @@ use leptos::prelude::*;
 
 use crate::browser::files::InputFile;
 use crate::page::components::FilePicker;
-use crate::page::state::{EngineClient, PlanFormState};
+use crate::page::state::{EngineClient, PastedText, PlanFormState};
 
 /// Maximum number of operations that the list shows at a time.
 const MAX_SHOWN_CHOICES: usize = 300;
@@ -18,18 +18,30 @@ const MAX_SHOWN_CHOICES: usize = 300;
 struct ProtocolImporter {
     form: PlanFormState,
     engine: EngineClient,
-    /// The OpenAPI document from which the user is choosing.
-    document: StoredValue<String>,
-    /// Its operations, and whether each is chosen.
+    /// The newest text. Replies about earlier ones are ignored.
+    text: StoredValue<String>,
+    /// The operations of an OpenAPI document, and whether each is chosen.
     choices: RwSignal<Vec<(OperationChoice, bool)>>,
     /// The notes of the last import, or its error.
     result: RwSignal<Result<Vec<String>, String>>,
 }
 
 impl ProtocolImporter {
+    fn is_newest(self, text: &str) -> bool {
+        self.text.try_with_value(|newest| newest == text).unwrap_or(false)
+    }
+
     /// Imports a text, or first lets the user choose from an OpenAPI document.
     fn open(self, text: String) {
+        self.text.set_value(text.clone());
+        self.choices.set(Vec::new());
+        if text.trim().is_empty() {
+            self.result.set(Ok(Vec::new()));
+            return self.form.pasted_text.set(PastedText::Applied);
+        }
+        self.form.pasted_text.set(PastedText::Importing);
         self.engine.send_request(ListOperations { text: text.clone() }, move |reply| match reply {
+            _ if !self.is_newest(&text) => {}
             Ok(Some(choices)) if !choices.is_empty() => {
                 let fits =
                     choices.iter().filter(|choice| choice.risk.is_none()).count() <= MAX_OPERATIONS;
@@ -37,36 +49,57 @@ impl ProtocolImporter {
                     let is_chosen = fits && choice.risk.is_none();
                     (choice, is_chosen)
                 };
-                self.document.try_set_value(text);
-                self.choices.try_set(choices.into_iter().map(with_default).collect());
-                self.result.try_set(Ok(Vec::new()));
+                self.choices.set(choices.into_iter().map(with_default).collect());
+                self.result.set(Ok(Vec::new()));
+                self.form.pasted_text.set(PastedText::NeedsUser);
             }
-            _ => self.import(text, Vec::new()),
+            _ => self.import(Vec::new()),
         });
     }
 
-    fn import(self, text: String, only: Vec<String>) {
-        let draft_json = self.form.draft.with_untracked(json::to_compact_string);
-        self.engine.send_request(ImportProtocol { draft_json, text, only }, move |reply| {
-            self.result.try_set(reply.and_then(|(draft, notes, credentials)| {
-                self.form.apply_edited_draft(
-                    json::parse_json(draft.as_bytes()).map_err(|error| error.to_string())?,
-                );
-                credentials.into_iter().for_each(|key| self.form.api_key.set(key));
-                self.choices.try_set(Vec::new());
+    fn import(self, only: Vec<String>) {
+        let (form, text, draft) =
+            (self.form, self.text.get_value(), self.form.draft.get_untracked());
+        let draft_json = json::to_compact_string(&draft);
+        let request = ImportProtocol { draft_json, text: text.clone(), only: only.clone() };
+        form.pasted_text.set(PastedText::Importing);
+        self.engine.send_request(request, move |reply| {
+            if !self.is_newest(&text) {
+                return;
+            }
+            // The reply would undo an edit that was made in the meantime.
+            if *form.draft.read_untracked() != draft {
+                return self.import(only);
+            }
+            let result = reply.and_then(|(draft, notes, credentials)| {
+                let draft =
+                    json::parse_json(draft.as_bytes()).map_err(|error| error.to_string())?;
+                // The address may be half typed.
+                form.may_probe.set(false);
+                form.api_key.set(credentials.unwrap_or_default());
+                form.apply_edited_draft(draft);
+                self.choices.set(Vec::new());
                 Ok(notes)
-            }));
+            });
+            form.pasted_text.set(if result.is_ok() {
+                PastedText::Applied
+            } else {
+                PastedText::NeedsUser
+            });
+            self.result.set(result);
         });
     }
 }
 
 #[component]
 pub fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
-    let text = RwSignal::new(String::new());
+    on_cleanup(move || {
+        form.pasted_text.try_set(PastedText::Applied);
+    });
     let importer = ProtocolImporter {
         form,
         engine: expect_context(),
-        document: StoredValue::default(),
+        text: StoredValue::default(),
         choices: RwSignal::default(),
         result: RwSignal::new(Ok(Vec::new())),
     };
@@ -77,7 +110,8 @@ pub fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
             match bytes.and_then(|bytes| {
                 Ok(decode_text_file(&bytes).map_err(|error| error.to_string())?.into_owned())
             }) {
-                Ok(text) => importer.open(text),
+                Ok(text) if !importer.text.is_disposed() => importer.open(text),
+                Ok(_) => {}
                 Err(error) => drop(importer.result.try_set(Err(format!("{}: {error}", file.name)))),
             }
         });
@@ -92,25 +126,16 @@ pub fn ProtocolImportForm(form: PlanFormState) -> impl IntoView {
                     rows="4"
                     spellcheck="false"
                     placeholder="TOKEN=$(curl https://api.example/login -d … | jq -r .token)\nID=$(curl https://api.example/items -H \"Authorization: Bearer $TOKEN\" -d … | jq -r .id)\ncurl https://api.example/items/$ID -H \"Authorization: Bearer $TOKEN\""
-                    prop:value=move || text.get()
-                    on:input:target=move |event| text.set(event.target().value())
+                    on:input:target=move |event| importer.open(event.target().value())
                 ></textarea>
             </div>
             <div class="row">
-                <button
-                    type="button"
-                    class="button"
-                    disabled=move || text.with(|t| t.trim().is_empty())
-                    on:click=move |_| importer.open(text.get_untracked())
-                >
-                    "Create operations"
-                </button>
                 <FilePicker
                     label="Open a file"
                     accept=".har,.json,.yaml,.yml,.sh,.ps1,.bat,.md,.txt,application/json"
                     on_files=on_picked
                 />
-                <span class="hint">"Nothing is run, and no secret enters the plan."</span>
+                <span class="hint">"It replaces the servers, requests and credentials below."</span>
             </div>
             <Show when=move || has_choices.get()>
                 <OperationChooser importer />
@@ -188,7 +213,7 @@ fn OperationChooser(importer: ProtocolImporter) -> impl IntoView {
                 type="button"
                 class="button"
                 disabled=move || chosen().is_empty()
-                on:click=move |_| importer.import(importer.document.get_value(), chosen())
+                on:click=move |_| importer.import(chosen())
             >
                 {move || format!("Use {} chosen", chosen().len())}
             </button>

@@ -8,7 +8,7 @@ use super::start_prompt::{StartPromptChoice, StartPromptState, UnavailableNodes}
 use super::{extra_addresses, network_access, node_status, plan_or_show_problems};
 use crate::browser::document;
 use crate::page::actions::PageActions;
-use crate::page::state::{EngineClient, NoticeQueue, PlanFormState};
+use crate::page::state::{EngineClient, NoticeQueue, PastedText, PlanFormState};
 use fwit_page_forms::node_list::{NodeProbeState, format_node_list};
 
 /// Handles the form's Start button and the answers to its confirmation prompt.
@@ -21,6 +21,7 @@ pub(super) struct RunStarter {
     pub(super) prompt: StartPromptState,
     /// Ignores further clicks during the preparation. It is disposed with the form's view.
     is_preparing: StoredValue<bool>,
+    waits_for_import: StoredValue<bool>,
 }
 
 impl RunStarter {
@@ -33,8 +34,10 @@ impl RunStarter {
             actions: expect_context(),
             prompt: StartPromptState::new(),
             is_preparing: StoredValue::new(false),
+            waits_for_import: StoredValue::new(false),
         };
         starter.dismiss_prompt_on_change();
+        starter.submit_after_import();
         starter
     }
 
@@ -51,7 +54,21 @@ impl RunStarter {
         });
     }
 
+    /// Starts when the text that was pasted just before Start is imported.
+    fn submit_after_import(self) {
+        Effect::new(move |_| {
+            let is_importing = self.form.pasted_text.get() == PastedText::Importing;
+            if !is_importing && self.waits_for_import.get_value() {
+                self.waits_for_import.set_value(false);
+                untrack(|| self.submit());
+            }
+        });
+    }
+
     pub(super) fn submit(self) {
+        if self.form.pasted_text.get_untracked() == PastedText::Importing {
+            return self.waits_for_import.set_value(true);
+        }
         if plan_or_show_problems(self.form).is_none() || self.is_preparing.get_value() {
             return;
         }

@@ -36,7 +36,7 @@ pub use self::library::edit::LibraryEditError;
 pub use self::library_list::LibraryListState;
 pub use self::navigation::{CurrentRoute, navigate_to, with_current_filters};
 pub use self::notices::{Notice, NoticeKind, NoticeQueue};
-pub use self::plan_form::PlanFormState;
+pub use self::plan_form::{PastedText, PlanFormState};
 pub use self::published_urls::{
     file_path, published_url, remember_file_path, remember_published_url,
 };

@@ -51,12 +51,22 @@ pub struct PlanFormState {
     /// Whether the user has typed, pasted or linked addresses, or pressed a button that uses them.
     /// Until then, the page contacts no node.
     pub may_probe: RwSignal<bool>,
+    pub pasted_text: RwSignal<PastedText>,
     /// The URL of the node that the demo slows down, and its round-trip time, ms.
     pub slow_demo_node: RwSignal<Option<(String, u32)>>,
     /// The draft from before a simulated cluster replaced it.
     own_cluster: StoredValue<Option<PlanDraft>>,
     /// The settings in the address that `fwit demo --native` has printed.
     own_link: StoredValue<Option<Route>>,
+}
+
+/// Whether the draft has the requests of the text in the import box. Until then, nothing is sent.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum PastedText {
+    Applied,
+    Importing,
+    /// The text has an error, or the user has yet to choose its operations.
+    NeedsUser,
 }
 
 /// Returns a unique key for a node's row.
@@ -128,6 +138,7 @@ impl PlanFormState {
             api_key: RwSignal::new(String::new()),
             validation: FormValidation::new("f", problems),
             may_probe: RwSignal::new(false),
+            pasted_text: RwSignal::new(PastedText::Applied),
             slow_demo_node: RwSignal::new(None),
             own_cluster: StoredValue::new(None),
             own_link: StoredValue::new(

@@ -84,7 +84,7 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
          curl '{url}/items/${{key}}'\ncurl -X DELETE '{url}/items/${{key}}'"
     );
     fill_field(&browser, "f-custom-import", &curl);
-    click_button(&browser, "Create operations");
+    browser.wait_for("document.querySelectorAll('.request').length === 3", RUN_TIMEOUT).unwrap();
     click_button(&browser, "Send one of each");
     browser
         .wait_for("document.querySelectorAll('#trial details').length === 3", RUN_TIMEOUT)
@@ -133,7 +133,6 @@ fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
     // The filter is wrong, so the user has to pick the ID.
     let curl = fwit_test_support::rest_api::curl_commands(&url).replace("jq -r .id", "jq -r .uid");
     fill_field(&browser, "f-custom-import", &curl);
-    click_button(&browser, "Create operations");
     browser.wait_for("document.querySelectorAll('.request').length === 4", RUN_TIMEOUT).unwrap();
     fill_field(&browser, "f-api-key", CREDENTIALS);
     click_button(&browser, "Send one of each");
@@ -248,7 +247,6 @@ fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
         "f-custom-import",
         &format!("{}/health?a=1&b=2", url.replace("//", "//me:hunter2@")),
     );
-    click_button(&browser, "Create operations");
     browser
         .wait_for("document.body.innerText.includes('is now in the field below')", RUN_TIMEOUT)
         .unwrap();
@@ -259,4 +257,38 @@ fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
         server.requests_to("GET", "/health?a=1&b=2")[0].headers["authorization"],
         "Basic bWU6aHVudGVyMg=="
     );
+}
+
+#[test]
+fn start_sends_only_the_pasted_requests_and_only_to_the_pasted_host() {
+    let (earlier, pasted) = (RestApi::default(), RestApi::default());
+    for api in [&earlier, &pasted] {
+        api.respond_instead(|_, _| Some((200, json!({}))));
+    }
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    browser.open(&page.url("#/")).unwrap();
+    choose_http_api(&browser);
+    let methods = "return [...document.querySelectorAll('.request select:nth-of-type(2)')].map((s) => s.value);";
+    assert_eq!(browser.eval(methods, &[]).unwrap(), json!(["GET"]));
+    for (id, text) in [("f-load-duration_s", "1"), ("f-load-warmup_s", "0")] {
+        fill_field(&browser, id, text);
+    }
+    let write =
+        format!("curl {}/items -d a -H 'Authorization: Bearer earlier-key'", earlier.serve());
+    fill_field(&browser, "f-custom-import", &write);
+    let shows = |text: &str| format!("document.body.innerText.includes('{text}')");
+    browser.wait_for(&shows("switched on: POST /items"), RUN_TIMEOUT).unwrap();
+
+    fill_field(&browser, "f-custom-import", "no command");
+    click_button(&browser, "Start");
+    browser.wait_for("document.activeElement.id === 'f-custom-import'", RUN_TIMEOUT).unwrap();
+
+    fill_field(&browser, "f-custom-import", &format!("{}/health", pasted.serve()));
+    run_from_form(&browser);
+    assert!(earlier.state().requests.is_empty());
+    let server = pasted.state();
+    assert!(!server.requests_to("GET", "/health").is_empty());
+    assert!(server.requests.iter().all(|request| {
+        request.method == "GET" && !request.headers.contains_key("authorization")
+    }));
 }

@@ -67,9 +67,9 @@ pub(super) fn import_protocol_into_draft_json(
 ) -> Result<(String, Vec<String>, Option<String>), String> {
     let mut draft =
         fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
-    let imported = fwit_request_import::import_selected_operations(text, only)?;
-    let (notes, credentials) =
-        fwit_page_forms::protocol::apply_import_with_credentials(&mut draft, imported);
+    let mut imported = fwit_request_import::import_selected_operations(text, only)?;
+    let credentials = imported.take_credentials();
+    let notes = fwit_page_forms::protocol::apply_import_to_draft(&mut draft, &imported);
     Ok((fwit_plan::json::to_compact_string(&draft), notes, credentials))
 }
 
