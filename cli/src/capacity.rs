@@ -34,6 +34,7 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         flags.sim_and_save.sim.as_deref(),
         flags.sent.key_env.as_deref(),
     )?;
+    flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.sent.data.from_target = inputs;
     let length = Micros::from_secs(f64::from(flags.time));
     let request = CapacityOptions { limit: flags.limit, at_most: flags.at_most, length };

@@ -8,6 +8,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, append_seconds, mark_as_recovered};
+use fwit_plan::data::SecretHeaders;
 use fwit_plan::json;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 
@@ -28,6 +29,7 @@ pub struct CheckpointFile {
     prefix: Option<PathBuf>,
     path: Arc<OnceLock<PathBuf>>,
     has_failed: Arc<AtomicBool>,
+    secret_templates: SecretHeaders,
 }
 
 impl CheckpointFile {
@@ -39,7 +41,11 @@ impl CheckpointFile {
         };
         let prefix =
             flags.output.as_deref().filter(is_file).unwrap_or(Path::new("fwit")).with_extension("");
-        CheckpointFile { prefix: (!flags.no_save).then_some(prefix), ..CheckpointFile::default() }
+        CheckpointFile {
+            prefix: (!flags.no_save).then_some(prefix),
+            secret_templates: flags.secret_templates.clone(),
+            ..CheckpointFile::default()
+        }
     }
 
     pub fn is_enabled(&self) -> bool {
@@ -51,7 +57,7 @@ impl CheckpointFile {
         let Some(prefix) = &self.prefix else { return };
         let path =
             self.path.get_or_init(|| prefix.with_added_extension(format!("{id}.checkpoint.json")));
-        if let Err(error) = files::write_output(path, text)
+        if let Err(error) = files::write_output(path, &self.secret_templates.redact_in(text))
             && !self.has_failed.swap(true, Ordering::Relaxed)
         {
             terminal::print_stderr_line(&format!("A checkpoint was not saved: {error:#}"));

@@ -28,6 +28,7 @@ use crate::{browsers, gate, show, simulate};
 
 pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     let (mut file, inputs) = load_experiment(&flags)?;
+    flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
     file.design.pairs = flags.pairs.unwrap_or(file.design.pairs);
     if let Some(period_s) = flags.period.map(f64::from) {

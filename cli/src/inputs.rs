@@ -60,10 +60,13 @@ pub fn load_plan_inputs(plan: &mut Plan, supplied: SuppliedInputs) -> Result<Run
 
 /// Lists the login, the setup and the teardown before the start, and warns of risks. `plans` has
 /// one plan, or the variants of an experiment.
-pub fn announce_plans(plans: &[&Plan], progress: &ProgressReporter) {
+pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &ProgressReporter) {
     let Some(first) = plans.first() else { return };
-    let warnings =
-        [messages::existing_records_warning(plans), messages::literal_secrets_warning(first)];
+    let unsaved_headers = Vec::from_iter(supplied.secret_templates.names());
+    let warnings = [
+        messages::existing_records_warning(plans),
+        messages::literal_secrets_warning(plans, &unsaved_headers),
+    ];
     for line in messages::describe_unmeasured_requests(first)
         .into_iter()
         .chain(warnings.into_iter().flatten())

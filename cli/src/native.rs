@@ -111,7 +111,7 @@ impl NativeClientConfig {
     pub fn prepare(&self, plan: &mut Plan, progress: &ProgressReporter) -> Result<RunInputs> {
         add_trusted_origins(&mut plan.cluster, &self.trusted_origins)?;
         let inputs = inputs::load_plan_inputs(plan, self.inputs.clone())?;
-        inputs::announce_plans(&[plan], progress);
+        inputs::announce_plans(&[plan], &self.inputs, progress);
         Ok(inputs)
     }
 

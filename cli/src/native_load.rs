@@ -104,7 +104,7 @@ pub fn run_experiment_natively(
     for variant in &mut task.experiment.variants {
         add_trusted_origins(&mut variant.plan.cluster, &config.trusted_origins)?;
     }
-    inputs::announce_plans(&task.experiment.plans(), progress);
+    inputs::announce_plans(&task.experiment.plans(), &config.inputs, progress);
     let observer =
         PeriodObserver::new(config.checkpoint.clone(), before_period, interrupt, progress);
     let handle = &observer.handle;

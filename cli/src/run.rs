@@ -23,8 +23,9 @@ use crate::{browsers, show};
 
 pub fn print_plan(flags: &PlanFlags) -> Result<()> {
     let Target { plan, inputs } = Target::from_flags(&flags.name, &flags.target, None, None)?;
-    terminal::print_stdout(&(serialization::plan_to_json(&plan) + "\n"))?;
-    for (name, _) in &inputs.secret_headers.0 {
+    let json = serialization::plan_to_json(&plan) + "\n";
+    terminal::print_stdout(&inputs.secret_templates.redact_in(&json))?;
+    for name in inputs.secret_headers.names().chain(inputs.secret_templates.names()) {
         terminal::print_stderr_line(&format!(
             "The plan does not contain the value of {name}. Give it to `fwit run` with -H."
         ));
@@ -49,6 +50,7 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
         flags.sim_and_save.sim.as_deref(),
         flags.browsers.key_env.as_deref(),
     )?;
+    flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
     let flags = &flags;
     if flags.trial {

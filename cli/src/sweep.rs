@@ -25,8 +25,11 @@ use crate::plan_runner::PlanRunner;
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{compare, run_metadata, save, show};
 
-/// `None` with `--no-save`. File names have unique IDs, so an existing folder keeps its files.
-pub struct ResultFolder(pub Option<PathBuf>);
+/// `path` is `None` with `--no-save`. File names have unique IDs, so an existing folder keeps its files.
+pub struct ResultFolder {
+    pub path: Option<PathBuf>,
+    flags: SaveFlags,
+}
 
 impl ResultFolder {
     pub fn create(flags: &SaveFlags, reports: [&Option<PathBuf>; 2]) -> Result<ResultFolder> {
@@ -42,15 +45,15 @@ impl ResultFolder {
             std::fs::create_dir_all(&path)
                 .with_context(|| format!("cannot create {}", path.display()))?;
         }
-        let folder = ResultFolder((!flags.no_save).then_some(path));
+        let folder = ResultFolder { path: (!flags.no_save).then_some(path), flags: flags.clone() };
         save::check_outputs_writable(&folder.flags_for("fwit"), reports)?;
         Ok(folder)
     }
 
     fn flags_for(&self, name: &str) -> SaveFlags {
         SaveFlags {
-            output: self.0.as_ref().map(|folder| folder.join(name)),
-            no_save: self.0.is_none(),
+            output: self.path.as_ref().map(|folder| folder.join(name)),
+            ..self.flags.clone()
         }
     }
 
@@ -160,7 +163,7 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         .override_if_interrupted(runner.interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::document::write_document(&mut sheet, &document, |_| ());
-    save::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.0))?;
+    save::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.path))?;
     gate::write_document_reports(
         [&flags.gate.junit, &flags.gate.markdown],
         &plan.name,

@@ -185,7 +185,7 @@ impl AbSweep {
         );
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::document::write_document(&mut sheet, &document, |_| ());
-        save::print_result(&flags.save, flags.json, sheet, Ok(self.folder.0))?;
+        save::print_result(&flags.save, flags.json, sheet, Ok(self.folder.path))?;
         print_summary_line(&answer, flags.json)?;
         gate::write_document_reports(
             [&flags.verdict.junit, &flags.verdict.markdown],

@@ -54,7 +54,7 @@ pub fn run_plan_in_browsers(
         let (mut plan, supplied) = (plan.clone(), inputs::read_supplied_inputs(flags)?);
         check_browsers_can_send(&[&plan], &supplied)?;
         inputs::load_plan_inputs(&mut plan, supplied.clone())?;
-        inputs::announce_plans(&[&plan], progress);
+        inputs::announce_plans(&[&plan], &flags.data.from_target, progress);
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &plan.name, progress).await?;
         let mut on_progress =
@@ -76,7 +76,7 @@ pub fn run_experiment_in_browsers(
         let supplied = inputs::read_supplied_inputs(flags)?;
         if let Ok(experiment) = fwit_analysis::experiment::Experiment::from_file(file) {
             check_browsers_can_send(&experiment.plans(), &supplied)?;
-            inputs::announce_plans(&experiment.plans(), progress);
+            inputs::announce_plans(&experiment.plans(), &flags.data.from_target, progress);
         }
         let (settings, watch) =
             serve_page_for_browsers(flags, supplied, &file.name, progress).await?;

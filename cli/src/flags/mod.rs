@@ -14,7 +14,7 @@ pub use target::TargetFlags;
 
 use fwit_analysis::sweep::Setting;
 use fwit_gateway::client_certificate::ClientCertificateFlags;
-use fwit_plan::data::SuppliedInputs;
+use fwit_plan::data::{SecretHeaders, SuppliedInputs};
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -204,7 +204,7 @@ pub struct MetricsEndpointFlags {
 }
 
 /// Where the result is saved.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub struct SaveFlags {
     /// Save the result in this file; `-` is standard output [default: a file in this folder, named
     /// after the result]
@@ -213,6 +213,9 @@ pub struct SaveFlags {
     /// Don't save the result
     #[arg(long, conflicts_with = "output")]
     pub no_save: bool,
+    /// The headers of `--header` whose credentials the result has, but no file may have.
+    #[arg(skip)]
+    pub secret_templates: SecretHeaders,
 }
 
 /// The browsers that run a plan for real nodes.

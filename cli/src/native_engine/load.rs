@@ -164,7 +164,7 @@ impl PageLoad {
             (start.run_id, start.plan_json) = (id.clone(), plan_json.clone());
             let checkpoint = CheckpointFile::new(&SaveFlags {
                 output: Some(folder.join("fwit.json")),
-                no_save: false,
+                ..SaveFlags::default()
             });
             let (load, file) = (self.clone(), checkpoint.clone());
             let host = host_for_page(credentials.clone(), checkpoint.clone(), move |message| {
@@ -234,7 +234,7 @@ fn save_result(
         .unwrap_or_else(|| folder.join(&unused_name));
     let line = format!("Saved as {}", path.display());
     save::save_result(
-        &SaveFlags { output: Some(path), no_save: false },
+        &SaveFlags { output: Some(path), ..SaveFlags::default() },
         checkpoint,
         &unused_name,
         json,

@@ -1,12 +1,13 @@
-//! Adds the headers of `-H` to a plan, except those with credentials, which are never saved.
+//! Adds the headers of `-H` to a plan. Credentials are never saved: a header that is one stays out
+//! of the plan, and one that also has placeholders is redacted when a file is written.
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use fwit_analysis::sweep::{Setting, change_plan};
-use fwit_plan::data::SecretHeaders;
+use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, header_problems};
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::{has_placeholder, is_secret_name, redact_header};
 use fwit_request_import::{auth_spec_from_header, escape_unknown_placeholders};
 
 /// A built-in protocol becomes a copy of the plan's own if it gets a header.
@@ -14,8 +15,9 @@ pub(super) fn add_headers(
     plan: &Plan,
     headers: &[String],
     has_api_key: bool,
-    secrets: &mut SecretHeaders,
+    inputs: &mut SuppliedInputs,
 ) -> Result<Plan> {
+    let SuppliedInputs { secret_headers: secrets, secret_templates, .. } = inputs;
     let mut protocol = plan.cluster.protocol.source_file().clone();
     let mut seen: Vec<String> =
         secrets.0.iter().map(|(name, _)| name.to_ascii_lowercase()).collect();
@@ -37,19 +39,21 @@ pub(super) fn add_headers(
         let is_key_header =
             protocol.auth.as_ref().is_some_and(|auth| auth.header.eq_ignore_ascii_case(name));
         let template = escape_unknown_placeholders(value);
-        let has_placeholder = template.replace("${$}", "").contains("${");
-        if (is_secret_name(name) || is_key_header || lower == "cookie") && !has_placeholder {
+        let is_secret = is_secret_name(name) || is_key_header || lower == "cookie";
+        if is_secret && !has_placeholder(&template) {
             secrets.0.push((name.into(), value.into()));
         } else {
+            let template = if protocol.version > 1 { template } else { value.into() };
+            if is_secret && redact_header(name, &template) != template {
+                secret_templates.0.push((name.into(), template.clone()));
+            }
             let requests = protocol.operations.iter_mut().map(|operation| &mut operation.request);
             for request in requests {
                 request.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
                 request.content_type.take_if(|_| lower == "content-type");
             }
             protocol.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
-            protocol
-                .headers
-                .insert(name.into(), if protocol.version > 1 { template } else { value.into() });
+            protocol.headers.insert(name.into(), template);
         }
         seen.push(lower);
     }

@@ -84,12 +84,8 @@ impl Target {
         if let Some(name) = sim {
             self.plan = simulate::ensure_simulated_cluster(self.plan, name)?;
         }
-        self.plan = headers::add_headers(
-            &self.plan,
-            &flags.header,
-            key_env.is_some(),
-            &mut self.inputs.secret_headers,
-        )?;
+        self.plan =
+            headers::add_headers(&self.plan, &flags.header, key_env.is_some(), &mut self.inputs)?;
         let number = |count: &Option<u32>| count.map(|count| count.to_string());
         let switch = |is_on: bool| is_on.then(|| "true".to_string());
         let thresholds = self.plan.thresholds.iter().map(|threshold| &threshold.text);

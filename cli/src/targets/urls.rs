@@ -11,7 +11,10 @@ use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, Pla
 use fwit_plan::plan::{OPEN_MODEL, Plan, validate_plan};
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod};
-use fwit_request_import::{TypedUrl, escape_unknown_placeholders, protocol_for_paths};
+use fwit_request_import::{
+    TypedUrl, UNENCODED_PASSWORD_ADVICE, escape_unknown_placeholders, has_unencoded_password,
+    protocol_for_paths,
+};
 use serde::de::IgnoredAny;
 
 use crate::flags::TargetFlags;
@@ -27,6 +30,7 @@ pub(super) fn plan_for_urls(
     supplied: &mut SuppliedInputs,
 ) -> Result<Plan> {
     let parse = |arg: &String| {
+        ensure!(!has_unencoded_password(arg), UNENCODED_PASSWORD_ADVICE);
         TypedUrl::parse(arg).with_context(|| {
             format!(
                 "“{}…” is not an HTTP URL: write http://HOST:PORT/PATH",

@@ -24,6 +24,8 @@ mod native;
 #[cfg(unix)]
 mod native_engine;
 mod own_api;
+#[cfg(unix)]
+mod secrets;
 mod shell;
 #[cfg(unix)]
 mod sweeps;

@@ -7,6 +7,7 @@ use fwit_plan::plan::field_range;
 use fwit_plan::plan::serialization::{parse_plan, to_plan_file};
 use fwit_plan::plan::spellings::saved_path;
 use fwit_plan::plan::{OPEN_MODEL, Plan, PlanFieldKind, find_plan_field, name::GeneratedNameParts};
+use fwit_plan::secret::redact_setting;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 use serde_json::Value;
@@ -52,9 +53,10 @@ impl std::str::FromStr for Setting {
     }
 }
 
+/// Without its secrets.
 impl std::fmt::Display for Setting {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}={}", self.name, self.value)
+        write!(f, "{}={}", self.name, redact_setting(&saved_path(&self.name), &self.value))
     }
 }
 

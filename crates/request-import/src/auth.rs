@@ -7,11 +7,8 @@ use super::{ImportedRequest, VARIABLE_MARKERS};
 use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::file::AuthSpec;
-use fwit_plan::secret::is_literal_secret;
+use fwit_plan::secret::{AUTH_SCHEMES, is_literal_secret};
 use std::collections::BTreeMap;
-
-/// Authentication schemes that precede the key, in `Authorization` and in other headers.
-const AUTH_SCHEMES: [&str; 6] = ["basic", "bearer", "token", "apikey", "jwt", "key"];
 
 /// The headers with secrets, and the number of requests that send each.
 #[derive(Debug, Default)]

@@ -42,6 +42,7 @@ use fwit_plan::yaml;
 pub use openapi::OperationChoice;
 pub use plain_urls::{TypedUrl, is_url, protocol_for_paths};
 use response_variables::{RESPONSE_VARIABLE_PREFIX, ResponseVariable};
+pub use urls::{UNENCODED_PASSWORD_ADVICE, has_unencoded_password};
 
 /// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
 const MAX_JSON_OBJECTS: usize = 1_000_000;

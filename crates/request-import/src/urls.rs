@@ -25,12 +25,25 @@ pub(super) fn split_origin_and_path(url: &str) -> Option<(String, String)> {
     let (authority, path) = rest.split_at(at);
     // User name and password are removed: the address is shown.
     let host = authority.rsplit('@').next().unwrap_or_default();
-    if host.is_empty() || host.chars().any(char::is_whitespace) {
+    if host.is_empty() || host.chars().any(char::is_whitespace) || has_unencoded_password(url) {
         return None;
     }
     let path = path.split('#').next().unwrap_or_default();
     let path = if path.starts_with('/') { path.to_string() } else { format!("/{path}") };
     Some((format!("{scheme}://{host}"), path))
+}
+
+/// What to tell the user about such a URL. It must not be quoted.
+pub const UNENCODED_PASSWORD_ADVICE: &str =
+    "A URL seems to have a password with #, / or ?. Percent-encode these as %23, %2F and %3F.";
+
+/// Whether a URL is like `http://user:pass#word@host`, whose password would be read as a port.
+pub fn has_unencoded_password(url: &str) -> bool {
+    let (before, path) = split_before_path(url);
+    let host = before.rsplit(['/', '@', ']']).next().unwrap_or_default();
+    let port = host.split_once(':').map(|(_, port)| port);
+    let is_port = |port: &str| port.parse::<u16>().is_ok() || port.starts_with(VARIABLE_MARKERS);
+    path.contains('@') && port.is_some_and(|port| !is_port(port))
 }
 
 /// Splits a URL before its path. The first part has the scheme and the host.

@@ -86,7 +86,7 @@ pub fn PlanActionBar(
         let plan = form.draft.with(PlanDraft::to_plan);
         plan.map(|plan| {
             let mut lines = messages::describe_unmeasured_requests(&plan);
-            lines.extend(messages::literal_secrets_warning(&plan));
+            lines.extend(messages::literal_secrets_warning(&[&plan], &[]));
             lines.join(" ")
         })
         .unwrap_or_default()

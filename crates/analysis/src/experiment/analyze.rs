@@ -45,7 +45,10 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
             changes: variant
                 .changes
                 .iter()
-                .map(|(path, value)| (path.clone(), fwit_plan::json::to_compact_string(value)))
+                .map(|(path, value)| {
+                    let json = fwit_plan::json::to_compact_string(value);
+                    (path.clone(), fwit_plan::secret::redact_setting(path, &json))
+                })
                 .collect(),
             run: run.as_ref().map(summary::build_run_view),
         });

@@ -24,12 +24,14 @@ use crate::environment::{Clock, Transport, with_timeout};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
-use fwit_plan::secret::is_secret_name;
+use fwit_plan::secret::{SecretMask, is_secret_name};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 /// Maximum number of characters shown of a text.
 const MAX_EXCERPT_CHARS: usize = 600;
+/// Shorter cells, such as small numbers, would hide unrelated parts of the requests.
+const MIN_PRIVATE_TEXT_BYTES: usize = 3;
 /// The user is waiting for the result.
 const MAX_RATE_LIMIT_WAIT: Micros = Micros(5_000_000);
 const STATUS_TIMEOUT: Micros = Micros(2_000_000);
@@ -102,8 +104,13 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     session.rate_limit.max_wait.set(MAX_RATE_LIMIT_WAIT);
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
     shared.auth().check_inputs()?;
-    let mut trial =
-        Trial { shared: &shared, node: 0, results: Vec::new(), additional_items: Vec::new() };
+    let mut trial = Trial {
+        shared: &shared,
+        node: 0,
+        results: Vec::new(),
+        additional_items: Vec::new(),
+        private_texts: SecretMask::default(),
+    };
     if trial.log_in().await {
         shared.auth().while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
@@ -116,6 +123,8 @@ struct Trial<'a, T, C> {
     results: Vec<TrialRequestResult>,
     /// The pool of each item that was created only to detect an upsert.
     additional_items: Vec<Option<u8>>,
+    /// The cells and captured values of all requests so far, because a later read may return them.
+    private_texts: SecretMask,
 }
 
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
@@ -320,35 +329,45 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     fn excerpt(&self, text: &str) -> String {
-        text_excerpt(text, &|text| self.shared.session.mask(text))
+        text_excerpt(text, &|text| self.mask(text))
+    }
+
+    fn mask(&self, text: &str) -> String {
+        self.private_texts.apply(&self.shared.session.mask(text))
+    }
+
+    fn remember_private_texts(&mut self, sent: &OperationRequest<'_>, result: &Exchange) {
+        let sent = Vec::from_iter(sent.values.iter().flat_map(|values| values.private_texts()));
+        let captured = result.captured.iter().flat_map(|captured| &captured.values);
+        let texts = sent.iter().chain(captured.map(|(_, value)| value)).map(String::as_str);
+        let texts = texts.filter(|text| text.len() >= MIN_PRIVATE_TEXT_BYTES);
+        self.private_texts = self.private_texts.with_secrets(texts);
     }
 
     fn describe_headers(&self, sent: &OperationRequest<'_>) -> Vec<(String, String)> {
         let (shared, hidden) = (self.shared, || "…".to_string());
         let listed = sent.http.headers.list.iter().map(|(name, value)| {
-            (
-                name.clone(),
-                if is_secret_name(name) { hidden() } else { shared.mask_for_request(sent, value) },
-            )
+            (name.clone(), if is_secret_name(name) { hidden() } else { self.mask(value) })
         });
         let has_key = shared.session.api_key.is_some() || shared.auth().login().is_some();
         let key = shared.protocol.token_header("").filter(|_| has_key).map(|(name, _)| name);
-        let secret = shared.session.inputs.secret_headers.0.iter().map(|(name, _)| name.as_str());
+        let secret = shared.session.inputs.secret_headers.names();
         listed.chain(secret.chain(key).map(|name| (name.into(), hidden()))).collect()
     }
 
     fn describe_exchange(
-        &self,
+        &mut self,
         sent: &OperationRequest<'_>,
         result: &Exchange,
     ) -> TrialRequestResult {
+        self.remember_private_texts(sent, result);
         let (shared, request) = (self.shared, &sent.http);
-        let mask = |text: &str| shared.session.mask(text);
+        let mask = |text: &str| self.mask(text);
         let base = shared
             .topology
             .borrow()
             .first_address(result.node)
-            .map(|(_, base)| mask(&base))
+            .map(|(_, base)| shared.session.mask(&base))
             .unwrap_or_default();
         let has_key = shared.session.api_key.is_some() || shared.auth().login().is_some();
         let reasons =
@@ -368,12 +387,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 None => self.excerpt(&request.body),
             },
             status: result.reply().map_or(0, |reply| reply.status),
-            response: match result.outcome.is_error() && !lacks_captured_value(result) {
-                true => text_excerpt(&mask_secret_fields(text), &|text| {
-                    shared.mask_for_request(sent, text)
-                }),
-                false => self.excerpt(&mask_secret_fields(text)),
-            },
+            response: self.excerpt(&mask_secret_fields(text)),
             problem: result.problem.clone(),
             took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),

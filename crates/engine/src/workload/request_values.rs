@@ -75,9 +75,8 @@ impl<'a> RequestValues<'a> {
         self.cells.borrow().contains(&text)
     }
 
-    /// Removes the session's secrets from a text of the response, and the request's cells, files
-    /// and captured values.
-    pub fn mask(&self, text: &str) -> String {
+    /// The request's cells, files and captured values. Any of them may be a secret.
+    pub fn private_texts(&self) -> Vec<String> {
         let (item, setup) =
             (self.item.as_ref().map(|item| item.borrow()), self.session.setup_values.borrow());
         let captured = item
@@ -93,7 +92,13 @@ impl<'a> RequestValues<'a> {
         let data = data
             .take(MAX_MASKED_CELLS)
             .map(|value| &value[..value.floor_char_boundary(MAX_MASKED_VALUE_BYTES)]);
-        SecretMask::new(data.chain(captured)).apply(&self.session.mask(text))
+        data.chain(captured).map(String::from).collect()
+    }
+
+    /// Removes the session's secrets and the request's private texts from a text of the response.
+    pub fn mask(&self, text: &str) -> String {
+        SecretMask::new(self.private_texts().iter().map(String::as_str))
+            .apply(&self.session.mask(text))
     }
 
     fn mark_filled(&self, file: &str, column: &str) {

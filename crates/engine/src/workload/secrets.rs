@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use fwit_plan::data::SecretHeaders;
-use fwit_plan::secret::{LiteralSecret, SecretMask};
+use fwit_plan::secret::{LiteralSecret, SecretMask, quotable_parts};
 
 /// A response quotes the token of its request, which may have been renewed since. There is at most
 /// one renewal per second.
@@ -18,17 +18,15 @@ pub(crate) struct SessionSecrets {
 
 impl SessionSecrets {
     pub fn new(api_key: Option<&str>, headers: &SecretHeaders) -> SessionSecrets {
-        let credentials = SecretMask::for_api_key(api_key)
-            .with_secrets(headers.secrets().iter().map(String::as_str));
+        let parts = Vec::from_iter(headers.0.iter().flat_map(|(_, value)| quotable_parts(value)));
+        let credentials =
+            SecretMask::for_api_key(api_key).with_secrets(parts.iter().map(String::as_str));
         SessionSecrets { mask: credentials.clone(), credentials, tokens: VecDeque::new() }
     }
 
     pub fn add_literals(&mut self, literals: &[LiteralSecret]) {
-        // A server may quote a header's value without its scheme, such as `Bearer`.
-        let forms = literals.iter().flat_map(|LiteralSecret { value, .. }| {
-            [value.as_str(), value.split_once(' ').map_or("", |(_, token)| token)]
-        });
-        self.credentials = self.credentials.with_secrets(forms);
+        let forms = Vec::from_iter(literals.iter().flat_map(|found| quotable_parts(&found.value)));
+        self.credentials = self.credentials.with_secrets(forms.iter().map(String::as_str));
         self.update_mask();
     }
 

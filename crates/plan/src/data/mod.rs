@@ -6,18 +6,19 @@ pub(crate) mod decimal_comma;
 mod json_lines;
 mod table;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 pub use self::table::DataTable;
+use crate::json::to_compact_string;
 use crate::plan::{BaseUrl, DataFileEntry};
 use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, Protocol, ProtocolFeature};
+use crate::secret::redact_header;
 use crate::text_encoding::decode_text_file;
 
 /// Maximum size of a data file. A browser's worker holds about three copies while it reads one.
@@ -42,39 +43,34 @@ pub struct SuppliedInputs {
     pub files: Vec<SuppliedFile>,
     /// The origins that the user has trusted in person. A plan's own list does not count.
     pub confirmed_origins: Vec<String>,
+    /// A native run sends them wherever it sends the API key.
     pub secret_headers: SecretHeaders,
+    /// Those that also have placeholders. The running plan contains them, because the engine fills
+    /// the placeholders, so files must be [redacted](SecretHeaders::redact_in).
+    pub secret_templates: SecretHeaders,
 }
 
-/// Names and values of headers with credentials. A native run sends them wherever it sends the API
-/// key.
+/// Names and values of headers with credentials.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SecretHeaders(pub Vec<(String, String)>);
 
 impl fmt::Debug for SecretHeaders {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.0.iter().map(|(name, _)| name)).finish()
+        f.debug_list().entries(self.names()).finish()
     }
 }
 
 impl SecretHeaders {
-    /// What a server may quote of them: a whole value, a token without its scheme, a cookie's
-    /// value, or the password of HTTP Basic.
-    pub fn secrets(&self) -> Vec<String> {
-        let mut secrets = Vec::new();
-        for (_, value) in &self.0 {
-            let (scheme, token) = value.split_once(' ').unwrap_or_default();
-            let cookies = value.split(';').filter_map(|pair| Some(pair.split_once('=')?.1));
-            secrets.extend(
-                [value, token]
-                    .into_iter()
-                    .chain(cookies.filter(|text| text.len() > 3))
-                    .map(String::from),
-            );
-            let basic = BASE64.decode(token).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"));
-            let basic = basic.and_then(|bytes| String::from_utf8(bytes).ok());
-            secrets.extend(basic.and_then(|pair| Some(pair.split_once(':')?.1.to_string())));
-        }
-        secrets
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|(name, _)| name.as_str())
+    }
+
+    /// The JSON of a plan or a result, without the credentials of these headers.
+    pub fn redact_in<'a>(&self, json: &'a str) -> Cow<'a, str> {
+        self.0.iter().fold(json.into(), |json, (name, value)| {
+            let redacted = to_compact_string(&redact_header(name, value));
+            json.replace(&to_compact_string(value), &redacted).into()
+        })
     }
 }
 

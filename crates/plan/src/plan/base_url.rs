@@ -41,7 +41,12 @@ impl BaseUrl {
         if rest.contains(['?', '#']) {
             return Err("has a query or a fragment: give the address of the node only".into());
         }
-        if authority.contains('@') {
+        // A password with a slash looks like a port that is not a number.
+        let has_bad_port = || {
+            split_host_and_port(authority)
+                .map_or(true, |(_, port)| port.is_some_and(|port| parse_port(port).is_err()))
+        };
+        if authority.contains('@') || path.contains('@') && has_bad_port() {
             return Err(
                 "contains credentials: put the key into the API key field; it is never saved"
                     .into(),

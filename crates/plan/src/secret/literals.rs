@@ -2,73 +2,165 @@
 //! and links.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use serde_json::Value;
 
 use super::fields::{edit_body_fields, edit_query_fields};
+use super::template_literals::{field_literals, has_placeholder, header_literals};
 use super::{is_credential_name, is_secret_name};
 
 const REDACTED_HEADER_VALUE: &str = "left out";
 /// It is valid in a URL and in any body, so the plan stays valid.
 const REDACTED_FIELD_VALUE: &str = "left-out";
 
-/// A header or field that has a credential instead of a placeholder.
+/// Bounds the nesting that the path of a variant's change causes.
+const MAX_PATH_SEGMENTS: usize = 16;
+
+/// A credential that is written into a header or field.
 #[allow(missing_debug_implementations, reason = "holds a secret")]
 pub struct LiteralSecret {
     pub name: String,
     pub value: String,
 }
 
-/// Removes the literal secrets from the requests in the JSON of a plan, run or experiment, and
-/// returns them.
-pub fn redact_plan_secrets(json: &mut Value) -> Vec<LiteralSecret> {
-    let (mut found, mut pending) = (Vec::new(), vec![json]);
-    let mut redact = |name: &str, value: &mut String, replacement: &str| {
-        if value != replacement {
-            found.push(LiteralSecret {
-                name: name.into(),
-                value: std::mem::replace(value, replacement.into()),
-            });
+#[derive(Default)]
+struct Redactor {
+    found: Vec<LiteralSecret>,
+    /// The headers that the protocols send their API key in, whatever they are called.
+    key_headers: Vec<String>,
+}
+
+impl Redactor {
+    fn replace(&mut self, name: &str, value: &mut String, range: Range<usize>, replacement: &str) {
+        let secret = &value[range.clone()];
+        if secret != replacement {
+            self.found
+                .push(LiteralSecret { name: name.into(), value: secret.replace("${$}", "$") });
+            value.replace_range(range, replacement);
         }
-    };
-    while let Some(json) = pending.pop() {
+    }
+
+    /// Redacts a secret header. Its placeholders stay.
+    fn redact_header(&mut self, name: &str, value: &mut String) {
+        if is_literal(value) {
+            self.replace(name, value, 0..value.len(), REDACTED_HEADER_VALUE);
+        } else if has_placeholder(value) {
+            for range in header_literals(name, value).into_iter().rev() {
+                self.replace(name, value, range, REDACTED_FIELD_VALUE);
+            }
+        }
+    }
+
+    /// Redacts a secret field. Its placeholders stay.
+    fn redact_field(&mut self, name: &str, value: &mut String) {
+        if is_literal(value) {
+            self.replace(name, value, 0..value.len(), REDACTED_FIELD_VALUE);
+        } else if has_placeholder(value) {
+            for range in field_literals(value).into_iter().rev() {
+                self.replace(name, value, range, REDACTED_FIELD_VALUE);
+            }
+        }
+    }
+
+    /// `parent` is the name of the member that has this value.
+    fn visit(&mut self, parent: &str, json: &mut Value) {
+        let key_header = json.pointer("/auth/header").and_then(Value::as_str);
+        self.key_headers.extend(key_header.map(String::from));
         let members = match json {
             Value::Object(members) => members,
-            other => {
-                pending.extend(other.as_array_mut().into_iter().flatten());
-                continue;
+            Value::Array(items) => {
+                return items.iter_mut().for_each(|item| self.visit(parent, item));
             }
+            _ => return,
         };
-        let is_request =
-            members.get("path").is_some_and(Value::is_string) || members.contains_key("send");
+        let is_request = parent == "request"
+            || members.get("path").is_some_and(Value::is_string)
+            || members.contains_key("send");
         for (member, value) in members {
             match (member.as_str(), value) {
                 ("headers", Value::Object(headers)) => {
                     for (name, value) in headers {
+                        let is_key_header = |key: &String| key.eq_ignore_ascii_case(name);
                         if let Value::String(value) = value
-                            && is_secret_header(name, value)
+                            && (is_secret_header(name)
+                                || self.key_headers.iter().any(is_key_header))
                         {
-                            redact(name, value, REDACTED_HEADER_VALUE);
+                            self.redact_header(name, value);
                         }
                     }
                 }
-                ("path" | "path_with_key", Value::String(path)) => {
-                    edit_secret_parameters(path, &mut |name, value| {
-                        redact(name, value, REDACTED_FIELD_VALUE);
-                    });
+                ("path" | "path_with_key", Value::String(path)) => self.redact_query(path),
+                ("body" | "send" | "multipart", body) if is_request => self.redact_body(body),
+                (path, value) if path.starts_with("cluster.custom") => {
+                    self.visit_change(path, value);
                 }
-                ("body" | "send" | "multipart", body) if is_request => {
-                    edit_body_fields(body, &mut |name, value| {
-                        if is_literal_secret(name, value) {
-                            redact(name, value, REDACTED_FIELD_VALUE);
-                        }
-                    });
-                }
-                (_, value) => pending.push(value),
+                (_, value) => self.visit(member, value),
             }
         }
     }
-    found
+
+    fn redact_body(&mut self, body: &mut Value) {
+        edit_body_fields(body, &mut |name, value| {
+            if is_credential_name(name) {
+                self.redact_field(name, value);
+            }
+        });
+    }
+
+    fn redact_query(&mut self, path: &mut String) {
+        let Some((resource, query)) = path.split_once('?') else { return };
+        let edited = edit_query_fields(query, &mut |name, value| {
+            if is_credential_name(name) || is_secret_parameter(query, name, value) {
+                self.redact_field(name, value);
+            }
+        });
+        *path = format!("{resource}?{edited}");
+    }
+
+    /// Treats the value that a variant or a setting gives to a path as if it were at that path.
+    fn visit_change(&mut self, path: &str, value: &mut Value) {
+        let segments = Vec::from_iter(path.splitn(MAX_PATH_SEGMENTS, '.'));
+        let wrap = |inner, name: &&str| Value::from_iter([(*name, inner)]);
+        let mut nested = segments.iter().rev().fold(value.take(), wrap);
+        self.visit("", &mut nested);
+        *value = segments.iter().fold(nested, |mut outer, name| {
+            outer.get_mut(*name).map(Value::take).unwrap_or_default()
+        });
+    }
+}
+
+/// Removes the literal secrets from the requests in the JSON of a plan, run or experiment, and
+/// returns them.
+pub fn redact_plan_secrets(json: &mut Value) -> Vec<LiteralSecret> {
+    let mut redactor = Redactor::default();
+    redactor.visit("", json);
+    redactor.found
+}
+
+/// The value of a secret header, without its literal secrets.
+pub fn redact_header(name: &str, value: &str) -> String {
+    let mut value = value.to_string();
+    Redactor::default().redact_header(name, &mut value);
+    value
+}
+
+/// The value for a path of a plan, as text or JSON, without its literal secrets.
+pub fn redact_setting(path: &str, text: &str) -> String {
+    // An address with a password is invalid, but its error names the setting.
+    if path.contains("nodes") && text.contains('@') {
+        return REDACTED_FIELD_VALUE.into();
+    }
+    let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
+    let json = json.filter(|json| json.is_object() || json.is_array() || json.is_string());
+    let (is_json, mut redactor) = (json.is_some(), Redactor::default());
+    let mut value = json.unwrap_or_else(|| text.into());
+    redactor.visit_change(path, &mut value);
+    match value {
+        _ if redactor.found.is_empty() => text.into(),
+        Value::String(text) if !is_json => text,
+        json => crate::json::to_compact_string(&json),
+    }
 }
 
 /// Like [`redact_plan_secrets`], for JSON text. Text without secrets is returned unchanged.
@@ -83,23 +175,12 @@ pub fn redact_secrets_in_json_text(text: &str) -> Cow<'_, str> {
 /// A path without the literal secrets in its query.
 pub fn redact_path(path: &str) -> String {
     let mut path = path.to_string();
-    edit_secret_parameters(&mut path, &mut |_, value| *value = REDACTED_FIELD_VALUE.into());
+    Redactor::default().redact_query(&mut path);
     path
 }
 
-fn edit_secret_parameters(path: &mut String, edit: &mut dyn FnMut(&str, &mut String)) {
-    let Some((resource, query)) = path.split_once('?') else { return };
-    let edited = edit_query_fields(query, &mut |name, value| {
-        if is_secret_parameter(query, name, value) {
-            edit(name, value);
-        }
-    });
-    *path = format!("{resource}?{edited}");
-}
-
-/// `${$}` is only an escaped dollar sign.
 fn is_literal(value: &str) -> bool {
-    !["", "true", "false", "null"].contains(&value) && !value.replace("${$}", "").contains("${")
+    !["", "true", "false", "null"].contains(&value) && !has_placeholder(value)
 }
 
 pub fn is_literal_secret(name: &str, value: &str) -> bool {
@@ -107,9 +188,8 @@ pub fn is_literal_secret(name: &str, value: &str) -> bool {
 }
 
 /// A parameter `key` is data, but a header `Key` is not.
-fn is_secret_header(name: &str, value: &str) -> bool {
-    (is_secret_name(name) || ["key", "cookie"].iter().any(|other| name.eq_ignore_ascii_case(other)))
-        && is_literal(value)
+fn is_secret_header(name: &str) -> bool {
+    is_secret_name(name) || ["key", "cookie"].iter().any(|other| name.eq_ignore_ascii_case(other))
 }
 
 pub fn is_secret_parameter(query: &str, name: &str, value: &str) -> bool {
@@ -168,5 +248,29 @@ mod tests {
             );
             assert_eq!(json, request(REDACTED_FIELD_VALUE));
         }
+    }
+
+    #[test]
+    fn a_change_is_redacted_like_the_field_at_its_path() {
+        for (path, value) in [
+            ("headers.Authorization", r#""Bearer S3""#),
+            ("headers", r#"{"Cookie":"a=S3; b=${uuid}"}"#),
+            ("operations.0.request.path", r#""/a?api_key=S3S3S3-${uuid}""#),
+            ("operations.0.request.body", r#"{"password":"S3"}"#),
+            ("operations.0.request.body.user.password", r#""S3""#),
+        ] {
+            let path = format!("cluster.custom.{path}");
+            let change = format!(r#"{{"changes":{{"{path}":{value}}}}}"#);
+            let texts = [
+                redact_secrets_in_json_text(&change).into_owned(),
+                redact_setting(&path, value),
+                redact_setting(&path, value.trim_matches('"')),
+            ];
+            assert!(
+                texts.iter().all(|text| text.contains("left") && !text.contains("S3")),
+                "{texts:?}"
+            );
+        }
+        assert_eq!(redact_setting("nodes", "http://me:S3@a"), "left-out");
     }
 }

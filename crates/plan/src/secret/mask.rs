@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Range;
 
 use base64::Engine;
-use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use memchr::memmem;
 
 const REPLACEMENT: &str = "…";
@@ -115,6 +115,18 @@ impl SecretMask {
         }
         ranges
     }
+}
+
+/// What a server may quote of a header or field: its whole value, a token without its scheme, the
+/// value of a cookie or parameter, or the password of HTTP Basic.
+pub fn quotable_parts(value: &str) -> Vec<String> {
+    let (scheme, token) = value.split_once(' ').unwrap_or_default();
+    let values = value.split([';', ',']).filter_map(|pair| Some(pair.split_once('=')?.1));
+    let values = values.map(|text| text.trim_matches('"')).filter(|text| text.len() > 3);
+    let basic = STANDARD.decode(token).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"));
+    let basic = basic.and_then(|bytes| String::from_utf8(bytes).ok());
+    let password = basic.as_deref().and_then(|pair| Some(pair.split_once(':')?.1));
+    [value, token].into_iter().chain(values).chain(password).map(String::from).collect()
 }
 
 /// The forms that undoing escapes does not turn back into the secret.

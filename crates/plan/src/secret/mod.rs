@@ -4,10 +4,12 @@
 pub(crate) mod fields;
 mod literals;
 mod mask;
+mod template_literals;
 
 pub use literals::{LiteralSecret, redact_path, redact_plan_secrets, redact_secrets_in_json_text};
-pub use literals::{is_literal_secret, is_secret_parameter};
-pub use mask::SecretMask;
+pub use literals::{is_literal_secret, is_secret_parameter, redact_header, redact_setting};
+pub use mask::{SecretMask, quotable_parts};
+pub use template_literals::{AUTH_SCHEMES, has_placeholder};
 
 /// Words that, before `key` or `token`, indicate data rather than a secret.
 const NON_SECRET_QUALIFIERS: [&str; 30] = [

@@ -452,6 +452,9 @@ impl CurlOptions {
             false => urls.flat_map(|url| expand_globs_and_mark_placeholders(&url, notes)).collect(),
         };
         for url in &urls {
+            if crate::has_unencoded_password(url) {
+                return Err(crate::UNENCODED_PASSWORD_ADVICE.into());
+            }
             let credentials =
                 TypedUrl::parse(url).and_then(|url| url.credentials).unwrap_or_default();
             let (url, has_user) = strip_credentials(url);

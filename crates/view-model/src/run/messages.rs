@@ -75,9 +75,11 @@ pub fn existing_records_warning(plans: &[&Plan]) -> Option<String> {
     })
 }
 
-/// Names the headers and fields of a plan that seem to have a credential.
-pub fn literal_secrets_warning(plan: &Plan) -> Option<String> {
-    let secrets = plan.cluster.protocol.literal_secrets().into_iter();
+/// Names the headers and fields of these plans that seem to have a credential, except the headers
+/// that are not saved.
+pub fn literal_secrets_warning(plans: &[&Plan], unsaved_headers: &[&str]) -> Option<String> {
+    let secrets = plans.iter().flat_map(|plan| plan.cluster.protocol.literal_secrets());
+    let secrets = secrets.filter(|secret| !unsaved_headers.contains(&secret.name.as_str()));
     let mut names: Vec<String> =
         secrets.map(|secret| format!("“{}”", secret.name.escape_debug())).collect();
     names.sort_unstable();

@@ -1,0 +1,283 @@
+//! Every place where a secret can enter, in every kind of result, is searched for in every output.
+//! The server checks that each secret arrives, and quotes it in its errors.
+
+use std::fs;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+use fwit_analysis::experiment::read_and_analyze_experiment;
+use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
+use fwit_export::{ExportFormat, pack_file_for_report, render_html_report};
+use fwit_plan::plan::{decode_plan_link, encode_plan_link, validate_plan};
+use fwit_test_support::rest_api::RestApi;
+use fwit_view_model::document::experiment::experiment_document;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::fwit_command;
+
+/// Each secret is one of these, followed by the name of its place. Only a literal in a plan, a
+/// query or a body may stay in the saved file.
+const UNSAVED: &str = "Unsaved7";
+const LITERAL: &str = "Literal7";
+
+const HEADER_FLAGS: [&str; 8] = [
+    "-H",
+    "Cookie: sid=Unsaved7cookie; visitor=${uuid}",
+    "-H",
+    r#"Authorization: OAuth oauth_token="Unsaved7oauth", oauth_nonce="${uuid}""#,
+    "-H",
+    "X-Api-Key: Unsaved7header",
+    "-H",
+    "X-Signature: Unsaved7prefix.${now_s}",
+];
+const QUERY: &str = "?api_key=Literal7query&sig=Literal7signed-${int(1,9)}";
+const BODY: &str = r#"{"password":"Literal7body"}"#;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Source {
+    Urls,
+    Plan,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Kind {
+    PrintedPlan,
+    Trial,
+    Run,
+    /// The checkpoint of a killed run.
+    Checkpoint,
+    Sweep,
+    Capacity,
+    Experiment,
+}
+
+/// Every third response is an error that quotes one of its request's secrets, without its context.
+fn start_server() -> RestApi {
+    let (api, mut count) = (RestApi::default(), 0);
+    api.respond_instead(move |request, _| {
+        count += 1;
+        let secrets = secrets_in(&format!("{request:?}{}", String::from_utf8_lossy(&request.body)));
+        Some(match request.path.as_str() {
+            "/login" => (200, json!({ "token": "Unsaved7token" })),
+            "/setup" => (200, json!({ "handle": "Unsaved7captured" })),
+            _ if count % 3 == 0 && !secrets.is_empty() => {
+                (403, json!({ "error": secrets[count / 3 % secrets.len()] }))
+            }
+            _ => (200, json!({})),
+        })
+    });
+    api
+}
+
+fn secrets_in(text: &str) -> Vec<String> {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric());
+    let secrets = words.filter(|word| word.contains(UNSAVED) || word.contains(LITERAL));
+    std::collections::BTreeSet::from_iter(secrets.map(String::from)).into_iter().collect()
+}
+
+fn plan(url: &str) -> Value {
+    let request = json!({
+        "method": "POST",
+        "path": format!("/items/${{handle}}{QUERY}&who=${{users.token}}"),
+        "headers": { "X-Session": "id=Literal7template; n=${uuid}" },
+        "body": { "password": "${users.password}", "secret": "Literal7body" },
+    });
+    let protocol = json!({
+        "version": 3, "title": "API",
+        "headers": { "X-Token": "Literal7header" },
+        "auth": { "header": "X-Login" },
+        "login": {
+            "request": { "method": "POST", "path": "/login", "body": { "user": "${user}", "password": "${password}" } },
+            "token": { "pointer": "/token" },
+        },
+        "setup": [{ "request": { "method": "POST", "path": "/setup" }, "capture": { "handle": { "pointer": "/handle" } } }],
+        "operations": [{ "name": "post", "kind": "write", "key": "any", "pool": "none", "request": request }],
+    });
+    json!({
+        "cluster": { "protocol": "custom", "custom": protocol, "nodes": [url] },
+        "load": { "clients": 2, "warmup_s": 0, "duration_s": 60, "think_ms": 5, "think_jitter_ms": 0 },
+    })
+}
+
+/// Writes the input files. Returns the arguments, and the number of secrets that the server gets.
+fn prepare(folder: &Path, source: Source, kind: Kind, url: &str) -> (Vec<String>, usize) {
+    let (command, flags) = match kind {
+        Kind::PrintedPlan => ("plan", ""),
+        Kind::Trial => ("run", "--trial"),
+        Kind::Run => {
+            ("run", "-n 60 --details --json -o out/run.json --junit j.xml --markdown m.md")
+        }
+        Kind::Checkpoint => ("run", "-z 60s -o out/run.json"),
+        Kind::Sweep => (
+            "run",
+            "-n 30 --vary cluster.custom.headers.X-Token=Literal7first,Literal7second --json -o out --junit j.xml --markdown m.md",
+        ),
+        Kind::Capacity => ("capacity", "--time 20 --at-most 50 --json -o out/run.json"),
+        Kind::Experiment => (
+            "experiment",
+            "--pairs 2 --period 2 --json -o out/run.json --junit j.xml --markdown m.md",
+        ),
+    };
+    let mut args = Vec::from_iter([command].into_iter().chain(flags.split_terminator(' ')));
+    args.extend(HEADER_FLAGS);
+    let urls = ["a", "b"].map(|path| format!("{url}/{path}{QUERY}"));
+    let mut count = HEADER_FLAGS.len() / 2 + usize::from(kind == Kind::Sweep) * 2;
+    if source == Source::Urls {
+        args.extend([&urls[0], &urls[1], "--body", BODY, "--set", "think=5ms", "-c", "2"]);
+        count += 3;
+    } else {
+        let mut file = plan(url);
+        count += if kind == Kind::Sweep { 9 } else { 10 };
+        if kind == Kind::Experiment {
+            let changes = json!({
+                "cluster.custom.headers.X-Token": "Literal7variant",
+                "cluster.custom.operations.0.request.body.secret": "Literal7changed",
+            });
+            let variants =
+                json!([{ "name": "A", "changes": {} }, { "name": "B", "changes": changes }]);
+            let base = fwit_plan::plan::serialization::parse_plan(&file.to_string()).unwrap();
+            let base = fwit_plan::plan::serialization::to_plan_file(&base);
+            file = json!({ "format": "fwit-experiment", "version": 3, "name": "x", "base": base, "arms": variants });
+            count += 2;
+        }
+        fs::write(folder.join("input.json"), file.to_string()).unwrap();
+        fs::write(folder.join("users.csv"), "token,password\nUnsaved7cell,Unsaved7column\n")
+            .unwrap();
+        args.push("input.json");
+        if kind != Kind::PrintedPlan {
+            args.extend(["--data", "users=users.csv", "--key-env", "LOGIN"]);
+            args.extend((kind != Kind::Capacity).then_some("--native"));
+        }
+    }
+    (args.into_iter().map(String::from).collect(), count)
+}
+
+fn saved_files(folder: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(folder.join("out")).unwrap().map(|entry| entry.unwrap().path());
+    paths.filter(|path| path.extension().is_some_and(|extension| extension == "json")).collect()
+}
+
+fn unpack(packed: &str) -> String {
+    use base64::Engine as _;
+    let bytes = base64::engine::general_purpose::STANDARD.decode(packed).unwrap();
+    let mut text = String::new();
+    flate2::read::GzDecoder::new(&bytes[..]).read_to_string(&mut text).unwrap();
+    text
+}
+
+/// Everything that can be made of a saved file and shared, with its name.
+fn outputs_of(folder: &Path, path: &Path) -> Vec<(String, String)> {
+    let (text, path) = (fs::read_to_string(path).unwrap(), path.to_str().unwrap());
+    let print = |args: &[&str]| {
+        let output = fwit_command(folder, args).output().unwrap();
+        assert!(output.status.code() != Some(2), "{output:?}");
+        (args.join(" "), format!("{output:?}"))
+    };
+    let mut outputs = vec![
+        print(&["show", path]),
+        ("embedded file".into(), unpack(&pack_file_for_report(&text))),
+    ];
+    if let Ok((_, view)) = read_and_analyze_experiment(text.as_bytes()) {
+        outputs.push(("report".into(), render_html_report(&experiment_document(&view))));
+        return outputs;
+    }
+    outputs
+        .extend(ExportFormat::ALL.map(|format| print(&["convert", path, "--to", format.name()])));
+    outputs.push(print(&["check", path, "--json", "--junit", "-", "--markdown", "-"]));
+    outputs.extend(
+        ["--json", "--markdown", "--csv"].map(|flag| print(&["compare", "out", path, flag])),
+    );
+    let run = fwit_run_file::read_run_file(text.as_bytes()).unwrap();
+    let link = encode_run_link(&run, &LinkOptions::default()).unwrap();
+    outputs.push(("link".into(), json!(decode_run_link(&link).unwrap()).to_string()));
+    let plan = decode_plan_link(&encode_plan_link(&validate_plan(&run.plan).unwrap())).unwrap();
+    outputs.push(("plan link".into(), fwit_plan::plan::serialization::plan_to_json(&plan)));
+    outputs
+}
+
+fn assert_no_secret_escapes(source: Source, kind: Kind) {
+    let (folder, api) = (TempDir::new().unwrap(), start_server());
+    let (folder, case) = (folder.path(), format!("{source:?}, {kind:?}"));
+    fs::create_dir(folder.join("out")).unwrap();
+    let (args, secret_count) = prepare(folder, source, kind, &api.serve());
+    let mut command = fwit_command(folder, &Vec::from_iter(args.iter().map(String::as_str)));
+    command.env("LOGIN", "alice:Unsaved7password").stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.spawn().unwrap();
+    if kind == Kind::Checkpoint {
+        let deadline = Instant::now() + Duration::from_secs(50);
+        while saved_files(folder).is_empty() && Instant::now() < deadline {
+            std::thread::sleep(Duration::from_millis(50));
+        }
+        child.kill().unwrap();
+    }
+    let output = child.wait_with_output().unwrap();
+    let [stdout, stderr] =
+        [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap());
+    assert!(!matches!(output.status.code(), Some(1 | 2)), "{case}: {stderr}");
+    let (mut saved, mut outputs) = (Vec::new(), vec![("stderr".to_string(), stderr.clone())]);
+    if kind == Kind::PrintedPlan {
+        saved.push(stdout);
+    } else {
+        let requests = api.state().requests.clone().into_iter();
+        let log = requests.map(|request| format!("{request:?}{}", request.json()));
+        let received = secrets_in(&log.collect::<String>());
+        assert_eq!(received.len(), secret_count, "{case}: {received:?}");
+        let warning = stderr.lines().find(|line| line.contains("looks like a credential")).unwrap();
+        assert!(warning.contains("api_key") && !warning.contains("Cookie"), "{case}: {warning}");
+        outputs.push(("stdout".into(), stdout));
+        assert_eq!(saved_files(folder).is_empty(), kind == Kind::Trial, "{case}");
+    }
+    for name in ["j.xml", "m.md"] {
+        outputs.extend(fs::read_to_string(folder.join(name)).map(|text| (name.into(), text)));
+    }
+    for path in saved_files(folder) {
+        saved.push(fs::read_to_string(&path).unwrap());
+        outputs.push(("file name".into(), path.display().to_string()));
+        outputs.extend(outputs_of(folder, &path));
+    }
+    for text in saved {
+        assert!(
+            text.contains(LITERAL) && !text.contains(UNSAVED),
+            "{case}: {:?}",
+            secrets_in(&text)
+        );
+    }
+    for (name, text) in outputs {
+        assert_eq!(secrets_in(&text), [""; 0], "{case}: {name}");
+    }
+}
+
+#[test]
+fn no_secret_reaches_an_output_of_any_result() {
+    use Kind::*;
+    std::thread::scope(|scope| {
+        for source in [Source::Urls, Source::Plan] {
+            for kind in [PrintedPlan, Trial, Run, Checkpoint, Sweep, Capacity, Experiment] {
+                scope.spawn(move || assert_no_secret_escapes(source, kind));
+            }
+        }
+    });
+}
+
+#[test]
+fn an_error_never_quotes_the_password_of_a_url() {
+    let folder = TempDir::new().unwrap();
+    for sign in ["#", "/", "?", ""] {
+        let url = format!("http://alice:{UNSAVED}{sign}x@127.0.0.1:1/");
+        fs::write(folder.path().join("commands"), format!("curl '{url}'")).unwrap();
+        let setting = format!("nodes={url}");
+        for args in [
+            &["plan", &url][..],
+            &["protocol", "commands", "--plan"],
+            &["plan", "quick", "--nodes", &url],
+            &["plan", "quick", "--set", &setting],
+        ] {
+            let output = format!("{:?}", fwit_command(&folder, args).output().unwrap());
+            assert!(!output.contains(UNSAVED), "{args:?}: {output}");
+            assert!(sign.is_empty() || args.len() > 3 || output.contains("%23"), "{output}");
+        }
+    }
+}
