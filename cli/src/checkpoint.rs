@@ -34,11 +34,7 @@ pub struct CheckpointFile {
 
 impl CheckpointFile {
     pub fn new(flags: &SaveFlags) -> CheckpointFile {
-        let is_file = |path: &&Path| {
-            *path != Path::new("-")
-                && !path.starts_with("/dev")
-                && (path.is_file() || !path.exists())
-        };
+        let is_file = |path: &&Path| !files::is_stream(path) && !path.is_dir();
         let prefix =
             flags.output.as_deref().filter(is_file).unwrap_or(Path::new("fwit")).with_extension("");
         CheckpointFile {

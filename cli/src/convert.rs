@@ -17,11 +17,7 @@ use crate::terminal;
 /// # Errors
 /// When the file can't be opened, or a run can't be written in that format.
 pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
-    let export_format = match (&flags.to, &flags.output) {
-        (Some(name), _) => ExportFormat::from_name(name),
-        (None, Some(path)) => format_from_extension(path),
-        (None, None) => None,
-    };
+    let export_format = chosen_format(flags);
     let measure = Measure::ALL.into_iter().find(|measure| measure.name() == flags.measure);
     let choice =
         ExportSelection { op: flags.op.clone(), measure: measure.unwrap_or(Measure::Cluster) };
@@ -46,6 +42,14 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
     };
     let output = flags.output.clone().unwrap_or_else(|| PathBuf::from("-"));
     files::write_output(&output, &convert_run_to_format(&run, export_format, &choice)?.text)
+}
+
+/// `None` means fwit's own format.
+pub fn chosen_format(flags: &ConvertFlags) -> Option<ExportFormat> {
+    match &flags.to {
+        Some(name) => ExportFormat::from_name(name),
+        None => format_from_extension(flags.output.as_ref()?),
+    }
 }
 
 /// The export format that a file's name implies. `None` means fwit's own format.

@@ -214,7 +214,15 @@ fn write_stdout(text: &str) -> io::Result<()> {
     out.write_all(text.as_bytes()).and_then(|()| out.flush())
 }
 
-/// Writes a text to a file, or to standard output for `-`.
+/// Whether a path is `-`, a pipe or a device, which no other file can replace. A standard stream is
+/// one even if the shell has redirected it to a file.
+pub fn is_stream(path: &Path) -> bool {
+    path.as_os_str() == STDIO_PATH
+        || ["/dev/stdout", "/dev/stderr", "/dev/fd"].iter().any(|name| path.starts_with(name))
+        || path.exists() && !path.is_file() && !path.is_dir()
+}
+
+/// Writes a text to a file, which keeps its permissions, or to standard output for `-`.
 pub fn write_output(path: &Path, text: &str) -> Result<()> {
     if path.as_os_str() == STDIO_PATH {
         return match write_stdout(text) {
@@ -222,12 +230,20 @@ pub fn write_output(path: &Path, text: &str) -> Result<()> {
             _ => Ok(()),
         };
     }
-    // A pipe or a device (`/dev/stdout`) can't be replaced by another file.
-    if path.exists() && !path.is_file() {
-        return fs::write(path, text).with_context(|| format!("cannot write {}", path.display()));
+    if is_stream(path) {
+        let stream = File::options().append(true).open(path);
+        return stream
+            .and_then(|mut stream| stream.write_all(text.as_bytes()))
+            .with_context(|| format!("cannot write {}", path.display()));
     }
     let temporary = temporary_path(path);
-    let written = fs::write(&temporary, text).and_then(|()| fs::rename(&temporary, path));
+    let written = File::create(&temporary).and_then(|mut file| {
+        if let Ok(replaced) = fs::metadata(path) {
+            file.set_permissions(replaced.permissions())?;
+        }
+        file.write_all(text.as_bytes())
+    });
+    let written = written.and_then(|()| fs::rename(&temporary, path));
     if written.is_err() {
         // Remove the partial file, which would keep a full disk full.
         let _ = fs::remove_file(&temporary);
@@ -238,12 +254,8 @@ pub fn write_output(path: &Path, text: &str) -> Result<()> {
 /// Checks that the path can be written later, so that a missing folder is noticed before hours of
 /// measuring.
 pub fn check_writable(path: &Path) -> Result<()> {
-    if path.as_os_str() == STDIO_PATH {
-        return Ok(());
-    }
     ensure!(!path.is_dir(), "{} is a folder: name a file in it", path.display());
-    // Do not test a pipe or a device.
-    if path.exists() && !path.is_file() {
+    if is_stream(path) {
         return Ok(());
     }
     let temporary = temporary_path(path);

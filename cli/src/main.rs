@@ -39,6 +39,7 @@ mod native_host;
 mod native_load;
 mod open;
 mod page;
+mod path_conflicts;
 mod periods;
 mod plan_runner;
 mod progress;
@@ -85,6 +86,7 @@ fn main() -> ExitCode {
 }
 
 fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
+    path_conflicts::check_path_conflicts(&task)?;
     match task {
         CliCommand::Run(flags) => return run::run_plan(flags),
         CliCommand::Capacity(flags) => return capacity::run_capacity_search(flags),

@@ -1,5 +1,7 @@
 //! `fwit run --vary` and `--repeat`: runs a sweep, saves its runs in one folder, and compares them.
 
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
@@ -13,6 +15,7 @@ use fwit_view_model::comparison::groups::{
 };
 use fwit_view_model::document::Block;
 use fwit_view_model::library::run_file_name;
+use fwit_view_model::number_format::format_count_with_noun;
 use fwit_view_model::page::sweep_form::describe_sweep;
 use fwit_view_model::run::checks::describe_check;
 
@@ -24,6 +27,9 @@ use crate::gate::{self, BaselineRules};
 use crate::plan_runner::PlanRunner;
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{compare, run_metadata, save, show};
+
+/// A result names its format within this many bytes.
+const HEAD_BYTES: u64 = 100;
 
 /// `path` is `None` with `--no-save`. File names have unique IDs, so an existing folder keeps its files.
 pub struct ResultFolder {
@@ -42,6 +48,7 @@ impl ResultFolder {
             "a sweep saves several files: name a folder for --output"
         );
         if !flags.no_save {
+            announce_earlier_results(&path);
             std::fs::create_dir_all(&path)
                 .with_context(|| format!("cannot create {}", path.display()))?;
         }
@@ -72,6 +79,27 @@ impl ResultFolder {
     ) -> Result<Option<PathBuf>> {
         let name = run_file_name(&format!("{:02} {name}", index + 1), id);
         save::save_result(&self.flags_for(&name), checkpoint, &name, text)
+    }
+}
+
+/// Warns that the sweep's results will be read together with those that its folder has.
+fn announce_earlier_results(folder: &Path) {
+    let is_result = |path: &PathBuf| {
+        let mut head = Vec::new();
+        let read = File::open(path).and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head));
+        let head = String::from_utf8_lossy(&head);
+        read.is_ok()
+            && ["\"fwit-run\"", "\"fwit-experiment\""].iter().any(|name| head.contains(name))
+            || path.to_string_lossy().ends_with(".fwit.json.gz")
+    };
+    let paths = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let count = paths.filter(|path| path.is_file()).filter(is_result).count();
+    if count > 0 {
+        terminal::print_stderr_line(&format!(
+            "{} already has {}. `fwit compare` and `fwit open` take earlier runs with the same settings for repeats. To keep them apart, use another folder or a --tag.",
+            folder.display(),
+            format_count_with_noun(count as u64, "result")
+        ));
     }
 }
 

@@ -23,6 +23,8 @@ mod manual_examples;
 mod native;
 #[cfg(unix)]
 mod native_engine;
+#[cfg(unix)]
+mod output_files;
 mod own_api;
 #[cfg(unix)]
 mod secrets;
