@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason};
-use fwit_analysis::sweep::{SweepRun, describe_settings, plan_sweep};
+use fwit_analysis::sweep::{SweepRun, describe_full_store, describe_settings, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
 use fwit_view_model::comparison::groups::{
     GroupTable, Grouping, GroupingChoice, NO_DIMENSION, groups_headline,
 };
-use fwit_view_model::document::Block;
+use fwit_view_model::document::{Block, Document, text_block};
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::number_format::format_count_with_noun;
 use fwit_view_model::page::sweep_form::describe_sweep;
@@ -103,20 +104,46 @@ fn announce_earlier_results(folder: &Path) {
     }
 }
 
+/// Ends a sweep, and fails it.
+#[derive(Debug)]
+pub struct FullStoreError(pub String);
+
+impl std::fmt::Display for FullStoreError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for FullStoreError {}
+
 /// The check of a sweep that has ended early.
 pub fn incomplete_check(
     done: usize,
     planned: usize,
     error: Option<&anyhow::Error>,
 ) -> Option<Check> {
+    let is_full = error.is_some_and(anyhow::Error::is::<FullStoreError>);
+    let status = if is_full { CheckStatus::Failed } else { CheckStatus::NotChecked };
     let reason = error.map_or("stopped".into(), |error| format!("{error:#}"));
-    (done < planned).then(|| {
+    (done < planned || is_full).then(|| {
         Check::new(CheckKind::LoadCompleted, "the sweep ran to its end")
-            .with_result(CheckStatus::NotChecked, format!("{done} of {planned} done: {reason}"))
+            .with_result(status, format!("{done} of {planned} done: {reason}"))
     })
 }
 
-/// A run that can't start ends the sweep. The finished runs are reported all the same.
+/// The comparison of the finished runs, with their groups. One group has only repeats.
+fn compare_runs(runs: &[LoadedRun]) -> Option<(Document, Grouping)> {
+    let first = runs.first()?;
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    let is_one_group = runs.iter().all(|run| have_same_settings(&run.file.plan, &first.file.plan));
+    let by = if is_one_group { NO_DIMENSION } else { "" }.into();
+    let mut grouping =
+        Grouping::new(&views, &[], &GroupingChoice { by, ..GroupingChoice::default() });
+    grouping.is_by_single_run &= !is_one_group;
+    Some((compare::build_document(runs, &grouping), grouping))
+}
+
+/// A run that can't start, or finds the store full, ends the sweep. The finished runs are reported all the same.
 pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Result<ExitOutcome> {
     let planned =
         plan_sweep(plan, &flags.sweep.vary, flags.sweep.repeat.unwrap_or(1), getrandom::u64()?)
@@ -125,7 +152,7 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
     let folder =
         ResultFolder::create(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
     runner.progress.line_printer()(&describe_sweep(&planned));
-    let mut finished = Vec::new();
+    let (mut finished, mut unfinished_file) = (Vec::new(), None);
     let mut remaining =
         planned.iter().enumerate().take_while(|_| !runner.interrupt.is_interrupted());
     let outcome = remaining.try_for_each(|(index, SweepRun { plan, settings, combination })| {
@@ -135,7 +162,6 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         );
         let checkpoint = folder.checkpoint();
         let mut run = LoadedRun::new("", runner.run(plan.clone(), &checkpoint)?.0)?;
-        // An interrupted run is saved, but not compared.
         let is_interrupted =
             runner.interrupt.is_interrupted() && run.file.ended != RunEndReason::Completed;
         let saved = folder.save(
@@ -147,36 +173,44 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         )?;
         flags.gate.apply_gate_to_run(baselines, &mut run);
         runner.progress.metrics.publish_run(|| Some(run.file.clone()));
-        finished.extend((!is_interrupted).then_some((*combination, (run, saved))));
-        anyhow::Ok(())
+        let full_store = describe_full_store(&run.file);
+        // Such a run is saved, but not compared.
+        if is_interrupted || full_store.is_some() {
+            unfinished_file = saved;
+        } else {
+            finished.push((*combination, (run, saved)));
+        }
+        full_store.map_or(anyhow::Ok(()), |message| Err(FullStoreError(message).into()))
     });
     runner.progress.finish_and_clear();
-    if finished.is_empty() {
-        return outcome.map(|()| ExitOutcome::Interrupted);
-    }
+    let error = match outcome {
+        Err(error)
+            if finished.is_empty()
+                && !error.is::<FullStoreError>()
+                && !runner.interrupt.is_interrupted() =>
+        {
+            return Err(error);
+        }
+        outcome => outcome.err(),
+    };
     finished.sort_by_key(|(combination, _)| *combination);
     let (runs, files): (Vec<_>, Vec<_>) =
         finished.into_iter().map(|(_, saved_run)| saved_run).unzip();
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let is_one_group = runs.iter().all(|run| {
-        fwit_analysis::run::intervals::have_same_settings(&run.file.plan, &runs[0].file.plan)
-    });
-    let mut grouping = Grouping::new(
-        &views,
-        &[],
-        &GroupingChoice {
-            by: if is_one_group { NO_DIMENSION } else { "" }.into(),
-            ..GroupingChoice::default()
-        },
-    );
-    grouping.is_by_single_run &= !is_one_group;
-    let mut checks =
-        Vec::from_iter(incomplete_check(runs.len(), planned.len(), outcome.as_ref().err()));
-    let mut document = compare::build_document(&runs, &grouping);
+    let (mut document, grouping) = match compare_runs(&runs) {
+        Some((document, grouping)) => (document, Some(grouping)),
+        None => (Document::new(&plan.name, Vec::new(), "", Vec::new()), None),
+    };
+    let mut checks = Vec::from_iter(incomplete_check(runs.len(), planned.len(), error.as_ref()));
+    let early_end = checks.first().map(describe_check);
     document
         .lead
         .extend(checks.iter().map(|check| Block::Check(check.status, describe_check(check))));
-    for (run, name) in views.iter().zip(grouping.run_names(&views)) {
+    document.lead.extend(unfinished_file.iter().map(|path| {
+        text_block(format!("The last run is not compared. It is saved as {}.", path.display()))
+    }));
+    let names = grouping.iter().flat_map(|grouping| grouping.run_names(&views));
+    for (run, name) in views.iter().zip(names) {
         checks.extend(
             run.file
                 .checks
@@ -200,12 +234,15 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         flags.gate.policy,
     )?;
     if flags.gate.json {
-        let table = GroupTable::new(&grouping, &views, Measure::Cluster, Percentile::P50);
+        let table = grouping
+            .as_ref()
+            .map(|grouping| GroupTable::new(grouping, &views, Measure::Cluster, Percentile::P50));
+        let answer = table.as_ref().map(groups_headline).or(early_end);
         let runs = Vec::from_iter(
             views.iter().zip(&files).map(|(run, file)| gate::run_json_fields(run, file.as_deref())),
         );
         gate::print_json_result(
-            serde_json::json!({ "answer": groups_headline(&table), "groups": table, "runs": runs }),
+            serde_json::json!({ "answer": answer, "groups": table, "runs": runs }),
             &checks,
             exit,
         )?;

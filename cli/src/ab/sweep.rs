@@ -7,7 +7,8 @@ use fwit_analysis::checks::Check;
 use fwit_analysis::experiment::correct_for_several_experiments;
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison};
 use fwit_analysis::sweep::{
-    Setting, apply_settings, combinations, describe_settings, short_name_of_path,
+    Setting, apply_settings, combinations, describe_full_store, describe_settings,
+    short_name_of_path,
 };
 use fwit_plan::plan::Plan;
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
@@ -25,7 +26,7 @@ use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::experiment_summary::{result_json, summary_line};
 use crate::flags::AbFlags;
-use crate::sweep::{ResultFolder, incomplete_check};
+use crate::sweep::{FullStoreError, ResultFolder, incomplete_check};
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{gate, save, show};
 
@@ -112,11 +113,15 @@ impl AbSweep {
                     &fwit_plan::json::to_compact_string(&file),
                 )?,
             ));
-            let is_last = context.interrupt.is_interrupted() || done.len() == self.rows.len();
+            let full_store =
+                file.periods.iter().find_map(|period| describe_full_store(&period.run));
+            let is_last = context.interrupt.is_interrupted()
+                || full_store.is_some()
+                || done.len() == self.rows.len();
             // Each value gets fresh builds.
             ab_run.stop_builds(is_last && done.iter().all(|(view, _)| view.problem.is_none()));
             if is_last {
-                break;
+                return full_store.map_or(Ok(()), |message| Err(FullStoreError(message).into()));
             }
             builds = ab_run.into_builds();
         }
@@ -147,9 +152,11 @@ impl AbSweep {
             Vec::from_iter(self.rows.iter().map(|(settings, _)| describe_settings(settings)));
         let mut checks =
             Vec::from_iter(incomplete_check(views.len(), labels.len(), outcome.as_ref().err()));
-        let mut exit =
-            if checks.is_empty() { ExitOutcome::Success } else { ExitOutcome::NotChecked }
-                .override_if_interrupted(context.interrupt.is_interrupted());
+        let mut exit = flags
+            .verdict
+            .policy
+            .exit_outcome(&checks)
+            .override_if_interrupted(context.interrupt.is_interrupted());
         let (mut rows, mut notes) = (
             Vec::new(),
             Vec::from_iter(

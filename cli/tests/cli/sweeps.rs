@@ -3,7 +3,9 @@
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
 use std::process::Stdio;
+use std::time::{Duration, Instant};
 
+use fwit_test_support::rest_api::RestApi;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -149,5 +151,68 @@ fn a_comparison_names_why_some_clients_are_slow() {
         }
         let (_, text, log) = run(&folder, "compare true.json false.json --markdown");
         assert!(text.contains(cause), "{cause}: {text}{log}");
+    }
+}
+
+#[test]
+fn a_sweep_that_is_stopped_in_its_first_run_reports_that() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let line = format!(
+        "run {}/items --rate 20 --repeat 2 -z 60s -o out --json --junit j.xml",
+        api.serve()
+    );
+    let mut command = fwit_command(&folder, &Vec::from_iter(line.split(' ')));
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let deadline = Instant::now() + Duration::from_secs(50);
+    while api.state().requests.len() < 3 && Instant::now() < deadline {
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    send_sigint(&child);
+    let output = child.wait_with_output().unwrap();
+    let result: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(result["checks"][0]["detail"], "0 of 2 done: stopped");
+    assert_eq!((output.status.code(), &result["runs"]), (Some(130), &json!([])));
+    assert!(std::fs::read_to_string(folder.path().join("j.xml")).unwrap().contains("0 of 2 done"));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("out/01-"), "{output:?}");
+}
+
+#[test]
+fn a_sweep_stops_at_a_full_store_but_not_at_a_rate_limit() {
+    const REQUESTS: usize = 10;
+    for (status, message, is_full) in [
+        (507, "the volume has no room for another object of this size", true),
+        (429, "etcdserver: mvcc: database space exceeded", true),
+        (429, "etcdserver: too many requests", false),
+    ] {
+        let (folder, api, mut count) = (TempDir::new().unwrap(), RestApi::default(), 0);
+        api.respond_instead(move |_, _| {
+            count += 1;
+            (count == REQUESTS + 5).then(|| (status, json!({ "message": message })))
+        });
+        let line = format!("run {}/items -c 1 -n {REQUESTS} --repeat 4 --no-save", api.serve());
+        let (code, text, log) = run(&folder, &line);
+        assert!(log.starts_with("A sweep of 4 runs, with at most 40 requests"), "{log}");
+        let text = Vec::from_iter(text.split_whitespace()).join(" ");
+        let is_reported = text.contains("1 of 4 done") && text.contains(message);
+        assert_eq!((code == Some(99), is_reported), (is_full, is_full), "{text}");
+        assert_eq!(api.state().requests.len(), if is_full { 2 } else { 4 } * REQUESTS);
+    }
+}
+
+#[test]
+fn the_documented_sweeps_cannot_fill_a_default_etcd() {
+    const QUOTA_BYTES: u64 = 2 << 30;
+    // etcd stores each revision with its key, in whole pages.
+    const OVERHEAD_BYTES: u64 = 4_096;
+    for page in [include_str!("../../../README.md"), include_str!("../../../docs/sweeps.md")] {
+        let page = page.replace("\\\n", "");
+        let command = page.lines().find(|line| line.contains("--vary value_bytes=")).unwrap();
+        let numbers = |flag: &str| -> Vec<u64> {
+            let list = command.split_once(flag).unwrap().1.split(' ').next().unwrap();
+            list.split(',').map(|number| number.parse().unwrap()).collect()
+        };
+        let runs_per_size = numbers("clients=").len() as u64 * numbers("--repeat ")[0];
+        let bytes: u64 = numbers("value_bytes=").iter().map(|size| size + OVERHEAD_BYTES).sum();
+        assert!(runs_per_size * numbers(" -n ")[0] * bytes < QUOTA_BYTES / 5 * 3, "{command}");
     }
 }

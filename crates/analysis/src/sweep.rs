@@ -15,6 +15,9 @@ use serde_json::Value;
 use crate::experiment::apply_changes::set_value_at_path;
 
 pub const MAX_SWEEP_RUNS: usize = 2_000;
+const INSUFFICIENT_STORAGE: u16 = 507;
+/// etcd sends it with the status 429, which otherwise means a rate limit.
+const ETCD_FULL_MESSAGE: &str = "database space exceeded";
 
 /// `sticky` is the opposite of its field.
 const SHORT_NAMES: [&str; 10] = [
@@ -225,9 +228,27 @@ pub struct SweepRun {
 }
 
 /// Whether a run counts for its sweep, which then continues: it ran to its end, or a threshold
-/// ended it.
+/// ended it, and the store is not full.
 pub fn is_finished_sweep_run(run: &RunFile) -> bool {
-    run.ended == RunEndReason::Completed || run.thresholds.iter().any(|threshold| threshold.stopped)
+    let was_ended_by_threshold = run.thresholds.iter().any(|threshold| threshold.stopped);
+    (run.ended == RunEndReason::Completed || was_ended_by_threshold)
+        && describe_full_store(run).is_none()
+}
+
+/// The store's report that it is full, with the next step. More load would only fail.
+pub fn describe_full_store(run: &RunFile) -> Option<String> {
+    const ADVICE: &str = "Free space in it before you send more load.";
+    const ETCD_ADVICE: &str = "etcd refuses writes until you run `etcdctl compact REVISION`, `etcdctl defrag --cluster` and `etcdctl alarm disarm`.";
+    let mut messages = run.errors.iter().map(|group| group.text.as_str());
+    let (message, advice) = match messages.clone().find(|text| text.contains(ETCD_FULL_MESSAGE)) {
+        Some(message) => (message, ETCD_ADVICE),
+        // The number of distinct messages in a run is limited.
+        None if run.statuses.contains_key(&INSUFFICIENT_STORAGE) => {
+            (messages.find(|text| text.starts_with("HTTP 507")).unwrap_or("HTTP 507"), ADVICE)
+        }
+        None => return None,
+    };
+    Some(format!("The store is full: “{message}”. {advice}"))
 }
 
 /// The runs in order. Each round has all combinations in a new random order, so that a drifting

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::sweep::{SweepRun, is_finished_sweep_run};
+use fwit_analysis::sweep::{SweepRun, describe_full_store, is_finished_sweep_run};
 use fwit_plan::plan::serialization::plan_to_json;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::messages::existing_records_warning;
@@ -114,6 +114,10 @@ impl PageActions {
             sweep.finished.push(run.clone());
         }
         let (done, planned) = (sweep.finished.len(), sweep.planned.len());
+        let full_store = match outcome {
+            Ok(LibraryItem::Run(run)) => describe_full_store(&run.view.file),
+            _ => None,
+        };
         if done < planned {
             if done > before
                 && !was_stopped
@@ -123,7 +127,10 @@ impl PageActions {
             }
             let message = format!("The sweep ended after {done} of {planned} runs.");
             match outcome {
-                Ok(_) => self.notices.show_success(message),
+                Ok(_) => match full_store {
+                    Some(reason) => self.notices.show_error(format!("{message} {reason}")),
+                    None => self.notices.show_success(message),
+                },
                 Err(failure) if done > 0 => {
                     self.notices.show_error(format!("{message} {}", failure.messages.join(" ")));
                 }

@@ -98,10 +98,15 @@ pub fn describe_sweep(runs: &[SweepRun]) -> String {
     } else {
         "load"
     };
+    // The duration of a run with a number of requests is only a limit.
+    let requests: Option<u64> = runs.iter().map(|run| run.plan.load.requests.map(u64::from)).sum();
+    let total = match requests {
+        Some(count) => format!("at most {}", format_count_with_noun(count, "request")),
+        None => format!("{} of {kind}", format_planned_duration(total_duration(runs))),
+    };
     format!(
-        "A sweep of {}, with {} of {kind} in total.",
-        format_count_with_noun(runs.len() as u64, "run"),
-        format_planned_duration(total_duration(runs))
+        "A sweep of {}, with {total} in total.",
+        format_count_with_noun(runs.len() as u64, "run")
     )
 }
 
