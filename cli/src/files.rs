@@ -43,6 +43,7 @@ pub struct LoadedRun {
 
 /// Size limit of a text file that is read into memory.
 const MAX_TEXT_BYTES: u64 = 256 * 1024 * 1024;
+const MAX_LISTED_PROBLEMS: usize = 100;
 /// Time between two notices that a file is still being read.
 const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -157,9 +158,12 @@ fn open_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
     })
 }
 
-/// An error that lists all problems of a plan or an experiment, one per line.
+/// An error that lists the problems of a plan or an experiment, one per line.
 pub fn validation_error(subject: &str, problems: &[ValidationProblem]) -> anyhow::Error {
-    let lines: Vec<String> = problems.iter().map(|problem| format!("\n  {problem}")).collect();
+    let listed = problems.iter().take(MAX_LISTED_PROBLEMS);
+    let mut lines: Vec<String> = listed.map(|problem| format!("\n  {problem}")).collect();
+    let more = problems.len() - lines.len();
+    lines.extend((more > 0).then(|| format!("\n  and {more} more")));
     anyhow::anyhow!("{subject} has errors:{}", lines.concat())
 }
 

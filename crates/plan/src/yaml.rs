@@ -9,6 +9,8 @@ use serde_json::{Map, Number, Value};
 
 /// Limit per document, including copies made by aliases.
 const MAX_VALUES: usize = 500_000;
+/// Limit of the text that anchors and aliases copy.
+const MAX_COPIED_BYTES: usize = 128 * 1024 * 1024;
 const MAX_NESTING_DEPTH: usize = 100;
 
 /// A list or a map that is not closed yet.
@@ -23,6 +25,7 @@ struct YamlToJsonBuilder {
     open: Vec<(UnclosedYamlCollection, usize)>,
     anchors: HashMap<usize, (Value, usize)>,
     value_count: usize,
+    copied_bytes: usize,
     root: Option<Value>,
     /// Only for a file of fwit's own, which is read strictly: the line of each value, by the hash
     /// of its path.
@@ -191,6 +194,7 @@ impl YamlToJsonBuilder {
                 // An alias inside its own value is not known yet.
                 let known = self.anchors.get(&anchor).cloned();
                 let (value, size) = known.ok_or("an alias refers to what it is a part of")?;
+                self.count_copy(&value)?;
                 self.add_value(value, 0, size)
             }
             Event::SequenceStart(anchor, _) => {
@@ -212,13 +216,24 @@ impl YamlToJsonBuilder {
         }
     }
 
+    fn count_copy(&mut self, value: &Value) -> Result<(), String> {
+        self.copied_bytes += count_bytes(value);
+        if self.copied_bytes > MAX_COPIED_BYTES {
+            return Err("its aliases copy more than 128 MiB. Use fewer or shorter ones".into());
+        }
+        Ok(())
+    }
+
     /// Adds a value to the open list or map. `size`: the number of values that it adds.
     fn add_value(&mut self, value: Value, anchor: usize, size: usize) -> Result<(), String> {
         self.value_count += size;
         if self.value_count > MAX_VALUES {
-            return Err(format!("its aliases make more than {MAX_VALUES} values of it"));
+            return Err(format!(
+                "it has more than {MAX_VALUES} values, counting each use of an alias. Remove what is not needed"
+            ));
         }
         if anchor > 0 {
+            self.count_copy(&value)?;
             let size = count_values(&value);
             self.anchors.insert(anchor, (value.clone(), size));
         }
@@ -250,6 +265,17 @@ fn apply_merge_key(mut map: Map<String, Value>) -> Map<String, Value> {
         }
     }
     map
+}
+
+/// The length of a value's texts and keys. Each value counts as much as it takes in memory.
+fn count_bytes(value: &Value) -> usize {
+    size_of::<Value>()
+        + match value {
+            Value::String(text) => text.len(),
+            Value::Array(list) => list.iter().map(count_bytes).sum(),
+            Value::Object(map) => map.iter().map(|(key, item)| key.len() + count_bytes(item)).sum(),
+            _ => 0,
+        }
 }
 
 fn count_values(value: &Value) -> usize {
@@ -317,6 +343,15 @@ mod tests {
             if let Ok(json) = to_json_text(&text) {
                 prop_assert!(serde_json::from_str::<Value>(&json).is_ok(), "{json}");
             }
+        }
+    }
+
+    #[test]
+    fn aliases_of_long_texts_are_refused() {
+        let long = "x".repeat(100_000);
+        for anchored in [long.clone(), format!("{{? {long} : 1}}")] {
+            let text = format!("a: &a {anchored}\nb: [{}]", "*a,".repeat(2_000));
+            assert!(to_json_text(&text).is_err_and(|error| error.contains("128 MiB")));
         }
     }
 }
