@@ -22,7 +22,7 @@ use crate::native::NativeClientConfig;
 use crate::native_load;
 use crate::progress::ProgressReporter;
 use crate::save::{check_outputs_writable, check_stdout_conflict, print_result, save_result};
-use crate::targets::{Target, is_url_list};
+use crate::targets::{Target, is_url_list, names_file};
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{browsers, gate, show, simulate};
 
@@ -118,7 +118,7 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
         return compare_urls(flags);
     }
     let opened = match &args[..] {
-        [path] if Path::new(path).exists() => files::open_items(Path::new(path))?.pop(),
+        [path] if names_file(path) => files::open_items(Path::new(path))?.pop(),
         _ => None,
     };
     let key_env = flags.browsers.key_env.as_deref();
@@ -141,7 +141,8 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
     })?;
     let Target { plan, inputs } =
         Target::from_plan(name, base.clone(), &flags.target, sim, key_env)?;
-    if plan != base {
+    // With --sim, the saved base lists the simulated nodes.
+    if plan != base || sim.is_some() {
         file.base = to_plan_file(&plan);
     }
     Ok((file, inputs))

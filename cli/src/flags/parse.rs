@@ -149,13 +149,15 @@ pub fn parse_command_line(
             }
             resolve_native(
                 &mut flags.native,
-                is_implied && flags.sim_and_save.sim.is_none(),
+                is_implied,
+                flags.sim_and_save.sim.is_some(),
                 &flags.browsers,
             )
         }
         CliCommand::Experiment(flags) => resolve_native(
             &mut flags.native,
-            is_url_list(&flags.file) && flags.sim_and_save.sim.is_none(),
+            is_url_list(&flags.file),
+            flags.sim_and_save.sim.is_some(),
             &flags.browsers,
         ),
         CliCommand::Serve(ServeCommandFlags { engine, address: Some(address), .. })
@@ -181,11 +183,12 @@ pub fn parse_command_line(
     }
 }
 
-/// Turns `--native` on if it `is_implied` and no browser is named. Returns a flag that needs it, if
-/// it stays off.
+/// Turns `--native` on if it `is_implied` and no other engine is named. Returns a flag that needs
+/// it, if no engine is chosen. Another engine ignores such flags, so a script can add `--sim`.
 fn resolve_native(
     flags: &mut NativeLoadFlags,
     is_implied: bool,
+    is_simulated: bool,
     browsers: &BrowserFlags,
 ) -> Option<&'static str> {
     let BrowserFlags { browsers, webdriver, driver, browser, firefox, page, page_url, .. } =
@@ -193,8 +196,14 @@ fn resolve_native(
     let paths = [driver, browser, page].iter().any(|path| path.is_some());
     let names_browser =
         browsers.is_some() || webdriver.is_some() || page_url.is_some() || *firefox || paths;
-    flags.native |= is_implied && !names_browser;
-    flags.sender.first_set_flag().filter(|_| !flags.native)
+    let names_other_engine = names_browser || is_simulated;
+    flags.native |= is_implied && !names_other_engine;
+    let flag = flags.sender.first_set_flag().filter(|_| !flags.native)?;
+    if !names_other_engine {
+        return Some(flag);
+    }
+    crate::terminal::print_stderr_line(&format!("{flag} has no effect without --native."));
+    None
 }
 
 /// The flag in an argument such as `--vus=2` or `-t2`, and its hint.

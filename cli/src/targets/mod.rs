@@ -113,8 +113,17 @@ impl Target {
         }
         self.plan =
             apply_settings(&self.plan, &flags.set).map_err(|problem| anyhow!("--set {problem}"))?;
+        if self.plan.has_name_of_urls() {
+            self.plan.name = self.plan.name_from_urls();
+        }
         Ok(self)
     }
+}
+
+/// Whether an argument is a path. A sweep's folder does not hide the preset that it is named after.
+pub fn names_file(arg: &str) -> bool {
+    let path = Path::new(arg);
+    path.exists() && !(path.is_dir() && preset_plan(arg).is_some())
 }
 
 /// An existing file is never a URL.
@@ -138,8 +147,7 @@ fn find_protocol(name: &str) -> Result<std::sync::Arc<Protocol>> {
 /// A preset is written for the protocol with this name.
 fn plan_from_file_or_preset(name: &str, protocol_name: Option<&str>) -> Result<Plan> {
     let mut plan = load_plan_or_preset(Path::new(name))?;
-    let Some(protocol_name) = protocol_name.filter(|_| name != "-" && !Path::new(name).exists())
-    else {
+    let Some(protocol_name) = protocol_name.filter(|_| name != "-" && !names_file(name)) else {
         return Ok(plan);
     };
     let protocol = find_protocol(protocol_name)?;
@@ -155,7 +163,7 @@ fn plan_from_file_or_preset(name: &str, protocol_name: Option<&str>) -> Result<P
 /// Reads the plan in a file. If no such file exists, `path` may be the name of a preset.
 pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     let name = path.to_string_lossy();
-    if !path.exists() && name != "-" {
+    if !names_file(&name) && name != "-" {
         let presets = PLAN_PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
         return preset_plan(&name).with_context(|| match name.contains('.') {
             true => format!(

@@ -67,7 +67,6 @@ pub(super) fn plan_for_urls(
     } else {
         let origins = distinct(urls.iter().map(|url| url.origin.as_str()));
         let protocol = protocol_for_urls(&urls, &origins, flags, supplied)?;
-        file.name = name_for_urls(&origins, &protocol);
         file.cluster = ClusterSection {
             protocol: CUSTOM_PROTOCOL.into(),
             nodes: origins.iter().map(|origin| node(origin.to_string())).collect(),
@@ -77,7 +76,10 @@ pub(super) fn plan_for_urls(
     }
     let plan = validate_plan(&file)
         .map_err(|problems| files::validation_error("the plan for this command", &problems))?;
-    Ok(plan.with_generated_name_if_unnamed())
+    Ok(match flags.protocol {
+        Some(_) => plan.with_generated_name_if_unnamed(),
+        None => Plan { name: plan.name_from_urls(), ..plan },
+    })
 }
 
 /// No think time and no warm-up, and equal gaps at a fixed rate, as in other tools.
@@ -162,16 +164,4 @@ fn body_template(
     let content_type = content_type.or(text.is_none().then_some("application/octet-stream"));
     supplied.files.push(file);
     Ok(("${file(body)}".into(), content_type))
-}
-
-/// `GET http://host/health`, without the secrets in its query.
-fn name_for_urls(origins: &[&str], protocol: &ProtocolFile) -> String {
-    let label =
-        protocol.operations.first().map(|operation| operation.request.label()).unwrap_or_default();
-    let first = label.replacen(' ', &format!(" {}", origins.first().unwrap_or(&"")), 1);
-    let first: String = first.chars().take(100).collect();
-    match origins.len() * protocol.operations.len() {
-        1 => first,
-        count => format!("{first} and {} more", count - 1),
-    }
 }

@@ -14,6 +14,7 @@ mod client_certificates;
 mod contract;
 #[cfg(unix)]
 mod curl;
+mod earlier_scripts;
 mod faults;
 #[cfg(unix)]
 mod insi;

@@ -2,6 +2,7 @@
 
 use super::presets::PRESET_PLAN_NAME;
 use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
+use crate::protocol::HttpMethod;
 
 /// The name of a simulation that is not a preset.
 pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
@@ -107,13 +108,53 @@ impl Plan {
         self
     }
 
-    /// The plan, with an automatic name if the user has not chosen one.
+    /// The plan, with a name that describes its settings, unless the user has chosen one. So a
+    /// generated name follows the edits of a plan file.
     pub fn with_generated_name_if_unnamed(mut self) -> Plan {
-        if is_default_name(&self.name) {
+        if is_default_name(&self.name) || is_generated_name(&self.name) {
             self.name = GeneratedNameParts::from_plan(&self).name_with_stickiness();
+        } else if self.has_name_of_urls() {
+            self.name = self.name_from_urls();
         }
         self
     }
+
+    /// `GET http://host/health`, without the secrets in its query.
+    pub fn name_from_urls(&self) -> String {
+        let (nodes, operations) =
+            (&self.cluster.nodes, &self.cluster.protocol.source_file().operations);
+        let label = operations.first().map(|spec| spec.request.label()).unwrap_or_default();
+        let origin = nodes.first().map(|node| node.url.to_string()).unwrap_or_default();
+        let first: String =
+            label.replacen(' ', &format!(" {origin}"), 1).chars().take(100).collect();
+        match nodes.len() * operations.len() {
+            0 | 1 => first,
+            count => format!("{first} and {} more", count - 1),
+        }
+    }
+
+    pub fn has_name_of_urls(&self) -> bool {
+        let words = Vec::from_iter(self.name.split(' '));
+        let ([method, url] | [method, url, "and", _, "more"]) = words[..] else { return false };
+        HttpMethod::ALL.iter().any(|known| known.name() == method)
+            && url.contains("://")
+            && !self.cluster.protocol.sends_status_requests()
+    }
+}
+
+/// Whether a name has all parts of a generated one, and no others.
+fn is_generated_name(name: &str) -> bool {
+    let is_count = |text: &str, units: &[&str]| {
+        units.iter().any(|unit| text.strip_suffix(unit).is_some_and(|n| n.parse::<f64>().is_ok()))
+    };
+    let is_load =
+        |text: &str| is_count(text.trim_start_matches("up to "), &[" client", " clients", "/s"]);
+    let is_scenario =
+        |text: &str| text == CUSTOM_SCENARIO_NAME || SIM_PRESETS.iter().any(|p| p.name == text);
+    let parts = name.split(", ").filter(|part| !["sticky", "not sticky"].contains(part));
+    let [first, second] = Vec::from_iter(parts)[..] else { return false };
+    is_load(first) && is_count(second, &[" node", " nodes"])
+        || is_scenario(first) && is_load(second)
 }
 
 #[cfg(test)]

@@ -253,8 +253,12 @@ impl ProtocolCompiler {
             _ => {}
         }
         let mut operation = self.compile_request_and_rules(field_path, spec, key, shared_rules)?;
+        // In version 1, `${key}` in a header is no placeholder, but a 404 to it is “not found”.
+        let mut headers = spec.request.headers.values().chain(self.common.values());
+        let selects_record =
+            operation.selects_record() || headers.any(|text| text.contains("${key"));
         operation.is_404_an_error = operation.may_create_key()
-            || spec.request.method != HttpMethod::Delete && !operation.selects_record();
+            || spec.request.method != HttpMethod::Delete && !selects_record;
         Some(operation)
     }
 
