@@ -6,6 +6,7 @@ use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::{self, link::decode_run_link};
 use fwit_plan::plan::serialization;
 use fwit_plan::protocol;
+use serde_json::Value;
 
 macro_rules! fixture {
     ($name:literal) => {
@@ -200,4 +201,53 @@ fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
         headline.contains("stricter test") && !headline.to_lowercase().contains("no difference"),
         "{headline}"
     );
+}
+
+/// Whether `read` has every value of `stored`. Numbers may differ in their notation.
+fn has_every_value(read: &Value, stored: &Value) -> bool {
+    match stored {
+        Value::Object(fields) => {
+            fields.iter().all(|(name, value)| has_every_value(&read[name], value))
+        }
+        Value::Array(items) => {
+            items.iter().enumerate().all(|(i, item)| has_every_value(&read[i], item))
+        }
+        Value::Number(number) => read.as_f64() == number.as_f64(),
+        other => read == other,
+    }
+}
+
+#[test]
+fn files_and_links_of_29_december_open_completely() {
+    let folder =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/formats/release-2026-12-29");
+    let entries =
+        [folder.into(), format!("{folder}/sweep")].map(|path| std::fs::read_dir(path).unwrap());
+    let mut results = 0;
+    for path in entries.into_iter().flatten().map(|entry| entry.unwrap().path()) {
+        let name = path.file_name().unwrap().to_str().unwrap();
+        if !name.contains(".fwit.") && !name.contains(".checkpoint.") {
+            continue;
+        }
+        let bytes = std::fs::read(&path).unwrap();
+        let stored: Value =
+            serde_json::from_slice(&fwit_run_file::decompress_and_decode(&bytes).unwrap()).unwrap();
+        let read = match stored["format"].as_str().unwrap() {
+            "fwit-run" => serde_json::to_string(&run::read_run_with_view(&bytes).unwrap().0),
+            _ => serde_json::to_string(&experiment::read_and_analyze_experiment(&bytes).unwrap().0),
+        };
+        let read = serde_json::from_str(&read.unwrap()).unwrap();
+        assert!(has_every_value(&read, &stored), "{name}");
+        results += 1;
+    }
+    assert_eq!(results, 11);
+    serialization::parse_plan(as_utf8(fixture!("release-2026-12-29/plan.json"))).unwrap();
+    let yaml = fwit_plan::yaml::to_json_text(as_utf8(fixture!("release-2026-12-29/plan.yaml")));
+    serialization::parse_plan(&yaml.unwrap()).unwrap();
+    protocol::parse_protocol("custom", as_utf8(fixture!("release-2026-12-29/protocol.json")))
+        .unwrap();
+    let links = as_utf8(fixture!("release-2026-12-29/links.txt"))
+        .split(['=', ',', '\n'])
+        .filter(|part| part.starts_with("1.") || part.starts_with("2."));
+    assert_eq!(links.filter(|link| decode_run_link(link).is_ok()).count(), 9);
 }
