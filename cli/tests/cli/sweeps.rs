@@ -180,7 +180,7 @@ fn a_sweep_that_is_stopped_in_its_first_run_reports_that() {
 fn a_sweep_stops_at_a_full_store_but_not_at_a_rate_limit() {
     const REQUESTS: usize = 10;
     for (status, message, is_full) in [
-        (507, "the volume has no room for another object of this size", true),
+        (507, &*("The volume has no room. ".repeat(20) + "See the runbook.").leak(), true),
         (429, "etcdserver: mvcc: database space exceeded", true),
         (429, "etcdserver: too many requests", false),
     ] {

@@ -13,7 +13,7 @@ pub const MAX_ERROR_GROUPS: usize = 400;
 pub const MAX_SAMPLES_PER_GROUP: usize = 5;
 /// The message of the overflow groups.
 pub const OVERFLOW_GROUP_MESSAGE: &str = "(more kinds of errors)";
-const MAX_MESSAGE_CHARS: usize = 240;
+const MAX_MESSAGE_CHARS: usize = 1_000;
 
 /// The key of a group.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

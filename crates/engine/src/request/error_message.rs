@@ -7,7 +7,7 @@ use crate::environment::{MAX_BODY_BYTES, TransportError, TransportResponse};
 /// Maximum number of characters quoted from a response that does not fit the protocol.
 const MAX_EXAMPLE_CHARS: usize = 100;
 /// Maximum number of characters of any other message.
-const MAX_MESSAGE_CHARS: usize = 240;
+const MAX_MESSAGE_CHARS: usize = 1_000;
 /// A key of this length does not occur in a message by chance.
 const MIN_DISTINCTIVE_KEY_BYTES: usize = 8;
 /// Messages are taken from this many bytes at the beginning of a text.
