@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value};
 
-use super::urls::is_id_or_key_name;
+use super::urls::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
 use crate::notes::Notes;
 use fwit_plan::protocol::edit::{edit_body_fields, strip_query, unused_pool_name, use_pool};
 use fwit_plan::protocol::existing_records_addressed_by;
@@ -18,10 +18,6 @@ const IDENTIFYING_FIELDS: [&str; 11] =
 
 pub(super) const CHANGES_SELECTED_RECORDS: &str =
     "changes the records that a query, a filter or a list of IDs selects";
-
-pub(super) fn letters_in_lower_case(text: &str) -> String {
-    text.to_ascii_lowercase().replace(['_', '-'], "")
-}
 
 /// How a request harms the account that sends the load, judging by its path.
 pub(super) fn find_account_risk(method: HttpMethod, path: &str) -> Option<&'static str> {
@@ -255,8 +251,13 @@ fn fixed_identifying_fields(spec: &mut OperationSpec) -> Vec<String> {
     edit_body_fields(&mut spec.request, &mut |name, value| {
         names.extend((!value.contains("${")).then(|| name.into()));
     });
-    names.retain(|name| {
-        IDENTIFYING_FIELDS.contains(&name.to_ascii_lowercase().as_str()) || is_id_or_key_name(name)
+    names.retain(|name| match referenced_noun(name) {
+        // `board_id` in a new card identifies another record.
+        Some(noun) => noun == "external" || is_path_of(&noun, &spec.request.path),
+        None => {
+            IDENTIFYING_FIELDS.contains(&name.to_ascii_lowercase().as_str())
+                || is_id_or_key_name(name)
+        }
     });
     names.sort_unstable();
     names.dedup();
@@ -428,6 +429,7 @@ paths:
             ('0', "readers/suspend", "[1,2]"),
             ('0', "readers/suspend", "id[]=1&id[]=2"),
             ('0', "readers/suspend?filter[age]=3", "{}"),
+            ('0', "readers/suspend?status=late", ""),
             ('1', "readers/search", r#"{"query":"a"}"#),
             ('1', "readers/_search/template", r#"{"filter":"a"}"#),
             ('1', "readers:batchGet", r#"{"ids":[1]}"#),

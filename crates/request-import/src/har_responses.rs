@@ -3,13 +3,15 @@
 use fwit_plan::json::{parse_keeping_digits, text_of_value};
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{HttpMethod, percent_decode};
+use fwit_plan::protocol::{HttpMethod, is_identifier, percent_decode};
 use fwit_plan::secret::is_secret_name;
 use serde_json::Value;
 
 use crate::ImportedRequest;
 use crate::auth::auth_spec_from_header;
-use crate::urls::is_id_or_key_name;
+use crate::request::parse_lenient_json;
+use crate::response_variables::reference_marker;
+use crate::urls::{is_id_or_key_name, is_path_of, referenced_noun};
 
 /// Maximum depth of the objects in a response that are searched.
 const MAX_DEPTH: usize = 3;
@@ -70,6 +72,7 @@ pub(super) fn connect_responses(
                 .map(|token| ImportedRequest { token: Some(token), ..request.clone() });
         }
         request.id_place = link_items(request, values, later);
+        link_references(request, values, later);
     }
     if let Some(login) = &login {
         requests.retain(|request| (&request.origin, &request.path) != (&login.origin, &login.path));
@@ -87,6 +90,37 @@ fn find_token(values: &ResponseValues, later: &[ImportedRequest]) -> Option<Capt
                 values.iter().find(|(_, value)| value == token && token.len() >= MIN_TOKEN_BYTES);
             found.map(|(place, _)| place.clone())
         })
+}
+
+/// Marks the fields of later bodies that have the ID of a create's record, such as `boardId`.
+fn link_references(
+    create: &mut ImportedRequest,
+    values: &ResponseValues,
+    later: &mut [ImportedRequest],
+) {
+    let is_id = |place: &CaptureSpec| matches!(place, CaptureSpec::Pointer(pointer) if pointer.ends_with("/id"));
+    let returned = values
+        .iter()
+        .find(|(place, _)| create.id_place.as_ref().map_or(is_id(place), |known| known == place));
+    let Some((place, id)) = returned else { return };
+    for body in later
+        .iter_mut()
+        .filter_map(|request| request.body.as_mut())
+        .filter(|body| body.contains(id))
+    {
+        let Some(Value::Object(mut fields)) = parse_lenient_json(body) else { continue };
+        let reference = fields.iter_mut().find_map(|(name, value)| {
+            let noun = referenced_noun(name).filter(|noun| is_path_of(noun, &create.path))?;
+            (text_of_value(value).0 == *id).then_some((format!("{noun}_id"), value))
+        });
+        let Some((name, value)) = reference.filter(|(name, _)| is_identifier(name)) else {
+            continue;
+        };
+        let encoder = if value.as_str() == Some(id) { "" } else { "|typed" };
+        *value = format!("{}{encoder}}}", reference_marker(&name)).into();
+        *body = fwit_plan::json::to_compact_string(&fields);
+        (create.reference_name, create.id_place) = (Some(name), Some(place.clone()));
+    }
 }
 
 /// Where a create's response has the ID by which later requests address its item.

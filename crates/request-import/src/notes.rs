@@ -39,6 +39,8 @@ impl Notes {
     /// In order, without duplicates.
     pub fn texts(&self) -> Vec<String> {
         let mut seen = std::collections::BTreeSet::new();
-        self.0.iter().map(|note| &note.1).filter(|text| seen.insert(*text)).cloned().collect()
+        let texts = self.0.iter().map(|note| &note.1).filter(|text| seen.insert(*text));
+        // A quoted path may have had the marker of a reference at the time.
+        texts.map(|text| text.replace("${~", "${").replace("~}", "}")).collect()
     }
 }

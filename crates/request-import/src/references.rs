@@ -258,4 +258,51 @@ paths:
                                {post: {parameters: [{name: filter, in: query}]}}";
         assert!(writes(optional_filter).starts_with("All operations are off. To switch one on"));
     }
+
+    #[test]
+    fn the_id_of_a_nested_object_is_a_reference() {
+        let post = |required: &str| {
+            let fields = "{n: {type: integer}, book: {properties: {id: {type: integer}}}}";
+            let document = format!(
+                "openapi: 3.0.3\npaths:\n  /loans: {{post: {}}}\n  /books: {{post: {}}}",
+                create(&format!("{{properties: {fields}, required: [{required}]}}"), "{}"),
+                create("{}", "{id: {}}"),
+            );
+            describe(&document).into_iter().find(|line| line.contains("/loans")).unwrap()
+        };
+        assert_eq!(post("n"), r#"1 POST /loans {"n":1}"#);
+        assert_eq!(post("book"), r#"1 POST /loans {"n":1,"book":{"id":"${books_id|typed}"}}"#);
+    }
+
+    #[test]
+    fn a_recorded_reference_comes_from_its_create() {
+        let entry = |path: &str, body: &str, response: &str| {
+            let request = serde_json::json!({
+                "method": "POST", "url": format!("http://a/{path}"),
+                "postData": { "mimeType": "application/json", "text": body },
+            });
+            let content = serde_json::json!({ "mimeType": "application/json", "text": response });
+            serde_json::json!({ "request": request, "response": { "status": 201, "content": content } })
+        };
+        let entries = [
+            entry("boards", "{}", r#"{"id":48}"#),
+            entry("cards", r#"{"boardId":48,"size":48}"#, "{}"),
+        ];
+        assert_eq!(
+            describe(&serde_json::json!({ "log": { "entries": entries } }).to_string()),
+            [
+                "setup POST /boards {}",
+                "1 POST /boards {}",
+                r#"1 POST /cards {"boardId":"${board_id|typed}","size":48}"#
+            ]
+        );
+    }
+
+    #[test]
+    fn a_documented_delete_below_an_item_is_on_only_for_created_items() {
+        let document = "openapi: 3.0.3\npaths:\n  /tickets/{id}/watchers: {delete: {}}";
+        assert_eq!(describe(document), ["0 DELETE /tickets/${key}/watchers"]);
+        let with_create = describe(&format!("{document}\n  /tickets: {{post: {{}}}}"));
+        assert_eq!(with_create[0], "1 DELETE /tickets/${key}/watchers");
+    }
 }

@@ -1,7 +1,8 @@
 //! URLs in imported requests: splitting, encoding, glob expansion and placeholders.
 
-use super::VARIABLE_MARKERS;
+use super::{VARIABLE_MARKERS, last_path_segment};
 use crate::notes::{NoteKind, Notes};
+use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::is_url_safe_char;
 use fwit_plan::secret::is_secret_parameter;
@@ -188,6 +189,26 @@ pub(super) fn is_id_or_key_name(name: &str) -> bool {
     ["id", "key", "k", "uuid", "guid"].contains(&lower.as_str())
         || ["_id", "-id", "_key", "-key"].iter().any(|end| lower.ends_with(end))
         || name.ends_with("Id")
+}
+
+pub(super) fn letters_in_lower_case(text: &str) -> String {
+    text.to_ascii_lowercase().replace(['_', '-'], "")
+}
+
+/// What a field refers to: `user` for `user_id` and `userIds`. `None` if it is no reference.
+pub(super) fn referenced_noun(field: &str) -> Option<String> {
+    let noun = ["_id", "-id", "Id", "ID", "_uuid", "Uuid"]
+        .iter()
+        .find_map(|suffix| field.strip_suffix('s').unwrap_or(field).strip_suffix(suffix))?;
+    (noun.len() > 2).then(|| letters_in_lower_case(noun))
+}
+
+/// Whether a path ends with a noun or its plural.
+pub(super) fn is_path_of(noun: &str, path: &str) -> bool {
+    let last = letters_in_lower_case(last_path_segment(strip_query(path).trim_end_matches('/')));
+    let stem = noun.trim_end_matches('y');
+    last.strip_prefix(noun).is_some_and(|ending| ["", "s", "es"].contains(&ending))
+        || last.strip_prefix(stem) == Some("ies")
 }
 
 /// Percent-encodes the characters that a URL parser would encode.

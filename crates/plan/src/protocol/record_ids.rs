@@ -280,7 +280,7 @@ pub fn changes_selected_records(path: &str, names: &[String]) -> bool {
 }
 
 /// The names of a request's query parameters and top-level fields. A repeated `id` and a body that
-/// is a list of values count as `ids`.
+/// is a list of values count as `ids`, and a query without a body as `filter`.
 fn selector_names(request: &RequestSpec) -> Vec<String> {
     let form_names = |form: &str| -> Vec<String> {
         let names =
@@ -299,6 +299,7 @@ fn selector_names(request: &RequestSpec) -> Vec<String> {
             names.push("ids".into());
         }
         Some(Value::String(form)) => names.extend(form_names(form)),
+        None if !names.is_empty() => names.push("filter".into()),
         _ => {}
     }
     if names.iter().filter(|name| *name == "id").count() > 1 {

@@ -4,8 +4,7 @@ use serde_json::Value;
 
 use super::refs::resolve_ref;
 use super::selection::DocumentedOperation;
-use crate::existing_records::letters_in_lower_case;
-use crate::urls::is_id_or_key_name;
+use crate::urls::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
 use fwit_plan::protocol::HttpMethod;
 
 /// Members in which a response may wrap its item.
@@ -33,22 +32,6 @@ impl Collection<'_> {
         self.parameter.is_some_and(|parameter| normalize(parameter) == normalize(field))
             || referenced_noun(field).is_some_and(|noun| is_path_of(&noun, self.path))
     }
-}
-
-/// What a field refers to: `user` for `user_id` and `userIds`. `None` if it is no reference.
-pub(super) fn referenced_noun(field: &str) -> Option<String> {
-    let noun = ["_id", "-id", "Id", "ID", "_uuid", "Uuid"]
-        .iter()
-        .find_map(|suffix| field.strip_suffix('s').unwrap_or(field).strip_suffix(suffix))?;
-    (noun.len() > 2).then(|| letters_in_lower_case(noun))
-}
-
-/// Whether a path ends with a noun or its plural.
-pub(super) fn is_path_of(noun: &str, path: &str) -> bool {
-    let last = normalize(path.trim_end_matches('/'));
-    let stem = noun.trim_end_matches('y');
-    last.strip_prefix(noun).is_some_and(|ending| ["", "s", "es"].contains(&ending))
-        || last.strip_prefix(stem) == Some("ies")
 }
 
 /// The name of the parameter that follows a collection in a path. `/silence/{id}` also belongs to

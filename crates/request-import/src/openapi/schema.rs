@@ -3,8 +3,8 @@
 use serde_json::{Map, Value, json};
 
 use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
-use super::collections::referenced_noun;
 use super::refs::resolve_ref;
+use crate::urls::referenced_noun;
 
 const MAX_SCHEMA_DEPTH: usize = 12;
 /// Limit per schema.
@@ -19,6 +19,8 @@ struct SchemaSampleGenerator<'a> {
     /// The schemas that contain the one being read.
     ancestors: Vec<&'a Value>,
     remaining_values: u32,
+    /// The name of the field whose value is being generated.
+    field_name: &'a str,
 }
 
 /// A value that matches a schema: its example, its default, or a generated one. Free-form strings
@@ -28,6 +30,7 @@ pub(super) fn generate_sample(document: &Value, schema: &Value) -> Value {
         json: document,
         ancestors: Vec::new(),
         remaining_values: MAX_GENERATED_VALUES,
+        field_name: "",
     };
     generator.generate(schema).unwrap_or_else(|| json!({}))
 }
@@ -132,6 +135,28 @@ impl<'a> SchemaSampleGenerator<'a> {
         Some(Value::Object(all))
     }
 
+    /// `None` if the field is optional and has a reference. The `id` in `vehicle` is a `vehicle_id`.
+    fn generate_field(
+        &mut self,
+        name: &'a str,
+        field: &'a Value,
+        is_only_field: bool,
+    ) -> Option<Value> {
+        let full_name = match name {
+            "id" => format!("{}_id", self.field_name.trim_end_matches('s')),
+            _ => name.into(),
+        };
+        let is_required = self.is_required(name);
+        if let Some(reference) = reference_sample(self.json, &full_name, field) {
+            return (is_required || is_only_field && name == "id").then_some(reference);
+        }
+        let outer = std::mem::replace(&mut self.field_name, name);
+        let value = self.generate(field);
+        self.field_name = outer;
+        // The only field wraps the record.
+        value.filter(|value| is_required || is_only_field || !has_reference(value))
+    }
+
     /// Whether the object that is being generated requires a field, also in a part of `allOf`.
     fn is_required(&self, name: &str) -> bool {
         let composed =
@@ -158,7 +183,7 @@ impl<'a> SchemaSampleGenerator<'a> {
             }
             _ => {
                 let fields = schema.get("properties").and_then(Value::as_object);
-                let mut object = Map::new();
+                let (mut object, field_count) = (Map::new(), fields.map_or(0, Map::len));
                 for (name, field) in fields.into_iter().flatten() {
                     let read_only = [field, resolve_ref(self.json, field)]
                         .iter()
@@ -166,15 +191,21 @@ impl<'a> SchemaSampleGenerator<'a> {
                     if read_only {
                         continue;
                     }
-                    let value = match reference_sample(self.json, name, field) {
-                        Some(reference) => self.is_required(name).then_some(reference),
-                        None => self.generate(field),
-                    };
+                    let value = self.generate_field(name, field, field_count == 1);
                     object.extend(value.map(|value| (name.clone(), value)));
                 }
                 Some(Value::Object(object))
             }
         }
+    }
+}
+
+fn has_reference(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.starts_with(VARIABLE_MARKERS[0]) && text != VALUE_MARKER,
+        Value::Array(items) => items.iter().any(has_reference),
+        Value::Object(fields) => fields.values().any(has_reference),
+        _ => false,
     }
 }
 

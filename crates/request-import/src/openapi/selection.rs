@@ -123,6 +123,8 @@ fn find_risk(method: HttpMethod, path: &str, operation: &Value) -> Option<&'stat
                 || !is_parameter(parent) && is_key_container_name(parent)
         }
         [last] if is_parameter(last) => is_key_container_name(last.trim_matches(['{', '}'])),
+        // A delete below an item updates that item.
+        [.., item, _] if is_parameter(item) => is_key_container_name(item.trim_matches(['{', '}'])),
         _ => true,
     };
     let id = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
