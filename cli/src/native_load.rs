@@ -1,5 +1,6 @@
 //! Runs the plan or the experiment of the command line without a browser.
 
+use std::cell::Cell;
 use std::rc::Rc;
 
 use anyhow::Result;
@@ -30,6 +31,7 @@ struct TerminalFrontend<'a> {
     interrupt: &'a InterruptFlag,
     progress: &'a ProgressReporter,
     handle: &'a RunHandle,
+    has_warned: Cell<bool>,
 }
 
 impl<'a> TerminalFrontend<'a> {
@@ -56,6 +58,13 @@ impl Frontend for TerminalFrontend<'_> {
         let FromWorker::Snapshot(live) = message else { return };
         if self.interrupt.is_interrupted() {
             self.handle.stop.request_stop();
+        }
+        if let Some(warning) =
+            live.start_warning.as_ref().filter(|_| !self.has_warned.replace(true))
+        {
+            self.progress.line_printer()(&crate::terminal::replace_control_chars_with_spaces(
+                &format!("Warning: {warning}"),
+            ));
         }
         let line = StatusLine::from(&*live);
         // There is no rate before the end of the first second.
@@ -84,7 +93,9 @@ pub fn run_plan_natively(
     let inputs = config.prepare(&mut plan, progress)?;
     let task = RunTask { plan, search: search.map(Rc::new), start, inputs };
     let handle = &RunHandle::default();
-    let host = TerminalFrontend { config, interrupt, progress, handle }.into_host();
+    let host =
+        TerminalFrontend { config, interrupt, progress, handle, has_warned: Cell::default() }
+            .into_host();
     block_on_local(task.execute(&host, handle))?.map_err(start_error_with_trust_hint)
 }
 
@@ -108,7 +119,9 @@ pub fn run_experiment_natively(
     let observer =
         PeriodObserver::new(config.checkpoint.clone(), before_period, interrupt, progress);
     let handle = &observer.handle;
-    let host = TerminalFrontend { config, interrupt, progress, handle }.into_host();
+    let host =
+        TerminalFrontend { config, interrupt, progress, handle, has_warned: Cell::default() }
+            .into_host();
     let outcome = block_on_local(
         task.run_periods(&host, handle, &|task, event| observer.handle_event(task, event)),
     )?;

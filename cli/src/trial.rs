@@ -41,8 +41,7 @@ fn write_step(sheet: &mut TerminalTextBuilder, step: &TrialRequestResult) {
     sheet.add_list_item(mark, tone, &format!("{}: {}", step.op, step.class));
     let headers = step.headers.iter().map(|(name, value)| format!("{name}: {value}"));
     let sent = [step.request.clone()].into_iter().chain(headers).chain([step.body.clone()]);
-    let status =
-        (step.status > 0).then(|| format!("HTTP {} in {}", step.status, Micros(step.took_us)));
+    let status = step.status_label().map(|status| format!("{status} in {}", Micros(step.took_us)));
     let received = status.into_iter().chain([step.response.clone()]);
     let value = step.value.as_ref().map(|value| format!("value {value}"));
     let notes =

@@ -14,6 +14,7 @@ use crate::node::ClusterNode;
 /// # Errors
 /// When a port is in use, the data folder cannot be used, or consensus does not start.
 pub async fn run_node(flags: Box<NodeFlags>) -> anyhow::Result<()> {
+    fwit_process::raise_open_file_limit();
     flags.cluster.validate()?;
     let nodes = flags.cluster.nodes;
     anyhow::ensure!(

@@ -31,6 +31,7 @@ const HEADER_LIMITS: HeaderLimits =
 /// # Errors
 /// When the flags are wrong, or a port can't be opened. The text does not contain the key.
 pub fn run_gateway(flags: &GatewayFlags) -> Result<(), String> {
+    fwit_process::raise_open_file_limit();
     let key = flags
         .load_api_key(|name| std::env::var(name).ok())
         .map_err(|error| format!("{error:#}"))?;
@@ -182,7 +183,7 @@ fn startup_lines(
             flags.raft.join(",")
         };
         let raft = if raft.is_empty() { raft } else { format!("&raft={raft}") };
-        lines.push(format!("open: {page}/#/?nodes={}{protocol}{raft}", list.join(",")));
+        lines.push(format!("open: {page}/#/?nodes={}{protocol}{raft}&load=light", list.join(",")));
     }
     lines
 }

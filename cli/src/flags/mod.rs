@@ -282,7 +282,8 @@ pub struct NativeLoadFlags {
 /// Connections, certificates and fault commands of a native load.
 #[derive(Clone, Debug, Default, Args)]
 pub struct NativeSenderFlags {
-    /// At most this many connections to each address [default: one for each request in flight]
+    /// At most this many connections to each address. With HTTP/2, requests share them [default:
+    /// one for each request in flight]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub connections: Option<u32>,
     /// Number of threads that send the load [default: one for each core; one on a machine with two]

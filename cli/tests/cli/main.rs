@@ -29,6 +29,7 @@ mod output_files;
 mod own_api;
 #[cfg(unix)]
 mod secrets;
+mod server_log;
 mod shell;
 #[cfg(unix)]
 mod sweeps;

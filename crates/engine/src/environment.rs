@@ -80,7 +80,7 @@ impl<'a> TransportRequest<'a> {
     }
 }
 
-/// Largest body that is read, in bytes: 16 times the largest value that a plan may write.
+/// Largest body whose text is read, in bytes: 16 times the largest value that a plan may write.
 pub const MAX_BODY_BYTES: u64 = 16 * 1024 * 1024;
 
 /// A response, read to its last byte.
@@ -134,8 +134,9 @@ impl TransportResponse {
         if self.leader.is_some() {
             return RequestOutcome::NotLeader;
         }
-        if self.too_long {
-            return RequestOutcome::Rejected;
+        // The limit is fwit's, so only an error status says something about the server.
+        if self.too_long && self.status < 400 {
+            return RequestOutcome::Aborted;
         }
         protocol.classify_response(Some(operation), &self.as_protocol_response())
     }
@@ -213,6 +214,11 @@ pub trait Transport {
         false
     }
 
+    /// The requests that it has sent by itself so far. A browser does not tell.
+    fn own_requests(&self) -> TransportRequestCounts {
+        TransportRequestCounts::default()
+    }
+
     /// The timings that have arrived since the last call, by ticket. `None` for those that are not
     /// available.
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)>;
@@ -246,6 +252,13 @@ pub trait Transport {
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {
         None
     }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TransportRequestCounts {
+    pub retries: u64,
+    /// Only for requests outside the load, whose [`RedirectMode`] allows it.
+    pub followed_redirects: u64,
 }
 
 /// Injects faults that the protocol does not define, for example by running commands.

@@ -119,6 +119,8 @@ pub struct LiveRun<T, C> {
     /// Whether the run cleans up at its end. An experiment does that after its last period.
     pub cleans_up: Cell<bool>,
     pub cleanup: RefCell<Option<CleanupResult>>,
+    /// What is already known to go wrong before the load begins.
+    pub start_warning: RefCell<Option<String>>,
     stop: StopHandle,
 }
 
@@ -166,6 +168,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             capacity: RefCell::default(),
             cleans_up: Cell::new(true),
             cleanup: RefCell::default(),
+            start_warning: RefCell::default(),
             stop,
         }
     }
@@ -232,7 +235,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             timed.into_iter().chain(subscribers).collect();
         // Subscribers may end. The other tasks never end.
         let background = async { while background.next().await.is_some() {} };
-        match select(pin!(self.run_session()), pin!(background)).await {
+        match select(pin!(self.run_session(on_snapshot)), pin!(background)).await {
             Either::Left((ended, _)) => {
                 shared.run_periodic_tasks();
                 on_snapshot(self);
@@ -244,7 +247,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     }
 
     /// The run between its first login and its cleanup.
-    async fn run_session(&self) -> Result<RunEndReason, RunStartError> {
+    async fn run_session(
+        &self,
+        on_snapshot: &dyn Fn(&Self),
+    ) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
         self.phase.set(LiveRunPhase::Starting);
         FaultController::new(shared)
@@ -252,7 +258,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             .map_or(Ok(()), |message| Err(RunStartError::UnsupportedFault(message)))?;
         shared.auth().check_inputs()?;
         let run = async {
-            let ended = self.run_phases().await;
+            let ended = self.run_phases(on_snapshot).await;
             shared.keep_evidence_of_violations();
             if self.cleans_up.get() && (ended.is_ok() || shared.session.is_set_up.get()) {
                 self.cleanup.replace(Box::pin(shared.clean_up()).await);
@@ -274,7 +280,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         Box::pin(shared.auth().while_logged_in(run, || self.stop.request_stop())).await
     }
 
-    async fn run_phases(&self) -> Result<RunEndReason, RunStartError> {
+    async fn run_phases(&self, on_snapshot: &dyn Fn(&Self)) -> Result<RunEndReason, RunStartError> {
         let shared = &self.shared;
         let start = async {
             let leader = shared.find_initial_leader().await?;
@@ -322,6 +328,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             && let Some(rejection) = shared.probe_api_key_rejection().await
         {
             return Err(RunStartError::KeyRejected(rejection));
+        }
+        if let Some(warning) = FaultController::new(shared).describe_impossible_fault() {
+            self.start_warning.replace(Some(warning));
+            on_snapshot(self);
         }
         shared.start_load();
         if self.stop.is_stop_requested() && shared.protocol.is_dynamic() {

@@ -2,11 +2,13 @@
 
 use crate::cluster::rolling_state::proves_membership;
 use crate::cluster::write_outage::WriteOutageTracker;
+use crate::environment::{ConcurrencyLimits, TransportRequestCounts};
 use crate::workload::login::Authenticator;
 use crate::workload::request_values::SharedPoolItem;
 use crate::workload::session::WorkloadSession;
 use fwit_plan::protocol::KeyPool;
 use fwit_quantities::sample::RequestSample;
+use fwit_run_file::traffic::TrafficCounts;
 use fwit_stats::random::RandomStream;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
@@ -101,6 +103,8 @@ pub struct SharedRunState<T, C> {
     /// error message.
     pub resource_errors: RefCell<BTreeMap<String, u64>>,
     pub windows: Cell<RunWindows>,
+    /// The counts of the session and of the transport, which earlier runs may have used.
+    sent_before_run: (u64, TransportRequestCounts),
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
@@ -129,6 +133,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         );
         let nodes = topology.nodes.len();
         let shared = SharedRunState {
+            sent_before_run: (session.sent_requests.get(), transport.own_requests()),
             protocol,
             transport,
             clock,
@@ -257,6 +262,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut recorder = Recorder::new(ops, nodes, clients, start, (from, to));
         recorder.copy_connection_info(&self.recorder.borrow());
         self.recorder.replace(recorder);
+        self.raise_limits_of_multiplexed_addresses();
     }
 
     /// Activates as many clients as the current target load requires.
@@ -340,15 +346,39 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         // dropped it.
         recorder.expire_pending_timings(now - Micros(2_000_000));
         recorder.advance_gauges(now);
-        let topology = self.topology.borrow();
-        for (node, entry) in recorder.node_tallies().iter().zip(&topology.nodes) {
-            if matches!(node.http_version, HttpVersion::Http2 | HttpVersion::Http3) {
-                for address in &entry.addresses {
-                    if self.permits.address_limit(*address) < MAX_MULTIPLEXED_STREAMS {
-                        self.permits.set_address_limit(*address, MAX_MULTIPLEXED_STREAMS);
-                    }
-                }
+        drop(recorder);
+        self.raise_limits_of_multiplexed_addresses();
+    }
+
+    /// A connection of HTTP/2 or HTTP/3 carries many requests. A browser opens only one.
+    fn raise_limits_of_multiplexed_addresses(&self) {
+        let streams = match self.transport.concurrency_limits() {
+            ConcurrencyLimits::BROWSER => MAX_MULTIPLEXED_STREAMS,
+            limits => limits.per_address.saturating_mul(MAX_MULTIPLEXED_STREAMS),
+        };
+        let (recorder, topology) = (self.recorder.borrow(), self.topology.borrow());
+        let nodes = recorder.node_tallies().iter().zip(&topology.nodes);
+        let multiplexed = nodes.filter(|(node, _)| {
+            matches!(node.http_version, HttpVersion::Http2 | HttpVersion::Http3)
+        });
+        for address in multiplexed.flat_map(|(_, node)| &node.addresses) {
+            if self.permits.address_limit(*address) < streams {
+                self.permits.set_address_limit(*address, streams);
             }
+        }
+    }
+
+    /// What the load and everything around it have sent so far.
+    pub fn traffic_counts(&self) -> TrafficCounts {
+        let recorder = self.recorder.borrow();
+        let (sends_before, own_before) = self.sent_before_run;
+        let own = self.transport.own_requests();
+        let sent = self.session.sent_requests.get() - sends_before + own.followed_redirects
+            - own_before.followed_redirects;
+        TrafficCounts {
+            retries: own.retries - own_before.retries,
+            unmeasured: sent.saturating_sub(recorder.issued_count() + recorder.traffic.redirects),
+            ..recorder.traffic.clone()
         }
     }
 
@@ -357,7 +387,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut recorder = self.recorder.borrow_mut();
         for (ticket, timing) in self.transport.drain_resource_timings() {
             match (self.status_tickets.borrow_mut().remove(&ticket), &timing) {
-                (Some(node), Some(timing)) => recorder.record_connection_info(node, timing),
+                (Some(node), Some(timing)) if timing.is_detailed() => {
+                    recorder.record_connection_info(node, timing);
+                }
                 _ => recorder.record_network_timing(ticket, timing.as_ref()),
             }
         }

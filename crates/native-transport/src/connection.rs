@@ -1,4 +1,4 @@
-//! A node's address and the connections to it. Each connection carries one request at a time.
+//! A node's address and the connections to it.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -27,6 +27,7 @@ use tokio::task::spawn_local;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
+use crate::multiplexing::SharedConnections;
 use crate::resource_exhaustion::ExhaustedResource;
 use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::Micros;
@@ -257,6 +258,9 @@ pub(crate) struct OriginEndpoint {
     last_target: RefCell<Uri>,
     /// Idle connections. The one that was used last is taken first.
     pub(crate) idle: RefCell<Vec<IdleConnection>>,
+    pub(crate) shared: SharedConnections,
+    /// How long the last connection took to open, which is at least a round trip.
+    pub(crate) connect_time: Cell<Micros>,
     /// Whether a connection was opened before.
     pub(crate) was_reached: Cell<bool>,
     pub(crate) has_responded: Cell<bool>,
@@ -279,6 +283,8 @@ impl OriginEndpoint {
             headers: RefCell::default(),
             last_target: RefCell::default(),
             idle: RefCell::default(),
+            shared: SharedConnections::default(),
+            connect_time: Cell::default(),
             was_reached: Cell::default(),
             has_responded: Cell::default(),
             base,

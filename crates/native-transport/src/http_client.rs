@@ -6,6 +6,7 @@ use crate::connection::IdleConnection;
 use crate::connection::OriginEndpoint;
 use crate::connection::{HttpConnection, HttpRequest, is_unprocessed, to_transport_error};
 use crate::headers::ResponseHeaders;
+use crate::multiplexing::ConnectionSlot;
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::{headers, trace};
 use bytes::Bytes;
@@ -17,7 +18,7 @@ use fwit_engine::environment::{
 use fwit_engine::request::same_node::{method_after_redirect, split_origin_and_path};
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
-use fwit_quantities::sample::NetworkTiming;
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
@@ -29,6 +30,8 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use url::{Origin, Position, Url};
 
 /// Explains a connection that a node has closed before its first response.
 pub trait CertificateAdvice: std::fmt::Debug + Send + Sync {
@@ -39,6 +42,13 @@ pub trait CertificateAdvice: std::fmt::Debug + Send + Sync {
 const MAX_REDIRECTS: usize = 5;
 /// How often a request is sent again after the server has left it unprocessed.
 const MAX_RESENDS: u32 = 3;
+/// A server that closes a shared connection after a few requests refuses all of its other streams.
+const MAX_RESENDS_IF_SHARED: u32 = 100;
+/// A server closes only a connection that has been idle for this long because it is idle.
+const MIN_IDLE_TIME: Micros = Micros(50_000);
+/// Such a close has crossed the request, so it arrives within a round trip and this time. A later
+/// one means that the server has dropped the request.
+const MAX_CLOSE_DELAY: Micros = Micros(100_000);
 
 /// After this time without a request, the runtime may not have noticed yet that the node has closed
 /// a connection.
@@ -54,6 +64,9 @@ pub(crate) struct HttpClientSettings {
     pub(crate) certificate_advice: Option<Arc<dyn CertificateAdvice>>,
     /// Counts the response bytes that all threads buffer.
     pub(crate) memory: BodyMemoryBudget,
+    pub(crate) own_requests: Arc<OwnRequestCounters>,
+    /// This thread's share of the limit of connections to an address, if there is one.
+    pub(crate) connection_limit: Option<u32>,
     /// Names and values of the headers that carry the API key and other credentials.
     pub(crate) credentials: Vec<(String, String)>,
     /// Name of the header in which nodes name the leader.
@@ -64,6 +77,24 @@ pub(crate) struct HttpClientSettings {
     pub(crate) traceparent: bool,
     /// The plan's nodes, their extra addresses, and its trusted origins.
     pub(crate) allowed_origins: BTreeSet<BaseUrl>,
+}
+
+/// The requests that all threads have sent by themselves.
+#[derive(Debug, Default)]
+pub(crate) struct OwnRequestCounters {
+    pub(crate) retries: AtomicU64,
+    pub(crate) followed_redirects: AtomicU64,
+}
+
+/// A connection for one request.
+struct LeasedConnection {
+    connection: HttpConnection,
+    /// How long it took to open, if it is new.
+    connect_time: Option<Micros>,
+    /// When its last request ended, if it was idle.
+    idle_since: Option<Micros>,
+    /// Set if other requests share it.
+    slot: Option<ConnectionSlot>,
 }
 
 /// The HTTP client of one thread, with its connections.
@@ -87,8 +118,8 @@ struct OutgoingRequest<'a> {
 /// A response whose body has not been read yet, with its times.
 struct UnreadResponse {
     response: Response<Incoming>,
-    connection: HttpConnection,
-    connect_time: Option<Micros>,
+    lease: LeasedConnection,
+    /// When the first attempt was sent.
     sent_at: Micros,
     first_byte_at: Micros,
 }
@@ -201,7 +232,7 @@ impl ThreadHttpClient {
     }
 
     /// An idle connection that the node has not closed, as far as is known.
-    async fn take_idle_connection(&self, origin: &OriginEndpoint) -> Option<HttpConnection> {
+    async fn take_idle_connection(&self, origin: &OriginEndpoint) -> Option<LeasedConnection> {
         loop {
             let IdleConnection { mut connection, since, expires_at: until } =
                 origin.idle.borrow_mut().pop()?;
@@ -214,9 +245,35 @@ impl ThreadHttpClient {
                 tokio::task::yield_now().await;
             }
             if connection.is_ready().await {
-                return Some(connection);
+                return Some(LeasedConnection {
+                    connection,
+                    connect_time: None,
+                    idle_since: Some(since),
+                    slot: None,
+                });
             }
         }
+    }
+
+    /// A new connection, or a shared one if the number of HTTP/2 connections is limited.
+    async fn open_or_share_connection(
+        &self,
+        origin: &OriginEndpoint,
+    ) -> Result<LeasedConnection, TransportError> {
+        let began = self.settings.clock.now();
+        let may_share = origin.base.is_secure() && !origin.shared.is_http1.get();
+        let limit = self.settings.connection_limit.filter(|_| may_share);
+        let slot = limit.map(|limit| origin.shared.least_busy_slot(limit as usize));
+        // Boxed, because the state of a TLS handshake would be copied for every request.
+        let open = async { Box::pin(self.open_connection(origin)).await };
+        let (connection, is_new) = match &slot {
+            Some(slot) => origin.shared.connection_in(slot, open).await?,
+            None => (open.await?, true),
+        };
+        let connect_time = is_new.then(|| self.settings.clock.now().since(began));
+        connect_time.inspect(|time| origin.connect_time.set(*time));
+        let slot = slot.filter(|_| connection.http_version() == HttpVersion::Http2);
+        Ok(LeasedConnection { connection, connect_time, idle_since: None, slot })
     }
 
     /// Opens a connection. If this machine allows no more, idle ones are closed for it.
@@ -274,59 +331,66 @@ impl ThreadHttpClient {
         closed.sum::<usize>() > 0
     }
 
-    /// Sends a request on an idle or a new connection, and waits for the first byte of the
-    /// response. If the node closes an idle connection at that moment, the request is sent again on
-    /// another one, unless the node may already have executed a write.
+    /// Sends a request, and waits for the first byte of the response. It is sent again only if the
+    /// server provably did not process it, or if it is a read that crossed the close of an idle
+    /// connection. Any other failure is the server's.
     async fn send_until_first_byte(
         &self,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<UnreadResponse, TransportError> {
-        let explain = |error| self.add_certificate_advice(outgoing.origin, error);
-        let (mut reuses, mut resends) = (true, 0);
+        let (origin, clock) = (outgoing.origin, &self.settings.clock);
+        let explain = |error| self.add_certificate_advice(origin, error);
+        let (mut resends, mut first_sent_at) = (0, None);
         loop {
-            let idle = if reuses { self.take_idle_connection(outgoing.origin).await } else { None };
-            let (mut connection, connect) = match idle {
-                Some(idle) => (idle, None),
-                None => {
-                    let began = self.settings.clock.now();
-                    // Boxed, because the state of a TLS handshake would be copied for every
-                    // request.
-                    let new =
-                        Box::pin(self.open_connection(outgoing.origin)).await.map_err(explain)?;
-                    (new, Some(self.settings.clock.now().since(began)))
-                }
+            let idle = match first_sent_at {
+                None => self.take_idle_connection(origin).await,
+                Some(_) => None,
+            };
+            let mut lease = match idle {
+                Some(idle) => idle,
+                None => Box::pin(self.open_or_share_connection(origin)).await.map_err(explain)?,
             };
             let mut request = self.build_http_request(outgoing)?;
-            connection.set_request_target(&mut request, outgoing.origin, outgoing.path)?;
-            let sent_at = self.settings.clock.now();
-            match connection.send(request).await {
+            lease.connection.set_request_target(&mut request, origin, outgoing.path)?;
+            let sent_at = clock.now();
+            let failure = match lease.connection.send(request).await {
                 Ok(response) => {
-                    let first_byte_at = self.settings.clock.now();
-                    outgoing.origin.has_responded.set(true);
+                    origin.has_responded.set(true);
+                    let sent_at = first_sent_at.unwrap_or(sent_at);
                     return Ok(UnreadResponse {
                         response,
-                        connection,
-                        connect_time: connect,
+                        lease,
                         sent_at,
-                        first_byte_at,
+                        first_byte_at: clock.now(),
                     });
                 }
-                Err(failure) if resends < MAX_RESENDS && is_unprocessed(failure.error()) => {
-                    (reuses, resends) = (false, resends + 1);
-                }
-                Err(failure) => {
-                    let was_sent = failure.message().is_none();
-                    if connect.is_some() || was_sent && !outgoing.request.safe {
-                        let mut error = explain(to_transport_error(failure.error()));
-                        if !outgoing.origin.base.is_secure() && !outgoing.origin.has_responded.get()
-                        {
-                            error.0 += ". If the node has TLS, use https://";
-                        }
-                        return Err(error);
-                    }
-                    reuses = !was_sent;
-                }
+                Err(failure) => failure,
+            };
+            let was_sent = failure.message().is_none();
+            if !was_sent && lease.idle_since.is_some() {
+                continue;
             }
+            let has_crossed_close = outgoing.request.safe
+                && lease.idle_since.is_some_and(|since| sent_at.since(since) >= MIN_IDLE_TIME)
+                && clock.now().since(sent_at) <= origin.connect_time.get() + MAX_CLOSE_DELAY;
+            let is_unprocessed =
+                is_unprocessed(failure.error()) || !was_sent && lease.connect_time.is_none();
+            let max_resends =
+                if lease.slot.is_some() { MAX_RESENDS_IF_SHARED } else { MAX_RESENDS };
+            if resends == max_resends || !is_unprocessed && !has_crossed_close {
+                let mut error = explain(to_transport_error(failure.error()));
+                if !origin.base.is_secure() && !origin.has_responded.get() {
+                    error.0 += ". If the node has TLS, use https://";
+                }
+                return Err(error);
+            }
+            resends += 1;
+            if was_sent {
+                self.settings.own_requests.retries.fetch_add(1, Ordering::Relaxed);
+                first_sent_at.get_or_insert(sent_at);
+            }
+            // Lets a shared connection learn that it is closing.
+            tokio::task::yield_now().await;
         }
     }
 
@@ -356,25 +420,37 @@ impl ThreadHttpClient {
         let found = ResponseHeaders::read(headers, &self.settings.request_id_header);
         let mut completed = Box::<CompletedResponse>::default();
         let reply = &mut completed.reply;
-        (reply.status, reply.bytes, reply.too_long) = (status, bytes, bytes > MAX_BODY_BYTES);
+        (reply.status, reply.bytes) = (status, bytes);
+        reply.too_long = text.is_some() && bytes > MAX_BODY_BYTES;
         reply.network_timing = TimingAvailability::Known(NetworkTiming {
             request_start: unread.sent_at,
             response_start: Some(unread.first_byte_at),
             response_end,
-            connect: unread.connect_time.unwrap_or_default(),
-            new_connection: unread.connect_time.is_some(),
+            connect: unread.lease.connect_time.unwrap_or_default(),
+            new_connection: unread.lease.connect_time.is_some(),
             from_cache: false,
             server: found.server_time,
-            http_version: unread.connection.http_version(),
+            http_version: unread.lease.connection.http_version(),
         });
         reply.id = trace_id;
         self.copy_response_headers(headers, &found, call.request, reply);
         if matches!(status, 301 | 302 | 303 | 307 | 308) {
-            let location = headers::header_as_string(headers, "location");
-            completed.redirect_url = location.map(|to| resolve_redirect_url(&to, origin, path));
+            let location =
+                headers.get(header::LOCATION).map(|to| String::from_utf8_lossy(to.as_bytes()));
+            let mut sent_headers = call.request.headers.list.iter();
+            let host = sent_headers.find(|(name, _)| name.eq_ignore_ascii_case("host"));
+            let host = host.map(|(_, host)| host.as_str());
+            completed.redirect_url =
+                location.map(|to| resolve_redirect_url(&to, origin, path, host));
         }
         if !completed.reply.too_long {
-            origin.add_idle_connection(unread.connection, response_end, found.keep_alive_timeout);
+            if unread.lease.slot.is_none() {
+                origin.add_idle_connection(
+                    unread.lease.connection,
+                    response_end,
+                    found.keep_alive_timeout,
+                );
+            }
             if let Some(text) = &mut text {
                 completed.set_text(text)?;
             }
@@ -434,8 +510,7 @@ impl ThreadHttpClient {
     ) -> Result<Box<CompletedResponse>, TransportError> {
         for _ in 0..MAX_REDIRECTS {
             let Some(next) = &completed.redirect_url else { return Ok(completed) };
-            let (root, path) = split_origin_and_path(next)
-                .ok_or_else(|| TransportError(format!("invalid URL: {next}")))?;
+            let Some((root, path)) = split_origin_and_path(next) else { break };
             let path = path.to_owned();
             if call.follows_any_redirect() {
                 let next = next.clone();
@@ -443,6 +518,7 @@ impl ThreadHttpClient {
                 completed = self.send_single_hop(&origin, &path, call).await?;
                 completed.reply.final_url = Some(next);
             } else if call.redirects == RedirectMode::SameNode
+                && root == origin.root
                 && method_after_redirect(call.base, call.request, completed.reply.status, next)
                     == Some(call.request.method)
             {
@@ -450,6 +526,7 @@ impl ThreadHttpClient {
             } else {
                 break;
             }
+            self.settings.own_requests.followed_redirects.fetch_add(1, Ordering::Relaxed);
         }
         match completed.redirect_url.take() {
             Some(_) if call.follows_any_redirect() => {
@@ -469,7 +546,7 @@ impl ThreadHttpClient {
     }
 }
 
-/// Reads a body to its end, or until it exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.
+/// Reads a body to its end, or until its text exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.
 async fn read_body(
     body: &mut Incoming,
     mut text: Option<&mut BodyTextReader>,
@@ -479,32 +556,42 @@ async fn read_body(
         let frame = frame.map_err(|error| to_transport_error(&error))?;
         let Some(data) = frame.data_ref() else { continue };
         bytes += data.len() as u64;
-        if bytes > MAX_BODY_BYTES {
-            break;
-        }
-        if let Some(text) = &mut text {
-            text.push_chunk(data)?;
+        match &mut text {
+            Some(_) if bytes > MAX_BODY_BYTES => break,
+            Some(text) => text.push_chunk(data)?,
+            None => {}
         }
     }
     Ok(bytes)
 }
 
-/// The absolute URL for the `Location` header of a response.
-pub(crate) fn resolve_redirect_url(location: &str, from: &OriginEndpoint, path: &str) -> String {
-    if location.starts_with("http://") || location.starts_with("https://") {
-        return location.to_owned();
+/// The absolute URL for the `Location` header of a response, without credentials and fragment. An
+/// invalid one is returned as it is. `host` is the request's own `Host` header, from which servers
+/// build their URLs.
+fn resolve_redirect_url(
+    location: &str,
+    from: &OriginEndpoint,
+    path: &str,
+    host: Option<&str>,
+) -> String {
+    let requested = Url::parse(&format!("{}{path}", from.root));
+    let Ok(url) = requested.and_then(|requested| requested.join(location)) else {
+        return location.into();
+    };
+    let scheme = if from.base.is_secure() { "https" } else { "http" };
+    let named = host.and_then(|host| Url::parse(&format!("{scheme}://{host}")).ok());
+    let is_named_host = named.is_some_and(|named| {
+        let ports = [named.port_or_known_default(), Some(from.base.port())];
+        (url.scheme(), url.host()) == (scheme, named.host())
+            && ports.contains(&url.port_or_known_default())
+    });
+    match url.origin() {
+        Origin::Opaque(_) => url[..Position::AfterQuery].into(),
+        _ if is_named_host => {
+            format!("{}{}", from.root, &url[Position::BeforePath..Position::AfterQuery])
+        }
+        origin => origin.ascii_serialization() + &url[Position::BeforePath..Position::AfterQuery],
     }
-    let root = &from.root;
-    if location.starts_with("//") {
-        let scheme = root.split_once("//").map_or("", |(scheme, _)| scheme);
-        return format!("{scheme}{location}");
-    }
-    if location.starts_with('/') {
-        return format!("{root}{location}");
-    }
-    let path = path.split('?').next().unwrap_or_default();
-    let folder = path.rfind('/').map_or("/", |end| &path[..=end]);
-    format!("{root}{folder}{location}")
 }
 
 #[cfg(test)]
@@ -512,13 +599,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn resolves_location_header_like_a_browser() {
-        let from = OriginEndpoint::new("http://a:1/base").unwrap();
-        let to = |location| resolve_redirect_url(location, &from, "/base/k?v=/");
-        assert_eq!(to("/x?y"), "http://a:1/x?y");
-        assert_eq!(to("https://b/x"), "https://b/x");
-        assert_eq!((to("//b/x"), to("k/")), ("http://b/x".into(), "http://a:1/base/k/".into()));
-        assert_eq!(split_origin_and_path("http://b:2/x?y=/"), Some(("http://b:2", "/x?y=/")));
-        assert_eq!(split_origin_and_path("http://b"), Some(("http://b", "/")));
+    fn a_location_with_the_host_header_stays_at_the_node() {
+        let from = OriginEndpoint::new("http://a:81").unwrap();
+        for (location, resolved) in [
+            ("http://shop.test/x?y#z", "http://a:81/x?y"),
+            ("http://shop.test:81/x", "http://a:81/x"),
+            ("http://shop.test:82/x", "http://shop.test:82/x"),
+            ("https://me:pw@shop.test/x", "https://shop.test/x"),
+            ("app:done", "app:done"),
+            ("http://", "http://"),
+        ] {
+            assert_eq!(resolve_redirect_url(location, &from, "/k", Some("shop.test")), resolved);
+        }
     }
 }

@@ -17,6 +17,7 @@ pub mod cpu_usage;
 pub mod events;
 mod headers;
 pub mod http_client;
+mod multiplexing;
 pub mod open_file_limit;
 mod resource_exhaustion;
 pub mod runs;

@@ -54,9 +54,13 @@ impl SenderThreadPool {
         count: usize,
         settings: &HttpClientSettings,
     ) -> Option<SenderThreadPool> {
-        let start = |_| {
+        // Each thread needs a connection of its own.
+        let count = settings.connection_limit.map_or(count, |limit| count.min(limit as usize));
+        let start = |index: usize| {
             let (jobs, received) = unbounded_channel();
-            let settings = settings.clone();
+            let share = |limit: u32| (limit + index as u32) / count as u32;
+            let connection_limit = settings.connection_limit.map(share);
+            let settings = HttpClientSettings { connection_limit, ..settings.clone() };
             thread::Builder::new().spawn(move || run_sender_thread(received, settings)).ok()?;
             Some(jobs)
         };
@@ -114,7 +118,7 @@ impl SenderThreadPool {
         }
         let mut response = reply?;
         if !(call.wants_text)(response.reply.status) {
-            response.reply.text = None;
+            (response.reply.text, response.reply.too_long) = (None, false);
         }
         Ok(response)
     }

@@ -3,10 +3,11 @@
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use fwit_engine::environment::{
     ConcurrencyLimits, FaultInjector, Transport, TransportError, TransportRequest,
-    TransportResponse,
+    TransportRequestCounts, TransportResponse,
 };
 use fwit_plan::data::SecretHeaders;
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
@@ -71,6 +72,8 @@ impl NativeTransport {
             certificate_advice: config.certificate_advice.clone(),
             websocket_tls,
             memory: BodyMemoryBudget::default(),
+            own_requests: Arc::default(),
+            connection_limit: config.max_connections_per_address,
             credentials: config
                 .secret_headers
                 .0
@@ -128,6 +131,14 @@ impl Transport for NativeTransport {
 
     fn is_local_resource_error(&self, error: &TransportError) -> bool {
         ExhaustedResource::is_exhaustion_error(error)
+    }
+
+    fn own_requests(&self) -> TransportRequestCounts {
+        let counters = &self.inner.settings.own_requests;
+        TransportRequestCounts {
+            retries: counters.retries.load(Ordering::Relaxed),
+            followed_redirects: counters.followed_redirects.load(Ordering::Relaxed),
+        }
     }
 
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;
+use fwit_engine::environment::Transport as _;
 use fwit_test_support::faulty_server;
 
 use std::time::Duration;
@@ -114,21 +115,27 @@ async fn connection_closed_while_idle_causes_no_error() {
 }
 
 #[tokio::test]
-async fn reads_are_sent_again_and_writes_are_not() {
-    for fault in [ServerFault::DropSecondRequest, ServerFault::CloseAfterResponses(1)] {
-        run_with_and_without_threads(fault.clone(), async |transport, node, seen| {
-            for _ in 0..20 {
-                assert!(get_test_item(transport, node).await.is_ok(), "{fault:?}");
-            }
-            let mut failed = 0;
-            for _ in 0..20 {
-                failed += u32::from(put_test_item(transport, node, "a").await.is_err());
-            }
-            assert!(FaultyServerState::read_counter(&seen.writes) <= 20, "no write came twice");
-            assert!(failed > 0 || matches!(fault, ServerFault::CloseAfterResponses(_)));
-        })
-        .await;
-    }
+async fn a_dropped_request_is_sent_again_only_if_it_is_a_read_after_an_idle_time() {
+    run_with_and_without_threads(ServerFault::DropSecondRequest, async |transport, node, seen| {
+        let (mut reads_failed, mut writes_failed) = (0, 0);
+        for _ in 0..20 {
+            reads_failed += u64::from(get_test_item(transport, node).await.is_err());
+        }
+        assert!(reads_failed > 0, "a busy connection was not idle");
+        let retries = transport.own_requests().retries;
+        for _ in 0..8 {
+            tokio::time::sleep(Duration::from_millis(60)).await;
+            writes_failed += u64::from(put_test_item(transport, node, "a").await.is_err());
+        }
+        assert!(writes_failed > 0 && FaultyServerState::read_counter(&seen.writes) <= 8);
+        assert_eq!(transport.own_requests().retries, retries, "no write came twice");
+        for _ in 0..8 {
+            tokio::time::sleep(Duration::from_millis(60)).await;
+            let _response = get_test_item(transport, node).await;
+        }
+        assert!(transport.own_requests().retries > retries);
+    })
+    .await;
 }
 
 #[tokio::test]

@@ -113,7 +113,7 @@ pub enum TimeSource {
 }
 
 /// Times of a request's last hop, from the network stack. All instants are on the run's clock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NetworkTiming {
     /// The request was sent (Resource Timing's `requestStart`).
     pub request_start: Micros,
@@ -134,6 +134,12 @@ pub struct NetworkTiming {
 }
 
 impl NetworkTiming {
+    /// False if a browser tells only when the fetch began and when it ended: for an opaque redirect,
+    /// and without `Timing-Allow-Origin`. Such a time includes the browser's queue.
+    pub fn is_detailed(&self) -> bool {
+        self.response_start.is_some() || self.http_version != HttpVersion::Unknown
+    }
+
     /// Service time: request start to last byte.
     pub fn service_time(&self) -> Micros {
         self.response_end.since(self.request_start)
@@ -224,6 +230,8 @@ pub struct RequestSample {
     pub sent: Micros,
     /// Time before `sent` that was spent in earlier hops and in leader discovery.
     pub redirect: Micros,
+    /// The part of `redirect` that those hops spent on this machine instead of on the network.
+    pub redirect_overhead: Micros,
     /// When fwit received the response or learned of the failure.
     pub done: Micros,
     /// How it ended.
@@ -257,10 +265,12 @@ impl RequestSample {
             }
             None => (sent, None, done),
         };
+        // All hops are timed by the same clock.
+        let overhead = timing.map_or(Micros::ZERO, |_| self.redirect_overhead.min(self.redirect));
         LatencyBreakdown {
             wait: self.connection_wait_time(),
-            redirect: self.redirect,
-            browser_queue: start.since(sent),
+            redirect: self.redirect - overhead,
+            browser_queue: start.since(sent) + overhead,
             service: end.since(start),
             page_processing: done.since(end),
             first_byte: first.map(|first| first.since(start)),
@@ -274,10 +284,10 @@ impl RequestSample {
 pub struct LatencyBreakdown {
     /// Waiting for a connection: before the first hop, and before each later one.
     pub wait: Micros,
-    /// Earlier hops, from connection to callback, and leader discovery.
+    /// The network's time of earlier hops, and leader discovery.
     pub redirect: Micros,
     /// From handing over the last hop until its request starts: the browser's queue, connection,
-    /// preflight.
+    /// preflight. Also this machine's part of earlier hops.
     pub browser_queue: Micros,
     /// Request start to last byte.
     pub service: Micros,
@@ -436,6 +446,7 @@ mod tests {
             issued: Micros(25),
             sent: Micros(60),
             redirect: Micros(20),
+            redirect_overhead: Micros::ZERO,
             done: Micros(125),
             outcome: RequestOutcome::Ok,
             bytes: BodyByteCounts::default(),

@@ -22,6 +22,7 @@ use crate::slowest::{SlowRequest, SlowestRequestOfSecond};
 use crate::subscribers::SubscriberResults;
 use crate::timeline::RunEndReason;
 use crate::timeline::TimelineEvent;
+use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::protocol::OperationKind;
@@ -71,6 +72,9 @@ pub struct RunFile {
     /// The last responses of the measured window's requests, by HTTP status. Absent in older files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub statuses: BTreeMap<u16, u64>,
+    /// Absent in older files.
+    #[serde(default, skip_serializing_if = "TrafficCounts::is_empty")]
+    pub traffic: TrafficCounts,
     pub latency: Vec<LatencyRecord>,
     /// Latencies of another tool that reports no distribution.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -170,6 +174,7 @@ impl RunFile {
             warmup_totals: BTreeMap::new(),
             counts: Vec::new(),
             statuses: BTreeMap::new(),
+            traffic: TrafficCounts::default(),
             latency: Vec::new(),
             reported: Vec::new(),
             censored: Vec::new(),
@@ -214,6 +219,7 @@ impl RunFile {
             time_sources: self.time_sources,
             nodes: self.nodes.clone(),
             statuses: self.statuses.clone(),
+            traffic: self.traffic.clone(),
             subscribers: self.subscribers.clone(),
             errors: self.errors.clone(),
             slowest: self.slowest.clone(),

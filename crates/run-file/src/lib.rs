@@ -34,6 +34,7 @@ pub mod slowest;
 pub mod subscribers;
 pub mod timeline;
 pub mod timestamp;
+pub mod traffic;
 mod upgrade;
 pub mod validation;
 pub mod verification;

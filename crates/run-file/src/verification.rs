@@ -63,10 +63,7 @@ pub enum UncheckedReason {
 impl UncheckedReason {
     /// Whether it is a documented limit of fwit, and so no sign of a problem in the cluster.
     pub fn is_fwit_limit(self) -> bool {
-        matches!(
-            self,
-            Self::TimeLimit | Self::KeyLimit | Self::HistoryLimit | Self::NoReadOperation
-        )
+        matches!(self, Self::TimeLimit | Self::KeyLimit | Self::HistoryLimit)
     }
 
     pub fn description(self) -> &'static str {
@@ -80,7 +77,9 @@ impl UncheckedReason {
             Self::TimeLimit => "the time limit of two minutes was reached",
             Self::KeyLimit => "writes to more keys than are remembered (100,000)",
             Self::HistoryLimit => "the value is not remembered any more",
-            Self::NoReadOperation => "the protocol has no operation that reads them",
+            Self::NoReadOperation => {
+                "no read is known to return their values. Add one with `\"key\": \"known\"`"
+            }
             Self::DuplicateId => "the server returned the same ID for different items",
             Self::Unknown => "unknown reason",
         }

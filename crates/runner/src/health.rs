@@ -228,23 +228,29 @@ fn untrusted_leader_warning(input: &HealthInput) -> Option<String> {
     })
 }
 
+/// What limits the requests in flight, and how to allow more.
+pub(crate) fn limit_and_remedy(
+    plan: &Plan,
+    limits: ConcurrencyLimits,
+) -> (&'static str, &'static str) {
+    match plan.cluster.sim {
+        Some(_) => ("the simulation's connection limit", "Raise it"),
+        None if limits == ConcurrencyLimits::BROWSER => {
+            ("the browser's connection limit", "Give the nodes extra addresses")
+        }
+        None if limits.per_address == ConcurrencyLimits::UNBOUNDED.per_address => {
+            ("this machine's open file limit", "Raise it (`ulimit -n`)")
+        }
+        None => ("the connection limit", "Raise it"),
+    }
+}
+
 /// Closed model: warns if clients wait for connections.
 fn connection_limit_warning(input: &HealthInput) -> Option<String> {
     let (effective, waiting) = input.recorder.mean_in_flight_and_waiting(input.now);
     let active = input.recorder.mean_active_clients(input.now);
     (active > 0.0 && waiting > MAX_WAITING_CLIENT_FRACTION * active).then(|| {
-        let (limit, remedy) = match input.plan.cluster.sim {
-            Some(_) => ("the simulation's connection limit", "Raise it"),
-            None if input.concurrency_limits == ConcurrencyLimits::BROWSER => {
-                ("the browser's connection limit", "Give the nodes extra addresses")
-            }
-            None if input.concurrency_limits.per_address
-                == ConcurrencyLimits::UNBOUNDED.per_address =>
-            {
-                ("this machine's open file limit", "Raise it (`ulimit -n`)")
-            }
-            None => ("the connection limit", "Raise it"),
-        };
+        let (limit, remedy) = limit_and_remedy(input.plan, input.concurrency_limits);
         // If clients are added or removed during the run, their average is not a whole number.
         let whole = (active - active.round()).abs() < 0.05;
         let all =
@@ -284,14 +290,10 @@ fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
     let expected_in_flight = due / seconds * input.service_p50_us as f64 / 1e6 + 1.0;
     let (effective, waiting) = input.recorder.mean_in_flight_and_waiting(input.now);
     (missing > MAX_RATE_SHORTFALL * due + expected_in_flight).then(|| {
-        let reason = if waiting > effective && input.plan.cluster.sim.is_some() {
-            "Requests waited for the simulation's connections."
-        } else if waiting > effective && input.concurrency_limits == ConcurrencyLimits::BROWSER {
-            "Requests waited for the browser's connections: give the nodes extra addresses."
-        } else if waiting > effective {
-            "Requests waited for a connection: raise the connection limit."
-        } else {
-            "The cluster could not handle more requests."
+        let (limit, remedy) = limit_and_remedy(input.plan, input.concurrency_limits);
+        let reason = match waiting > effective {
+            true => format!("Requests waited because of {limit}. {remedy}."),
+            false => "The cluster could not handle more requests.".into(),
         };
         format!(
             "Offered {}/s, reached {}/s: the rate was not sustained. {reason} Response times grow \
@@ -446,7 +448,7 @@ fn new_connections_warning(input: &HealthInput) -> Option<String> {
 fn mean_pauses_by_reason(input: &HealthInput) -> Vec<(Micros, &'static str)> {
     let ClientPauseTotals { after_failures, retry_after } = input.paused;
     let all =
-        [(after_failures, "after failed connections"), (retry_after, "because nodes asked for it")];
+        [(after_failures, "after failed connections"), (retry_after, "because of Retry-After")];
     all.into_iter().filter(|(time, _)| *time > Micros::ZERO).collect()
 }
 

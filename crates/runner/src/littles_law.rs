@@ -93,6 +93,7 @@ mod tests {
                 issued: Micros(at),
                 sent: Micros(at),
                 redirect: Micros(0),
+                redirect_overhead: Micros::ZERO,
                 done: Micros(at + to_recorded_time(done - at)),
                 outcome: RequestOutcome::Ok,
                 bytes: BodyByteCounts::default(),

@@ -98,7 +98,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         from_second: usize,
     ) -> RunFile {
         let shared = &self.run.shared;
-        let mut run = self.view_without_time_series(to, self.subscriber_stats()).file;
+        let RunView { file: mut run, total, by_op, .. } =
+            self.view_without_time_series(to, self.subscriber_stats());
         let recorder = shared.recorder.borrow();
         recorder.measurements().write_to_run(&mut run);
         // Files list the counts by node first.
@@ -117,6 +118,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             ended,
             environment: BTreeMap::from_iter(metadata.environment.iter().cloned()),
             statuses: recorder.statuses.iter().copied().collect(),
+            traffic: self.traffic_counts(to),
             clients: self.client_records(&recorder),
             deliveries: (!delivery.is_empty()).then(|| EncodedHistogram::from_histogram(delivery)),
             slowest: recorder
@@ -137,6 +139,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         for text in shared.session.input_warnings() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::UnclearNumber, &text);
         }
+        file.thresholds = self.evaluate_thresholds(&total, &by_op, &file, to);
         file.checks = checks::evaluate_checks(&file);
         file
     }
@@ -200,7 +203,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             nodes: self.node_records(&recorder, to),
             errors: self.error_groups(&recorder),
             concurrency: self.concurrency_stats(&recorder, to),
-            thresholds: self.evaluate_thresholds(&total, &by_op, &health, &subscribers, to),
             subscribers,
             health,
             leadership: cluster_events::collect_leadership(self.run, to),
@@ -226,10 +228,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let now = shared.clock.now();
         // Events that are still in transit would count as lost.
         let mut view = self.view_without_time_series(now, SubscriberResults::default());
+        view.file.thresholds = self.evaluate_thresholds(&view.total, &view.by_op, &view.file, now);
         view.file.checks = view.file.thresholds.iter().map(checks::threshold_check).collect();
         let recorder = shared.recorder.borrow();
         view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
         view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
+        let start_warning = self.run.start_warning.borrow().clone();
+        view.headlines.splice(..0, start_warning.clone());
         let new = self.finished_seconds(&recorder, from_second, now);
         let new = new.map(|second| self.record_for_second(&recorder, second));
         view.seconds = new
@@ -274,6 +279,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             pending_user_actions: cluster_events::pending_user_prompts(self.run),
             target_load: shared.target_load(),
             lacks_faults: shared.faults.is_unsupported.get(),
+            start_warning,
             progress: shared.session.describe_progress(),
         }
     }

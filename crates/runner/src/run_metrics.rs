@@ -8,7 +8,7 @@ use fwit_analysis::run::headline_warnings::{self, SecondActivity};
 use fwit_analysis::run::threshold::{self, ThresholdInput};
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
-    ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, SubscriberResults, ThresholdResult,
+    ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, ThresholdResult,
 };
 use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::environment::{Clock, Transport};
@@ -18,7 +18,9 @@ use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::PerSecondRecord;
+use fwit_run_file::format::RunFile;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::traffic::TrafficCounts;
 
 impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// The load generator's health so far.
@@ -54,6 +56,33 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             resource_shortages: &self.run.shared.resource_errors.borrow(),
             paused: self.mean_client_pauses(recorder, now),
         })
+    }
+
+    /// What was sent, and what a fixed rate scheduled in vain.
+    pub(crate) fn traffic_counts(&self, now: Micros) -> TrafficCounts {
+        let shared = &self.run.shared;
+        let (mut traffic, recorder) = (shared.traffic_counts(), shared.recorder.borrow());
+        traffic.scheduled = self.run.due.get();
+        let never_issued = traffic.scheduled.saturating_sub(recorder.issued_count());
+        let without_resources = traffic.unsent.min(traffic.scheduled);
+        traffic.unsent = never_issued + without_resources;
+        if traffic.unsent == 0 {
+            return traffic;
+        }
+        let (_, waiting) = recorder.mean_in_flight_and_waiting(now);
+        traffic.unsent_cause =
+            match shared.resource_errors.borrow().iter().max_by_key(|(_, count)| **count) {
+                Some((reason, _)) if without_resources >= never_issued => reason.clone(),
+                _ if waiting > 0.0 => {
+                    let (limit, remedy) = health::limit_and_remedy(
+                        &shared.plan,
+                        shared.transport.concurrency_limits(),
+                    );
+                    format!("the others waited because of {limit}. {remedy}, or lower the rate")
+                }
+                _ => "the others waited for a leader, or in a full queue".into(),
+            };
+        traffic
     }
 
     /// How long the clients have paused in the measured window, on average.
@@ -128,8 +157,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         &self,
         total: &StatsRow,
         by_op: &[StatsRow],
-        health: &GeneratorHealth,
-        events: &SubscriberResults,
+        file: &RunFile,
         now: Micros,
     ) -> Vec<ThresholdResult> {
         let RunWindows { measured_from: from, measured_to: to, .. } =
@@ -142,8 +170,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let input = ThresholdInput {
             total,
             by_op,
-            events,
-            health: health.verdict,
+            events: &file.subscribers,
+            health: file.health.verdict,
+            has_unsent_load: file.describe_unsent_load().is_some(),
             measured_s,
             longest_outage,
         };

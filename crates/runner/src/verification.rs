@@ -68,7 +68,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
     let mut readers = protocol.key_pools().filter_map(|pool| {
         let is_written =
             run.shared.plan.stores_in_pool(pool) && protocol.has_comparable_values(pool);
-        protocol.read_back_operation_index(pool).filter(|_| is_written)
+        run.shared.read_back_operation(pool).filter(|_| is_written)
     });
     let start = run.shared.windows.get().start;
     let mean = |sum: u64, count: u64| if count == 0 { 0.0 } else { sum as f64 / count as f64 };

@@ -125,6 +125,7 @@ mod tests {
             issued: Micros(issued),
             sent: Micros(issued),
             redirect: Micros::ZERO,
+            redirect_overhead: Micros::ZERO,
             done: Micros(issued + latency_us),
             outcome: RequestOutcome::Ok,
             bytes: BodyByteCounts::default(),

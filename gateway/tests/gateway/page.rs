@@ -15,7 +15,7 @@ async fn the_page_is_served_and_may_use_the_gateway() {
     let gateway =
         GatewayProcess::start(&[&first.url, &second.url], &["--page", dist.to_str().unwrap()]);
     let (page, nodes) = gateway.printed_text_after("open: ").split_once("/#/?nodes=").unwrap();
-    assert_eq!(nodes, format!("n1={},n2={}", gateway.node_url(0), gateway.node_url(1)));
+    assert_eq!(nodes, format!("n1={},n2={}&load=light", gateway.node_url(0), gateway.node_url(1)));
     for (path, kind, body) in [
         ("/", "text/html", "<!DOCTYPE html>"),
         ("/fwit_bg.wasm", "application/wasm", "\0asm"),
@@ -69,7 +69,7 @@ async fn printed_link_includes_token() {
     assert!(
         gateway.node_url(0).ends_with(gateway.printed_text_after("token: every path begins with "))
     );
-    assert!(gateway.printed_text_after("open: ").ends_with(gateway.node_url(0)));
+    assert!(gateway.printed_text_after("open: ").contains(&format!("={}&", gateway.node_url(0))));
 }
 
 #[tokio::test]

@@ -128,7 +128,7 @@ fn render_trial_step(step: TrialRequestResult, needs_id: bool) -> impl IntoView 
     let can_pick = !step.fields.is_empty()
         && step.captured.is_none()
         && (needs_id || step.fields.iter().any(|field| field.is_secret));
-    let status = if step.status == 0 { String::new() } else { format!("HTTP {} · ", step.status) };
+    let status = step.status_label().map(|status| status + " · ").unwrap_or_default();
     let captured = step.captured.map(|text| format!(" · {text}")).unwrap_or_default();
     let facts =
         (!step.request.is_empty()).then(|| format!("{status}{}{captured}", Micros(step.took_us)));

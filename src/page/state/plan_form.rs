@@ -88,7 +88,7 @@ impl PlanFormState {
             && (!is_loopback_host(&document::page_host_and_port())
                 || document::meta_content("fwit-runs").is_some());
         // A link that fills in the form keeps the load that it has always meant.
-        let is_linked = matches!(Route::parse(&document::location_hash()), Route::Plan(prefill) if !prefill.is_empty());
+        let is_linked = matches!(Route::parse(&document::location_hash()), Route::Plan(prefill) if !prefill.is_empty() && !prefill.has_light_load);
         let is_light = !is_linked && native_engine::stored_token().is_none();
         let plan = last.or_else(|| {
             let plan = Plan { cleanup: true, ..preset_plan("quick")? };

@@ -14,6 +14,7 @@ mod measured {
     mod open_load;
     mod preflights;
     mod redirects;
+    mod stickiness;
 }
 
 use std::time::Duration;

@@ -10,7 +10,7 @@ use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
 const API_KEY: &str = "gateway-key-that-no-page-may-see";
 
 /// The nodes that the gateway's URL filled into the form, in the format of a plan's JSON.
-fn read_nodes_from_form(browser: &Browser) -> Value {
+pub fn read_nodes_from_form(browser: &Browser) -> Value {
     let script = "return [...document.querySelectorAll('[id$=\"-url\"][id^=\"f-cluster-nodes\"]')]\
                   .map((field, i) => ({ name: `n${i + 1}`, url: field.value }));";
     browser.eval(script, &[]).unwrap()

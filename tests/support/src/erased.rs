@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use fwit_engine::environment::{
     Clock, ConcurrencyLimits, EventStream, EventStreamItem, FaultInjector, Transport,
-    TransportError, TransportRequest, TransportResponse,
+    TransportError, TransportRequest, TransportRequestCounts, TransportResponse,
 };
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::EventSubscription;
@@ -92,6 +92,7 @@ trait DynTransport {
     fn concurrency_limits(&self) -> ConcurrencyLimits;
     fn allows_only_plan_origins(&self) -> bool;
     fn may_resend_writes(&self) -> bool;
+    fn own_requests(&self) -> TransportRequestCounts;
     fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>>;
     fn sends_websocket_headers(&self) -> bool;
     fn fault_injector(&self) -> Option<&dyn FaultInjector>;
@@ -127,6 +128,10 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
 
     fn may_resend_writes(&self) -> bool {
         self.0.may_resend_writes()
+    }
+
+    fn own_requests(&self) -> TransportRequestCounts {
+        self.0.own_requests()
     }
 
     fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>> {
@@ -180,6 +185,10 @@ impl Transport for AnyTransport {
 
     fn may_resend_writes(&self) -> bool {
         self.0.may_resend_writes()
+    }
+
+    fn own_requests(&self) -> TransportRequestCounts {
+        self.0.own_requests()
     }
 
     fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>> {

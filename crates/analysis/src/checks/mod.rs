@@ -153,6 +153,9 @@ fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
         }
         RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
         RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
-        RunEndReason::Completed => (Passed, "it ran as planned".into()),
+        RunEndReason::Completed => match file.describe_unsent_load() {
+            Some(unsent) => (Inconclusive, format!("{unsent}: {}", file.traffic.unsent_cause)),
+            None => (Passed, "it ran as planned".into()),
+        },
     }
 }

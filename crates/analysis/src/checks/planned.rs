@@ -59,8 +59,13 @@ fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> 
     let stores = |pool| plan.stores_in_pool(pool);
     let reads = |pool| mix.iter().any(|op| op.read_key_pool() == Some(pool));
     let pools: Vec<KeyPool> = protocol.key_pools().collect();
-    let is_read_back =
-        pools.iter().any(|p| stores(*p) && protocol.read_back_operation_index(*p).is_some());
+    let has_read = |pool| {
+        protocol
+            .read_back_operation_index(pool)
+            .or_else(|| protocol.any_key_reads(pool).next())
+            .is_some()
+    };
+    let is_read_back = pools.iter().any(|pool| stores(*pool) && has_read(*pool));
     let increments =
         mix.iter().any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
     let has_fresh_reads =
@@ -69,7 +74,8 @@ fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> 
     let publishes = mix.iter().any(|op| op.kind == OperationKind::Publish);
     let exercised = [
         (CheckKind::ReadsReturnValues, mix.iter().any(|op| op.kind == OperationKind::Read)),
-        (CheckKind::WritesKept, is_read_back),
+        // Without a read, the result must say that lost writes would not be noticed.
+        (CheckKind::WritesKept, pools.iter().any(|pool| stores(*pool))),
         (
             CheckKind::NodesAgree,
             plan.cluster.nodes.len() > 1

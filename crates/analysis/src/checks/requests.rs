@@ -61,6 +61,9 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     if total.issued == 0 && file.counts.iter().all(|counts| counts.successes_for_rate() == 0) {
         return (NotChecked, NOTHING_MEASURED_MESSAGE.into());
     }
+    if total.issued > 0 && total.aborted == total.issued {
+        return (NotChecked, "fwit aborted every request".into());
+    }
     if total.successes() == 0 {
         return (
             Failed,

@@ -149,6 +149,13 @@ fn compare_with_inference_design(
         });
         let periods = periods.each_ref().map(Vec::as_slice);
         let regression = ResponseRegression::find(periods);
+        let is_native = file.environment.get("client").is_some_and(|client| client == "native");
+        let metrics = primaries.iter_mut().chain(&mut more);
+        let browser_limit = if is_native || regression.is_some() {
+            None
+        } else {
+            super::response_quality::withdraw_if_browser_limited(metrics, periods)
+        };
         if let Some(regression) = &regression {
             withdraw_improvements(
                 primaries.iter_mut().chain(&mut more),
@@ -186,7 +193,7 @@ fn compare_with_inference_design(
             .into_iter()
             .chain(headline::describe_excluded_periods(variants, &counts))
             .collect();
-        let finding = [match (&regression, by_operation) {
+        let finding = [match (&regression, by_operation.or(browser_limit)) {
             (Some(regression), _) => {
                 headline::describe_response_regression(regression, &primaries, variants)
             }

@@ -9,8 +9,11 @@ use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_stats::verdict::VariantNames;
 
 use super::view::{MetricComparison, ReportedVerdict};
+use crate::run::browser_share::BrowserLimit;
 use crate::run::like_for_like::{OutcomeShift, WorkDifference};
+use crate::run::summary::build_first_screen_view;
 use crate::run::view::StatsRow;
+use fwit_quantities::units::capitalize;
 
 #[derive(Clone, Debug)]
 pub(super) struct ResponseRegression {
@@ -68,6 +71,27 @@ pub(super) fn operations_if_mixes_differ(periods: [&[&RunFile]; 2]) -> Option<Ve
     WorkDifference::between_rows([&a[0], &b[0]], [&a[1..], &b[1..]])
         .mix_differs
         .then(|| a.into_iter().filter_map(|row| row.op).collect())
+}
+
+/// Withdraws the differences that a browser's own delay could explain, and says so.
+pub(super) fn withdraw_if_browser_limited<'a>(
+    metrics: impl Iterator<Item = &'a mut MetricComparison>,
+    periods: [&[&RunFile]; 2],
+) -> Option<String> {
+    let is_redirected = |run: &&RunFile| run.counts.iter().any(|counts| counts.redirected > 0);
+    if !periods.concat().iter().any(is_redirected) {
+        return None;
+    }
+    let views =
+        periods.map(|runs| Vec::from_iter(runs.iter().map(|run| build_first_screen_view(run))));
+    let [a, b] = views.each_ref().map(Vec::from_iter);
+    let reason = BrowserLimit::between([&a, &b])?.description();
+    for metric in metrics.filter(|metric| metric.verdict != ReportedVerdict::NoRelevantDifference) {
+        (metric.verdict, metric.masked_by_delay) = (ReportedVerdict::Inconclusive, true);
+        (metric.more_pairs, metric.more_pairs_at_most) = (None, None);
+        metric.text = format!("{}: {reason}", metric.name);
+    }
+    Some(format!("{}. Use a lighter load, or “fwit serve --native”.", capitalize(reason)))
 }
 
 pub(super) fn withdraw_improvements<'a>(

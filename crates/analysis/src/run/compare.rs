@@ -441,6 +441,9 @@ fn neutralize_changes_of_other_work(
                     if is_better { "more" } else { "fewer" },
                     shift.class.label()
                 ),
+                None if difference.browser_limit.is_some() => {
+                    ", but this browser could explain that".into()
+                }
                 None if difference.mix_differs && op.is_none() => {
                     ", but with another mix of operations".into()
                 }

@@ -6,6 +6,7 @@ use fwit_run_file::import_source::LATENCY_STEP_US;
 use fwit_stats::repeats::geometric_mean;
 use serde::Serialize;
 
+use super::browser_share::BrowserLimit;
 use super::view::{Measure, Percentile, RunView, StatsRow};
 
 /// A difference between two shares is beyond noise from this many standard errors on. A comparison
@@ -68,6 +69,9 @@ pub struct WorkDifference {
     pub mix_differs: bool,
     /// Whether a file's latencies include a material share of failed requests.
     pub latencies_include_failures: bool,
+    /// Set if the browser's own delay could explain the difference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub browser_limit: Option<BrowserLimit>,
 }
 
 impl WorkDifference {
@@ -96,6 +100,7 @@ impl WorkDifference {
             latencies_include_failures: groups.into_iter().flatten().any(|run| {
                 run.latencies_include_failures() && run.total.error_share() > MIN_ERROR_RISE
             }),
+            browser_limit: BrowserLimit::between(groups),
             ..WorkDifference::between_rows([&a[0], &b[0]], [&a[1..], &b[1..]])
         }
     }
@@ -119,7 +124,7 @@ impl WorkDifference {
         let rank = |shift: &OutcomeShift| (shift.rise() < 0.0, shift.op.is_some());
         shifts
             .sort_by(|a, b| rank(a).cmp(&rank(b)).then(b.rise().abs().total_cmp(&a.rise().abs())));
-        WorkDifference { shifts, mix_differs, latencies_include_failures: false }
+        WorkDifference { shifts, mix_differs, ..WorkDifference::default() }
     }
 
     pub fn worst_rise(&self) -> Option<&OutcomeShift> {

@@ -2,6 +2,7 @@
 //!
 //! More tests are in crates/runner/tests/.
 
+pub mod browser_share;
 pub mod client_selection;
 pub mod columns;
 pub mod compare;

@@ -27,6 +27,8 @@ pub struct ThresholdInput<'a> {
     pub measured_s: f64,
     /// `None` if no write was attempted, or the run did not record it.
     pub longest_outage: Option<Micros>,
+    /// Whether the latencies are those of a lighter load than the planned one.
+    pub has_unsent_load: bool,
 }
 
 impl<'a> From<&'a RunView> for ThresholdInput<'a> {
@@ -38,13 +40,15 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             health: run.file.health.verdict,
             measured_s: run.file.window.measured_s,
             longest_outage: run.file.longest_outage_us.map(Micros),
+            has_unsent_load: run.file.describe_unsent_load().is_some(),
         }
     }
 }
 
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
-    let ThresholdInput { total, by_op, events, health: verdict, measured_s, longest_outage } =
-        input;
+    let ThresholdInput {
+        total, by_op, events, health: verdict, measured_s, longest_outage, ..
+    } = input;
     let lost = events.total_lost() as f64;
     let expected_events = Some(events.total_delivered() as f64 + lost).filter(|count| *count > 0.0);
     let row = match &threshold.op {
@@ -90,11 +94,19 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
                 format_value(value_with_redirects)
             )
         });
-    let is_unknown = row.is_some_and(|row| is_among_timeouts(row, threshold.metric))
-        && value.is_some_and(passes)
-        && !passes(f64::MAX);
-    let caveat =
-        if is_unknown { " or more, because these requests timed out" } else { &redirect_caveat };
+    // The missing requests could have been slower than the limit.
+    let could_fail = value.is_some_and(passes) && !passes(f64::MAX);
+    let missing = match threshold.metric {
+        _ if !could_fail => None,
+        metric if row.is_some_and(|row| is_among_timeouts(row, metric)) => {
+            Some(" or more, because these requests timed out")
+        }
+        ThresholdMetric::Latency(..) if input.has_unsent_load => {
+            Some(", but a part of the load was never sent")
+        }
+        _ => None,
+    };
+    let (is_unknown, caveat) = (missing.is_some(), missing.unwrap_or(&redirect_caveat));
     let without_value = match threshold.metric.is_event_metric() {
         true => "no result yet, or no event was published while a subscriber listened",
         false if threshold.metric == ThresholdMetric::Outage => "no write was attempted",
@@ -176,6 +188,7 @@ mod tests {
             let r = evaluate_threshold(
                 &t,
                 ThresholdInput {
+                    has_unsent_load: false,
                     longest_outage: None,
                     total: &total,
                     by_op: std::slice::from_ref(&get),
@@ -211,6 +224,7 @@ mod tests {
             let found = evaluate_threshold(
                 &t,
                 ThresholdInput {
+                    has_unsent_load: false,
                     longest_outage: None,
                     total: &row,
                     by_op: &[],

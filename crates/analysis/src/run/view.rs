@@ -503,6 +503,9 @@ pub struct LiveSnapshot {
     /// Whether the nodes don't offer the protocol's faults.
     #[serde(default)]
     pub lacks_faults: bool,
+    /// What was known to go wrong before the load began. It is also the first headline.
+    #[serde(default)]
+    pub start_warning: Option<String>,
 }
 
 impl Default for LiveSnapshot {
@@ -510,6 +513,7 @@ impl Default for LiveSnapshot {
         LiveSnapshot {
             progress: None,
             lacks_faults: false,
+            start_warning: None,
             view: RunView::new(RunFile::new(PlanFile::default())),
             phase: LiveRunPhase::default(),
             elapsed_us: 0,

@@ -1,7 +1,7 @@
 //! The state of the leader search that all clients share, and its cached result.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::task::Waker;
 
 use fwit_quantities::units::Micros;
@@ -16,8 +16,12 @@ pub struct LeaderCache {
     pub(crate) search_count: Cell<u32>,
     /// Whether the latest status that names a leader has an address of no known node.
     pub is_unidentified: Cell<bool>,
+    /// The nodes that pass requests on, but are no members, such as Consul's client agents.
+    pub(crate) non_members: RefCell<BTreeSet<u16>>,
     /// The nodes that did not redirect while they named this Raft address.
     pub(crate) not_redirecting: RefCell<BTreeSet<(u16, String)>>,
+    /// When each node last responded to a status request with 429.
+    pub(crate) rate_limited_at: RefCell<BTreeMap<u16, Micros>>,
     /// Whether a node has ever reported that it is the leader.
     pub(crate) leader_ever_reported: Cell<bool>,
     /// The node that has redirected a request since the last search. The request went to the last
@@ -28,6 +32,11 @@ pub struct LeaderCache {
 impl LeaderCache {
     pub fn search_count(&self) -> u32 {
         self.search_count.get()
+    }
+
+    /// Whether a search that finds no leader says nothing about the cluster.
+    pub(crate) fn is_leader_hidden(&self) -> bool {
+        self.is_unidentified.get() || !self.non_members.borrow().is_empty()
     }
 
     /// The result of the last search.

@@ -32,6 +32,8 @@ const ROLE_POLL_TIMEOUT: Micros = Micros(2_000_000);
 /// Interval at which the leader is updated while requests are redirected to it.
 const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
 
+pub(crate) const TOO_MANY_REQUESTS: u16 = 429;
+
 /// Ends a search and wakes the waiting clients when it is dropped, even if the search was
 /// cancelled.
 struct LeaderSearchGuard<'a> {
@@ -349,6 +351,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.leader_cache.leader_ever_reported.set(true);
         }
         self.topology.borrow_mut().mark_responded(node);
+        // The node is alive, and its last status still applies.
+        if reply.status == TOO_MANY_REQUESTS {
+            self.leader_cache.rate_limited_at.borrow_mut().insert(node, self.clock.now());
+            return None;
+        }
         self.record_status(node, status.as_ref());
         status
     }
@@ -366,6 +373,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             leadership.required_votes = topology.nodes.len().div_ceil(2);
             self.leader_cache.is_unidentified.set(leader.is_none());
         }
+        let mut non_members = self.leader_cache.non_members.borrow_mut();
+        match status.is_non_member {
+            true => non_members.insert(node),
+            false => non_members.remove(&node),
+        };
         self.faults.is_unsupported.set(status.lacks_faults);
         leadership.record_leader_report(node, leader, status.term, self.clock.now());
     }

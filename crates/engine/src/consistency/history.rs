@@ -3,7 +3,7 @@
 //!
 //! Values are stored as 64-bit hashes. All stored data is limited.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
@@ -63,6 +63,8 @@ pub struct OperationHistory {
     next_write_number: u32,
     /// Reads under load whose value was compared with the writes.
     pub values_compared: u64,
+    /// The read operations that have returned a value which this run wrote to their key.
+    pub proven_reads: BTreeSet<usize>,
     /// Acknowledged writes to keys beyond [`MAX_TRACKED_KEYS`].
     pub(crate) untracked_writes: u64,
     /// Items whose ID the server had already returned for an item that still existed.
@@ -322,6 +324,9 @@ impl OperationHistory {
             }
             _ => None,
         };
+        if verdict == ReadVerdict::Allowed && matches!(found, ObservedValue::Value(_)) {
+            self.proven_reads.insert(read.op.into());
+        }
         let tally = self.reads.entry((read.op, read.node)).or_default();
         if verdict != ReadVerdict::Forgotten {
             tally.checked += 1;

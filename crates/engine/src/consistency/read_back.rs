@@ -113,7 +113,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let node = if self.protocol.supports_leader_discovery()
             && !self.leader_cache.is_unidentified.get()
         {
-            self.leader_cache.cached_leader()
+            let non_member = self.leader_cache.non_members.borrow().first().copied();
+            self.leader_cache.cached_leader().or(non_member)
         } else {
             self.find_reachable_nodes().await.first().copied()
         };
@@ -181,9 +182,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if !self.history.borrow().is_enabled() {
             return None;
         }
-        let mut progress = ReadBackProgress::default();
-        let items = self.collect_read_back_items(&mut progress.result);
-        progress.states = vec![ReadBackItemState::Unread; items.len()];
         let limit = async {
             let time_limit = self.clock.sleep_until(self.clock.now() + READ_BACK_TIMEOUT);
             match select(pin!(time_limit), pin!(stop)).await {
@@ -192,10 +190,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         };
         let mut limit = pin!(limit);
-        let nodes = match select(pin!(self.find_read_back_nodes()), limit.as_mut()).await {
+        let prepare = async {
+            let nodes = self.find_read_back_nodes().await;
+            if let Some(node) = nodes.first() {
+                self.probe_reads(*node).await;
+            }
+            nodes
+        };
+        let nodes = match select(pin!(prepare), limit.as_mut()).await {
             Either::Left((nodes, _)) => Ok(nodes),
             Either::Right((reason, _)) => Err(reason),
         };
+        let mut progress = ReadBackProgress::default();
+        let items = self.collect_read_back_items(&mut progress.result);
+        progress.states = vec![ReadBackItemState::Unread; items.len()];
         self.history
             .borrow_mut()
             .linearizability
@@ -235,9 +243,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let (in_flight, _) = self.recorder.borrow().mean_in_flight_and_waiting(load_end);
         let mut concurrency = (in_flight.ceil() as usize).clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
         let mut silent_rounds = 0;
-        if let Some(node) = nodes.first() {
-            self.discover_value_location_in_responses(*node).await;
-        }
         while !nodes.is_empty() {
             let round = self.read_round(&nodes, items, progress, concurrency, settled_at).await;
             silent_rounds = if round.responses == 0 { silent_rounds + 1 } else { 0 };
@@ -325,7 +330,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut items: Vec<ReadBackItem> = keys.chain(counters).chain(unstored).collect();
         items.retain(|item| {
             let reason = match item {
-                _ if self.protocol.read_back_operation_index(item.pool_and_key().0).is_none() => {
+                _ if self.read_back_operation(item.pool_and_key().0).is_none() => {
                     UncheckedReason::NoReadOperation
                 }
                 ReadBackItem::Counter(_, CounterHistory { before: None, .. }) => {
@@ -348,7 +353,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if let Some(leader) = self.find_leader(self.clock.now()).await {
                 return vec![leader];
             }
-            if self.leader_cache.is_unidentified.get() {
+            if self.leader_cache.is_leader_hidden() {
                 return self.find_reachable_nodes().await;
             }
             self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
@@ -369,24 +374,56 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .collect()
     }
 
-    /// Reads some keys one by one, if the location of the value in responses is not known yet.
-    async fn discover_value_location_in_responses(&self, node: u16) {
-        let op = self.protocol.read_back_operation_index(KeyPool::Values);
-        let Some(op) = op.filter(|op| self.must_discover_value_location(*op)) else { return };
-        let keys: Vec<String> = self
-            .history
-            .borrow()
-            .value_locations
-            .known_keys()
-            .take(MAX_LOCATION_PROBES)
-            .cloned()
-            .collect();
-        for key in keys {
-            let is_known = self.history.borrow().value_locations.has_location(op);
-            if is_known || self.read_key(node, KeyPool::Values, &key).await.is_err() {
-                return;
+    /// The read for the keys of a pool. One that chooses any key might ignore it, or read other
+    /// data, so it must have returned a written value.
+    pub fn read_back_operation(&self, pool: KeyPool) -> Option<usize> {
+        let is_proven = |op: &usize| self.history.borrow().proven_reads.contains(op);
+        let known = self.protocol.read_back_operation_index(pool);
+        known.or_else(|| self.protocol.any_key_reads(pool).find(is_proven))
+    }
+
+    /// Reads some written keys one by one, to learn what the load has not shown: where responses
+    /// have the value, and which reads return it.
+    async fn probe_reads(&self, node: u16) {
+        for pool in self.protocol.key_pools() {
+            let known = self.protocol.read_back_operation_index(pool);
+            let is_settled = || match known {
+                Some(op) => {
+                    pool != KeyPool::Values
+                        || !self.must_discover_value_location(op)
+                        || self.history.borrow().value_locations.has_location(op)
+                }
+                None => self.read_back_operation(pool).is_some(),
+            };
+            let candidates =
+                known.map_or_else(|| self.protocol.any_key_reads(pool).collect(), |op| vec![op]);
+            for op in candidates {
+                for key in self.keys_to_probe(pool) {
+                    if is_settled() {
+                        break;
+                    }
+                    let Ok((_, found, _)) = self.read_key_with(op, node, pool, &key).await else {
+                        break;
+                    };
+                    let mut history = self.history.borrow_mut();
+                    if matches!(found, ObservedValue::Value(_))
+                        && history.classify_final_value(pool, &key, found) == ReadVerdict::Allowed
+                    {
+                        history.proven_reads.insert(op);
+                    }
+                }
             }
         }
+    }
+
+    /// Keys whose last value is known.
+    fn keys_to_probe(&self, pool: KeyPool) -> Vec<String> {
+        let history = self.history.borrow();
+        let known =
+            history.value_locations.known_keys().filter(|_| pool == KeyPool::Values).cloned();
+        let stored = std::iter::once_with(|| history.ever_stored_keys()).flatten();
+        let stored = stored.filter_map(|(of, key)| (of == pool).then_some(key));
+        known.chain(stored).take(MAX_LOCATION_PROBES).collect()
     }
 
     /// Compares an item with the acknowledged writes, at all these nodes. Also returns how many of
@@ -427,20 +464,33 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             // Any of these nodes may be the leader. The comparison of replicas reports the others.
             return results.min_by_key(severity).map(|best| (best, responses.len())).ok_or(error);
         }
+        let mut results = Vec::from_iter(results);
+        let correct = results
+            .iter()
+            .position(|verdict| severity(verdict) == 0)
+            .map(|index| &responses[index]);
         // The most serious result counts.
-        let worst = results.max_by_key(severity);
-        let (Some(worst), Some((node, first, _))) = (worst, responses.first()) else {
-            return Err(error);
+        results.sort_by_key(|verdict| std::cmp::Reverse(severity(verdict)));
+        let worst = results.into_iter().next().ok_or(error)?;
+        let Some((correct_node, correct_value, _)) = correct else {
+            return Ok((worst, responses.len()));
         };
-        let verdict =
-            match (&worst, responses.iter().find(|(_, found, _)| values_differ(*found, *first))) {
-                (ItemVerdict::Correct(_), Some((other, ..))) => {
-                    let (a, b) = (self.node_name(*node), self.node_name(*other));
-                    let message = format!("{a} and {b} still have different values");
-                    ItemVerdict::Wrong(*other, ViolationKind::Differs, message)
-                }
-                _ => worst,
-            };
+        // If one node has the write, it is not lost, but the nodes disagree.
+        let differing =
+            responses.iter().find(|(_, found, _)| values_differ(*found, *correct_value));
+        let (node, difference) = match (&worst, differing) {
+            (ItemVerdict::Wrong(node, ViolationKind::Missing, _), _) => {
+                (*node, "lacks the key that")
+            }
+            (ItemVerdict::Wrong(node, ViolationKind::Outdated, _), _) => {
+                (*node, "has an older value than")
+            }
+            (ItemVerdict::Correct(_), Some((node, ..))) => (*node, "has another value than"),
+            _ => return Ok((worst, responses.len())),
+        };
+        let message =
+            format!("{} {difference} {} has", self.node_name(node), self.node_name(*correct_node));
+        let verdict = ItemVerdict::Wrong(node, ViolationKind::Differs, message);
         Ok((verdict, responses.len()))
     }
 
@@ -520,6 +570,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let start = self.windows.get().start;
         let (pool, key) = item.pool_and_key();
+        let op = self.read_back_operation(pool);
         let mut history = self.history.borrow_mut();
         let acknowledged = match violation {
             ViolationKind::Refused => None,
@@ -528,7 +579,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         history.findings.add_finding(ConsistencyFinding {
             violation,
             key: key.to_string(),
-            op: self.protocol.read_back_operation_index(pool).unwrap_or_default() as u8,
+            op: op.unwrap_or_default() as u8,
             node,
             client: None,
             at_us: self.clock.now().since(start).0,
@@ -544,7 +595,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// # Errors
     /// When there is no valid response.
     async fn read_key(&self, node: u16, pool: KeyPool, key: &str) -> Result<KeyReadResult, String> {
-        let Some(op) = self.protocol.read_back_operation_index(pool) else {
+        let Some(op) = self.read_back_operation(pool) else {
             return Err(UncheckedReason::NoReadOperation.description().into());
         };
         self.read_key_with(op, node, pool, key).await

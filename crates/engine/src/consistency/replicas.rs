@@ -38,12 +38,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if pending.is_empty() {
             return;
         }
-        let (result, nodes) = (result.get_or_insert_default(), self.find_reachable_nodes().await);
+        let (result, mut nodes) =
+            (result.get_or_insert_default(), self.find_reachable_nodes().await);
         result.unreachable.extend(
             (0..self.plan.cluster.nodes.len() as u16)
                 .filter(|node| !nodes.contains(node))
                 .map(|node| self.node_name(node)),
         );
+        // They have no copy of their own.
+        nodes.retain(|node| !self.leader_cache.non_members.borrow().contains(node));
         let settled_at = self.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
         while nodes.len() > 1 {
             let (is_final, failures) = (

@@ -49,6 +49,9 @@ pub struct TrialRequestResult {
     pub body: String,
     /// HTTP status, or 0 without a response.
     pub status: u16,
+    /// The redirects before that status: `302 → /login → 200`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub redirects: Option<String>,
     /// The beginning of the response's text.
     #[serde(rename = "answer")]
     pub response: String,
@@ -74,6 +77,17 @@ pub struct TrialRequestResult {
     pub problem: Option<String>,
     /// The values in the response, from which the user can pick an ID or a token.
     pub fields: Vec<ResponseField>,
+}
+
+impl TrialRequestResult {
+    /// `HTTP 200`, with the redirects before it. `None` without a response.
+    pub fn status_label(&self) -> Option<String> {
+        let statuses = self
+            .redirects
+            .clone()
+            .or_else(|| (self.status > 0).then(|| self.status.to_string()))?;
+        Some(format!("HTTP {statuses}"))
+    }
 }
 
 /// The part of the protocol that a trial request belongs to.
@@ -387,6 +401,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 None => self.excerpt(&request.body),
             },
             status: result.reply().map_or(0, |reply| reply.status),
+            redirects: result.redirect_chain(mask).map(|chain| chain.to_string()),
             response: self.excerpt(&mask_secret_fields(text)),
             problem: result.problem.clone(),
             took_us: shared.clock.now().since(result.sent).0,

@@ -29,6 +29,16 @@ const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
 /// Pause after a search that found no leader, because an election is probably in progress.
 const NO_LEADER_PAUSE: Micros = Micros(250_000);
 
+/// A failure after which a client looks for the leader.
+#[derive(Clone, Copy, Debug)]
+struct LeaderLoss {
+    /// Only a search that ends after this time counts.
+    at: Micros,
+    had_response: bool,
+    /// The leader that was known at the failure.
+    leader: Option<u16>,
+}
+
 #[derive(Debug)]
 pub struct VirtualClient<T, C> {
     shared: Rc<SharedRunState<T, C>>,
@@ -38,8 +48,8 @@ pub struct VirtualClient<T, C> {
     /// The leader that the client sticks to. If the protocol has no leader, the node that it uses
     /// instead of its home node.
     pub sticky_node: Cell<Option<u16>>,
-    /// When its leader or home node failed, if no leader has been found since.
-    leader_lost_at: Cell<Option<Micros>>,
+    /// Set if its leader or home node has failed, and no leader has been found since.
+    leader_loss: Cell<Option<LeaderLoss>>,
     /// The client sends no request before this time, and the reason.
     not_before: Cell<(Micros, ClientPauseReason)>,
     /// Time spent in those pauses.
@@ -69,7 +79,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             number,
             home,
             sticky_node: Cell::new(None),
-            leader_lost_at: Cell::new(None),
+            leader_loss: Cell::new(None),
             not_before: Cell::default(),
             pauses: ClientPauseTracker::default(),
             consecutive_failures: Cell::default(),
@@ -151,7 +161,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             self.sticky_node.set(Some(node).filter(|node| *node != self.home));
         }
         let sticks = !shared.plan.disable_leader_stickiness;
-        if shared.plan.send_to_leader && sticks && self.leader_lost_at.get().is_none() {
+        if shared.plan.send_to_leader && sticks && self.leader_loss.get().is_none() {
             let leader = shared.leadership.borrow().current_leader();
             self.sticky_node.set(leader.or(self.sticky_node.get()));
         }
@@ -212,13 +222,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             self.target_node(),
             due,
         );
-        // The search for a lost leader counts as latency, because a user of the cluster would wait
-        // for it too.
-        if let Some(lost_at) = self.leader_lost_at.get() {
-            let search_start = shared.clock.now();
+        if let Some(loss) = self.leader_loss.get() {
             // Rare paths are boxed, so that their state is not copied for every request.
-            Box::pin(self.rediscover_leader(lost_at)).await;
-            pending.sample.redirect = shared.clock.now().since(search_start);
+            pending.sample.redirect = Box::pin(self.rediscover_leader(loss)).await;
         }
         let node = self.target_node();
         pending.sample.first_node = node;
@@ -311,6 +317,15 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         if pending.sample.issued >= shared.windows.get().measured_from {
             let mut recorder = shared.recorder.borrow_mut();
             recorder.record_status(exchange.status());
+            let label = |target: &str| {
+                replace_item_key_with_placeholder(
+                    shared.mask_for_request(request, target),
+                    &shared.session.mask(&chosen.key),
+                )
+            };
+            if let Some(chain) = exchange.redirect_chain(label) {
+                recorder.traffic.add_redirect_chain(chain);
+            }
             let slowest = &mut recorder.slowest;
             if slowest.should_retain(&pending.sample) {
                 let id = response.and_then(|reply| reply.id.as_deref());
@@ -335,6 +350,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             shared.record_error(key, self.number, exchange.status(), pending.sample.issued);
         }
         if outcome == RequestOutcome::Aborted {
+            shared.recorder.borrow_mut().traffic.unsent += u64::from(response.is_none());
             shared.record_local_resource_error(
                 shared.error_message(request, exchange),
                 pending.sample.issued,
@@ -391,7 +407,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let writes = |o: &Operation| o.kind != OperationKind::Read;
         let writes = shared.protocol.operations().get(chosen.op).is_some_and(writes);
         if outcome.is_success() && (writes || !shared.leader_cache.leader_ever_reported.get()) {
-            self.leader_lost_at.set(None);
+            self.leader_loss.set(None);
         }
         if shared.plan.disable_leader_stickiness || !shared.protocol.supports_leader_discovery() {
             return;
@@ -402,7 +418,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 // node in the meantime stays there.
                 if self.target_node() == exchange.node => {
                     self.sticky_node.set(None);
-                    self.leader_lost_at.set(Some(shared.clock.now()));
+                    let leader = shared.leadership.borrow().current_leader();
+                    self.leader_loss.set(Some(LeaderLoss { at: now, had_response: response.is_some(), leader }));
                 }
             _ if pending.sample.redirected && response.is_some() && exchange.node != self.target_node() => {
                 self.sticky_node.set(Some(exchange.node));
@@ -411,15 +428,29 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
     }
 
-    /// After a failure, a leader-sticky client looks for the leader before it continues.
-    async fn rediscover_leader(&self, leader_lost_at: Micros) {
+    /// After a failure, a leader-sticky client looks for the leader before it continues. Returns the
+    /// time without a leader, which is latency, because a user of the cluster would wait too. If the
+    /// leader was well, the pause is fwit's own, and counts as waiting.
+    async fn rediscover_leader(&self, loss: LeaderLoss) -> Micros {
         let shared = &*self.shared;
-        if let Some(leader) = shared.find_leader(leader_lost_at).await {
-            self.sticky_node.set(Some(leader));
-            self.leader_lost_at.set(None);
+        let start = shared.clock.now();
+        let found = shared.find_leader(loss.at).await;
+        let is_leader_well = match found {
+            Some(_) => found == loss.leader,
+            None => shared.leader_cache.is_leader_hidden(),
+        };
+        if found.is_some() {
+            self.sticky_node.set(found);
+            self.leader_loss.set(None);
         } else {
-            self.leader_lost_at.set(Some(shared.clock.now()));
+            // The leader has really been lost, even if the same node is elected again.
+            self.leader_loss.set(Some(LeaderLoss { at: shared.clock.now(), leader: None, ..loss }));
             shared.clock.sleep_until(shared.clock.now() + NO_LEADER_PAUSE).await;
+        }
+        if loss.had_response && is_leader_well {
+            Micros::ZERO
+        } else {
+            shared.clock.now().since(start)
         }
     }
 }

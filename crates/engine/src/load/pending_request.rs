@@ -9,6 +9,7 @@ use fwit_quantities::units::Micros;
 use super::guards::WaitingClientGuard;
 use super::permits::ConnectionPermit;
 use crate::environment::{Clock, TimingAvailability, Transport, TransportResponse};
+use crate::recorder::HopOverhead;
 use crate::request::exchange::{Hop, HopObserver};
 use crate::run_state::SharedRunState;
 
@@ -23,6 +24,8 @@ pub(super) struct PendingRequest<'a, T: Transport, C: Clock> {
     pub sample: RequestSample,
     /// The node where its last hop is in flight, if one is.
     current_node: Option<u16>,
+    /// Set once a hop has been redirected.
+    hop_overhead: Option<HopOverhead>,
     issued: bool,
     is_pending: bool,
 }
@@ -45,6 +48,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
             issued: due,
             sent: due,
             redirect: Micros::ZERO,
+            redirect_overhead: Micros::ZERO,
             done: due,
             outcome: RequestOutcome::Aborted,
             bytes: BodyByteCounts::default(),
@@ -54,6 +58,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
             addresses,
             sample,
             current_node: None,
+            hop_overhead: None,
             issued: false,
             is_pending: true,
         }
@@ -124,9 +129,14 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
             TimingAvailability::Pending(ticket) => (None, Some(ticket)),
             TimingAvailability::Absent => (None, None),
         };
+        self.sample.redirect_overhead =
+            self.hop_overhead.as_ref().map_or(Micros::ZERO, |time| time.get());
         let mut recorder = self.shared.recorder.borrow_mut();
         recorder.record_request_departure(self.sample.done);
         recorder.record_request_outcome(self.sample, self.current_node, known, pending_ticket);
+        if let (Some(ticket), Some(overhead)) = (pending_ticket, self.hop_overhead.take()) {
+            recorder.attach_hop_overhead(ticket, overhead);
+        }
     }
 
     /// Records that the request never got a permit.
@@ -169,10 +179,12 @@ impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
         }
     }
 
-    fn record_redirect(&mut self) {
-        if let Some(node) = self.current_node.take() {
-            self.shared.recorder.borrow_mut().record_hop_end(node, self.shared.clock.now());
-        }
+    fn record_redirect(&mut self, timing: TimingAvailability) {
+        let Some(node) = self.current_node.take() else { return };
+        let (mut recorder, now) = (self.shared.recorder.borrow_mut(), self.shared.clock.now());
+        recorder.record_hop_end(node, now);
+        let overhead = self.hop_overhead.get_or_insert_default();
+        recorder.time_earlier_hop((self.sample.sent, now), timing, overhead);
     }
 
     async fn begin_next_hop(&mut self, node: u16) -> Option<Hop> {

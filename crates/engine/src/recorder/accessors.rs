@@ -27,6 +27,14 @@ impl Recorder {
         self.measurements.total_counts(window, &|_, _| true)
     }
 
+    /// The requests of the warm-up and of the measured window.
+    pub fn issued_count(&self) -> u64 {
+        [RunPhase::Warmup, RunPhase::Measured]
+            .map(|window| self.counts_in_window(window).issued)
+            .iter()
+            .sum()
+    }
+
     /// All seconds of the run, including the warm-up.
     pub fn second_tallies(&self) -> &[SecondTally] {
         &self.seconds

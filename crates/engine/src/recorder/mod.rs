@@ -16,6 +16,8 @@ use std::collections::HashMap;
 
 use hdrhistogram::Histogram;
 
+use self::earlier_hops::EarlierHop;
+pub use self::earlier_hops::HopOverhead;
 pub use self::tallies::{ClientTally, NodeConnectionTally, SecondTally, SlowestSample};
 use fwit_quantities::sample::{
     HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
@@ -25,6 +27,7 @@ use fwit_run_file::format::MAX_SERIES_BUCKETS;
 use fwit_run_file::format::OperationSecondStats;
 use fwit_run_file::latency_histograms::LatencyHistograms;
 use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
+use fwit_run_file::traffic::TrafficCounts;
 use fwit_stats::error_groups::ErrorAggregator;
 use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
 use fwit_stats::histogram::{new_latency_histogram, record_latency};
@@ -52,6 +55,7 @@ pub struct Recorder {
     clients: Vec<ClientTally>,
     nodes: Vec<NodeConnectionTally>,
     pending_timings: HashMap<u64, SampleAwaitingTiming>,
+    pending_hops: HashMap<u64, EarlierHop>,
     in_flight: TimeWeightedGauge,
     waiting: TimeWeightedGauge,
     /// Requests that are due and have not ended.
@@ -69,14 +73,16 @@ pub struct Recorder {
     pub errors: ErrorAggregator,
     /// The measured window's responses by HTTP status. There are only a few different ones.
     pub statuses: Vec<(u16, u64)>,
+    /// Redirects. As `unsent`, the requests that this machine had no resources to send.
+    pub traffic: TrafficCounts,
     /// The slowest requests of the measured window.
     pub slowest: SlowestPerOperationTracker,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct SampleAwaitingTiming {
     sample: RequestSample,
-    since: Micros,
+    hop_overhead: Option<HopOverhead>,
 }
 
 impl Recorder {
@@ -101,6 +107,7 @@ impl Recorder {
             clients: vec![ClientTally { ops: vec![Moments::default(); ops], errors: 0 }; clients],
             nodes: Vec::new(),
             pending_timings: HashMap::new(),
+            pending_hops: HashMap::new(),
             in_flight: TimeWeightedGauge::new(start),
             waiting: TimeWeightedGauge::new(start),
             in_system: TimeWeightedGauge::new(start),
@@ -114,6 +121,7 @@ impl Recorder {
             redirect: new_latency_histogram(),
             errors: ErrorAggregator::default(),
             statuses: Vec::new(),
+            traffic: TrafficCounts::default(),
             slowest: SlowestPerOperationTracker::default(),
         };
         nodes.into_iter().for_each(|name| recorder.add_node(name));
@@ -198,6 +206,7 @@ impl Recorder {
 
     /// The next hop of a request was handed to the network stack.
     pub fn record_next_hop(&mut self, node: u16, now: Micros) {
+        self.traffic.redirects += 1;
         self.increment_in_flight(node, now);
     }
 
@@ -313,7 +322,7 @@ impl Recorder {
             (Some(wire), _) => self.record_latencies(&sample, Some(&wire)),
             (None, Some(ticket)) => {
                 self.pending_timings
-                    .insert(ticket, SampleAwaitingTiming { sample, since: sample.done });
+                    .insert(ticket, SampleAwaitingTiming { sample, hop_overhead: None });
             }
             (None, None) => self.record_latencies(&sample, None),
         }
@@ -352,18 +361,25 @@ impl Recorder {
     /// The times of a request arrived from the network stack. The transport delivers them only
     /// after [`Recorder::record_request_outcome`].
     pub fn record_network_timing(&mut self, ticket: u64, timing: Option<&NetworkTiming>) {
-        if let Some(pending) = self.pending_timings.remove(&ticket) {
-            self.record_latencies(&pending.sample, timing);
+        if let (Some(hop), Some(timing)) = (self.pending_hops.remove(&ticket), timing) {
+            hop.add_overhead(timing);
+        }
+        if let Some(SampleAwaitingTiming { mut sample, hop_overhead }) =
+            self.pending_timings.remove(&ticket)
+        {
+            sample.redirect_overhead = hop_overhead.map_or(Micros::ZERO, |time| time.get());
+            self.record_latencies(&sample, timing.filter(|timing| timing.is_detailed()));
         }
     }
 
     /// Stops waiting for the network stack's times of requests that ended before `before`, and uses
     /// the page's clock for them.
     pub fn expire_pending_timings(&mut self, before: Micros) {
+        self.pending_hops.retain(|_, hop| hop.done >= before);
         let mut expired: Vec<u64> = self
             .pending_timings
             .iter()
-            .filter(|(_, p)| p.since < before)
+            .filter(|(_, p)| p.sample.done < before)
             .map(|(t, _)| *t)
             .collect();
         expired.sort_unstable();
@@ -441,7 +457,10 @@ impl Recorder {
             moments.add(parts.redirect_plus_service_time().0);
         }
         if let Some(wire) = wire {
-            record_latency(&mut self.stall, (parts.browser_queue - wire.connect).0);
+            record_latency(
+                &mut self.stall,
+                (parts.browser_queue - sample.redirect_overhead - wire.connect).0,
+            );
         }
         if let Some(server) = server {
             record_latency(&mut self.server, server.0);
@@ -535,6 +554,7 @@ impl Recorder {
 }
 
 mod accessors;
+mod earlier_hops;
 mod nodes;
 mod tallies;
 #[cfg(test)]

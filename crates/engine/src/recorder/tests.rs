@@ -17,6 +17,7 @@ fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64)
         issued: Micros(issued),
         sent: Micros(issued),
         redirect: Micros::ZERO,
+        redirect_overhead: Micros::ZERO,
         done: Micros(issued + latency_us),
         outcome,
         bytes: BodyByteCounts { sent: 10, received: 20 },
@@ -104,6 +105,44 @@ fn late_network_timing_replaces_page_clock() {
     assert_eq!(r.client_tallies()[0].ops[0].mean(), 40_000.0);
     r.record_network_timing(7, Some(&network_timing_for(&timed, 1)));
     assert_eq!(latency_histogram(&r, Measure::Service).len(), 2, "a ticket counts once");
+}
+
+#[test]
+fn earlier_hops_are_timed_like_the_last_one() {
+    let sample =
+        redirected_sample(request_sample(0, RequestOutcome::Ok, 2_000_000, 50_000), 7_000, 0);
+    let detailed = network_timing_for(&sample, 40_000);
+    let opaque = NetworkTiming {
+        request_start: sample.issued,
+        response_end: sample.issued + Micros(1_000),
+        ..NetworkTiming::default()
+    };
+    let without_details = NetworkTiming {
+        request_start: sample.sent,
+        response_end: sample.sent + Micros(1),
+        ..NetworkTiming::default()
+    };
+    for (last_hop, redirect_us) in [(detailed, 1_000), (without_details, 7_000)] {
+        let (mut r, overhead) = (single_client_recorder(), HopOverhead::default());
+        r.time_earlier_hop(
+            (sample.issued, sample.sent),
+            crate::environment::TimingAvailability::Pending(6),
+            &overhead,
+        );
+        record_request(&mut r, sample, Some(7));
+        r.attach_hop_overhead(7, overhead);
+        r.record_network_timing(6, Some(&opaque));
+        r.record_network_timing(7, Some(&last_hop));
+        let sums = r.measurements().total_latency_breakdown(&|_, _| true);
+        assert_eq!(
+            (sums.redirect_us, sums.not_split),
+            (redirect_us, u64::from(last_hop != detailed))
+        );
+        assert_eq!(
+            sums.wait_us + sums.redirect_us + sums.browser_us + sums.service_us + sums.page_us,
+            sample.response_time().0
+        );
+    }
 }
 
 #[test]

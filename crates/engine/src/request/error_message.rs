@@ -47,7 +47,7 @@ pub fn failure_message(
         Ok(Some(reply)) if reply.redirect => "a redirect".into(),
         Ok(Some(reply)) if reply.too_long => {
             format!(
-                "HTTP {}: a body longer than {} MiB",
+                "HTTP {}: fwit reads at most {} MiB of a body that it needs",
                 reply.status,
                 MAX_BODY_BYTES / 1024 / 1024
             )

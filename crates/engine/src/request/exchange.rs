@@ -7,11 +7,13 @@ use futures_util::future::{Either, select};
 use fwit_plan::protocol::{CapturedValues, Operation, OperationArgs, ProtocolRequest};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::traffic::RedirectChain;
 
 use super::error_message::{failure_message, protocol_mismatch_message};
+use super::same_node::redirect_target_label;
 use crate::consistency::history::may_have_taken_effect;
-use crate::environment::RedirectMode;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
+use crate::environment::{RedirectMode, TimingAvailability};
 use crate::load::permits::ConnectionPermit;
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::{RequestValues, SharedPoolItem};
@@ -19,9 +21,10 @@ use crate::workload::request_values::{RequestValues, SharedPoolItem};
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
 pub(super) const MAX_REDIRECTS: u32 = 5;
 
-/// The request that follows such a redirect.
+/// The request that follows an ordinary redirect.
 #[derive(Debug)]
 pub(super) struct MovedRequest {
+    pub node: u16,
     pub origin: String,
     pub http: ProtocolRequest<'static>,
     /// The captured headers of the redirect. Its `Location` often has a new item's ID.
@@ -77,7 +80,7 @@ pub(crate) trait HopObserver {
     fn record_hop(&mut self, _request: &ProtocolRequest<'_>, _reply: Option<&TransportResponse>) {}
 
     /// The node has not executed the request, and the search for the next node begins.
-    fn record_redirect(&mut self) {}
+    fn record_redirect(&mut self, _timing: TimingAvailability) {}
 
     /// Waits for a connection to the next node. `None` abandons the request.
     async fn begin_next_hop(&mut self, node: u16) -> Option<Hop>;
@@ -101,6 +104,8 @@ pub(crate) struct Exchange {
     pub has_pending_attempt: bool,
     /// Whether the first node named another one, instead of only rejecting the request.
     pub was_redirected: bool,
+    /// The status of its first redirect, or 0 if that is hidden, and where the last one led.
+    pub(super) followed: Option<Box<(u16, String)>>,
 }
 
 impl Exchange {
@@ -116,6 +121,7 @@ impl Exchange {
             is_token_rejected: false,
             has_pending_attempt: false,
             was_redirected: false,
+            followed: None,
         }
     }
 
@@ -123,6 +129,23 @@ impl Exchange {
     pub fn is_refusal(&self) -> bool {
         self.outcome == RequestOutcome::Conflict
             || [400, 422].contains(&self.status()) && !self.is_token_rejected
+    }
+
+    /// Call it while the redirect is the latest response.
+    fn record_followed_redirect(&mut self, target: String) {
+        let first_status = self.followed.as_ref().map_or(self.status(), |followed| followed.0);
+        self.followed = Some(Box::new((first_status, target)));
+    }
+
+    /// `label` removes secrets and keys from the target.
+    pub fn redirect_chain(&self, label: impl Fn(&str) -> String) -> Option<RedirectChain> {
+        let (first_status, target) = self.followed.as_deref()?;
+        Some(RedirectChain {
+            first_status: *first_status,
+            target: label(target),
+            last_status: self.status(),
+            count: 1,
+        })
     }
 
     pub fn reply(&self) -> Option<&TransportResponse> {
@@ -158,7 +181,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         mut hop: Hop,
         observer: &mut impl HopObserver,
     ) -> Option<Exchange> {
-        let (issued, operation) = (hop.sent, request.operation);
+        let (issued, first_node, operation) = (hop.sent, hop.node, request.operation);
         let mut deadline = issued + self.plan.load.timeout;
         let wants_text =
             |status| request.needs_text || self.protocol.needs_body_text(operation, status);
@@ -193,23 +216,31 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.interpret_response(operation, &mut exchange);
             if is_followed {
                 self.check_followed_redirect(request, base, &mut exchange);
+                let target = exchange.reply().and_then(|reply| reply.final_url.as_deref());
+                exchange.followed =
+                    target.map(|url| Box::new((0, redirect_target_label(url, base))));
             }
             if exchange.outcome != RequestOutcome::NotLeader {
                 break;
             }
             // The node has responded, so another request can use the permit during the search.
-            observer.record_redirect();
+            observer.record_redirect(
+                exchange.reply().map(|reply| reply.network_timing).unwrap_or_default(),
+            );
             drop(hop.permit);
             let next = exchange
                 .reply()
                 .filter(|_| redirects < MAX_REDIRECTS)
-                .and_then(|reply| self.moved_request(base, http, reply));
+                .and_then(|reply| self.moved_request((exchange.node, base), http, reply));
             let next_node = if next.is_some()
                 || !is_followed && self.try_following_in_browser(request, &exchange)
             {
+                let node = next.as_ref().map_or(exchange.node, |next| next.node);
                 (moved, exchange.was_redirected) = (next, true);
-                Ok(exchange.node)
-            } else if http.method == request.http.method {
+                Ok(node)
+            } else if http.method == request.http.method
+                && self.may_name_next_node(request, &exchange)
+            {
                 moved = None;
                 // Rare paths are boxed, so that their state is not copied for every request.
                 Box::pin(self.find_next_hop_node(&mut exchange, redirects, issued)).await
@@ -231,6 +262,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     break;
                 }
             };
+            if exchange.reply().is_some_and(|reply| reply.redirect || reply.location.is_some()) {
+                exchange.record_followed_redirect(self.redirect_target(
+                    first_node,
+                    moved.as_deref(),
+                    node,
+                ));
+            }
             let queued = self.clock.now();
             hop = observer.begin_next_hop(node).await?;
             // The plan's timeout applies to the cluster, not to the wait for a permit.
@@ -249,6 +287,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             ));
         }
         Some(exchange)
+    }
+
+    /// The path that a redirect names, or else the node that gets the same request.
+    fn redirect_target(&self, first_node: u16, moved: Option<&MovedRequest>, node: u16) -> String {
+        let Some(moved) = moved else { return self.node_name(node) };
+        let own_origin = if node == first_node { moved.origin.as_str() } else { "" };
+        redirect_target_label(&format!("{}{}", moved.origin, moved.http.path), own_origin)
     }
 
     /// Sets the outcome and the captured values, and requests a login if the response asks for one.

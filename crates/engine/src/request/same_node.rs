@@ -1,9 +1,9 @@
-//! Ordinary redirects, which lead to another path at the same node instead of to the leader.
+//! Ordinary redirects, which lead to another path instead of to the leader.
 
 use std::borrow::Cow;
 
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
+use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders, percent_decode};
 
 use super::exchange::{Exchange, MovedRequest, OperationRequest};
 use crate::environment::{Clock, Transport, TransportResponse};
@@ -16,8 +16,8 @@ pub fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {
     Some((&url[..end], if end == url.len() { "/" } else { &url[end..] }))
 }
 
-/// The method with which to follow a redirect. `None` if it leads to another node, or if following
-/// it could change another resource or hide that a write was not executed.
+/// The method with which to follow a redirect. `None` if it leads to the same request at another
+/// node, or if following it could change another resource or hide that a write was not executed.
 pub fn method_after_redirect(
     base: &str,
     request: &ProtocolRequest<'_>,
@@ -29,15 +29,16 @@ pub fn method_after_redirect(
     let is_same_path = new_path.strip_prefix(prefix.trim_end_matches('/')).map(without_query)
         == Some(without_query(&request.path));
     // Behind a proxy, nodes differ only in a prefix of the path.
-    let names_other_node = prefix != "/"
-        && !is_same_path
-        && BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some());
+    let names_other_node = match origin == new_origin {
+        true => prefix != "/" && !is_same_path && ends_with_path(location, request),
+        false => is_same_request(location, request),
+    };
     let keeps_query =
         request.path.split_once('?').is_none_or(|(_, query)| new_path.contains(query));
     let is_same_resource = last_segment(new_path) == last_segment(&request.path) && keeps_query;
-    let is_loop = is_same_path && new_path.ends_with(&*request.path);
+    let is_loop = origin == new_origin && is_same_path && new_path.ends_with(&*request.path);
     let method = match (request.method, status) {
-        _ if origin != new_origin || names_other_node => return None,
+        _ if names_other_node => return None,
         (method @ (HttpMethod::Get | HttpMethod::Head), _) => method,
         (HttpMethod::Delete, _) if !is_same_resource || status == 303 => return None,
         (HttpMethod::Post, 301) if is_same_resource => return None,
@@ -50,6 +51,26 @@ pub fn method_after_redirect(
     (method != request.method || !is_loop).then_some(method)
 }
 
+fn ends_with_path(location: &str, request: &ProtocolRequest<'_>) -> bool {
+    BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some())
+}
+
+/// Whether a location is the request's path below some base URL, and adds no query of its own.
+fn is_same_request(location: &str, request: &ProtocolRequest<'_>) -> bool {
+    let query = location.split_once('?').map(|(_, query)| query);
+    ends_with_path(location, request)
+        && query.is_none_or(|query| percent_decode(&request.path).ends_with(&percent_decode(query)))
+}
+
+/// Where a redirect leads, for results: without its query, and without the origin if that stays.
+pub(super) fn redirect_target_label(location: &str, base: &str) -> String {
+    let location = location.split(['?', ';']).next().unwrap_or_default();
+    match (split_origin_and_path(location), split_origin_and_path(base)) {
+        (Some((origin, path)), Some((own, _))) if origin == own => path.into(),
+        _ => location.into(),
+    }
+}
+
 fn without_query(path: &str) -> &str {
     path.split('?').next().unwrap_or_default()
 }
@@ -59,9 +80,11 @@ fn last_segment(path: &str) -> &str {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// The request that follows an ordinary redirect from `node`. Only without a leader, it may go
+    /// to another trusted origin.
     pub(super) fn moved_request(
         &self,
-        base: &str,
+        (node, base): (u16, &str),
         request: &ProtocolRequest<'_>,
         reply: &TransportResponse,
     ) -> Option<Box<MovedRequest>> {
@@ -69,11 +92,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let method = method_after_redirect(base, request, reply.status, location)?;
         let ((origin, path), keeps_body) =
             (split_origin_and_path(location)?, method == request.method);
-        let names_node =
-            || BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some());
-        if self.protocol.supports_leader_discovery() && (!keeps_body || names_node()) {
+        let is_same_origin = split_origin_and_path(base)?.0 == origin;
+        let may_name_leader = !is_same_origin || !keeps_body || ends_with_path(location, request);
+        if self.protocol.supports_leader_discovery() && may_name_leader {
             return None;
         }
+        let node = if is_same_origin { node } else { self.node_at_trusted_origin(origin, node)? };
         let mut headers = request.headers.list.clone();
         headers
             .retain(|(name, _)| keeps_body || !name.to_ascii_lowercase().starts_with("content-"));
@@ -89,10 +113,29 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             safe: request.safe || !keeps_body,
         };
         Some(Box::new(MovedRequest {
+            node,
             origin: origin.into(),
             http,
             headers: if keeps_body { Vec::new() } else { reply.headers.clone() },
         }))
+    }
+
+    /// An untrusted origin is no leader here, so it is not reported as one.
+    fn node_at_trusted_origin(&self, origin: &str, from: u16) -> Option<u16> {
+        let is_trusted = self.trust.borrow().is_allowed(&BaseUrl::parse(origin).ok()?);
+        is_trusted.then(|| self.leader_node_from_url(origin, from))?
+    }
+
+    /// Whether a response may be passed on to the node that it names, with the operation's own
+    /// path. Without a leader, a redirect to any other path must go there, or nowhere.
+    pub(super) fn may_name_next_node(
+        &self,
+        request: &OperationRequest<'_>,
+        exchange: &Exchange,
+    ) -> bool {
+        let location = exchange.reply().and_then(|reply| reply.location.as_deref());
+        self.protocol.supports_leader_discovery()
+            || location.is_none_or(|location| is_same_request(location, &request.http))
     }
 
     /// A browser hides a redirect unless it follows it, wherever it leads. So it may follow only
@@ -148,24 +191,39 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         exchange: &Exchange,
     ) -> Option<String> {
         let reply = exchange.reply().filter(|_| !self.protocol.supports_leader_discovery())?;
-        let problem = match reply.status {
-            0 if reply.redirect => format!(
-                "{} redirects to a location that this browser can't see. Use --native to follow it",
-                self.node_name(exchange.node)
-            ),
-            300..=303 => format!(
-                "HTTP {} to {} was not followed",
-                reply.status,
-                self.mask_for_request(
-                    request,
-                    reply.location.as_deref().map_or("an unknown location", without_query)
+        let (problem, statuses) = match reply.status {
+            0 if reply.redirect => {
+                let node = self.node_name(exchange.node);
+                (
+                    format!(
+                        "{node} redirects to a location that this browser can't see. Use --native to follow it"
+                    ),
+                    "301-303",
                 )
-            ),
+            }
+            300..=303 => (self.describe_unfollowed_location(request, reply), "301-303"),
+            307 | 308 if !self.may_name_next_node(request, exchange) => {
+                (self.describe_unfollowed_location(request, reply), "307-308")
+            }
             _ => return None,
         };
         Some(format!(
-            r#"{problem}. If it means success, add the rule {{"status": "301-303", "class": "ok"}}"#
+            r#"{problem}. If it means success, add the rule {{"status": "{statuses}", "class": "ok"}} to the protocol's “answers”"#
         ))
+    }
+
+    fn describe_unfollowed_location(
+        &self,
+        request: &OperationRequest<'_>,
+        reply: &TransportResponse,
+    ) -> String {
+        let location = reply.location.as_deref().map_or("an unknown location", without_query);
+        let origin =
+            split_origin_and_path(location).and_then(|(origin, _)| BaseUrl::parse(origin).ok());
+        let is_untrusted = origin.is_some_and(|origin| !self.trust.borrow().is_allowed(&origin));
+        let advice = if is_untrusted { ". To follow it, trust its origin (--trust)" } else { "" };
+        let location = self.mask_for_request(request, location);
+        format!("HTTP {} to {location} was not followed{advice}", reply.status)
     }
 }
 
@@ -174,7 +232,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_harmless_redirects_at_the_same_node_are_followed() {
+    fn only_harmless_redirects_are_followed() {
         use HttpMethod::{Delete, Get, Post, Put};
         for (method, status, to, expected) in [
             (Post, 308, "a:1/n1/items/k/", Some(Post)),
@@ -186,7 +244,10 @@ mod tests {
             (Put, 302, "a:1/n1/items", Some(Get)),
             (Delete, 302, "a:1/n1/items", None),
             (Delete, 307, "a:1/signin?next=/items/k", None),
-            (Get, 308, "b:1/n1/items/k/", None),
+            (Get, 308, "b:1/n1/items/k", None),
+            (Get, 307, "b:1/items/k?signature=1", Some(Get)),
+            (Put, 307, "b:1/landing", Some(Put)),
+            (Delete, 307, "b:1/landing", None),
             (Get, 307, "a:1/n2/items/k", None),
             (Get, 302, "a:1/n1/items/k", None),
         ] {

@@ -74,6 +74,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         self,
         call: &'a TransportRequest<'a>,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
+        self.session.sent_requests.update(|count| count + 1);
         // Redirects that the transport follows may lead anywhere.
         match (self.protocol.signs_requests() || self.login().is_some())
             && !call.follows_any_redirect()
@@ -324,6 +325,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         let call = TransportRequest::with_text(0, &base_url, &request);
         let sent = self.clock.now();
         state.record_attempt(sent);
+        self.session.sent_requests.update(|count| count + 1);
         let response = with_timeout(self.clock, self.plan.load.timeout, self.transport.send(&call))
             .await
             .transpose();

@@ -27,6 +27,8 @@ pub struct WorkloadSession {
     pub(crate) secrets: RefCell<SessionSecrets>,
     pub(crate) token: TokenState,
     pub(crate) rate_limit: RateLimitBackoff,
+    /// All requests that were handed to the transport.
+    pub(crate) sent_requests: Cell<u64>,
     /// Names and values that the setup has captured.
     pub(crate) setup_values: RefCell<Vec<(String, String)>>,
     /// The next row of each data file that is used in order.
@@ -68,6 +70,7 @@ impl WorkloadSession {
             api_key,
             token: TokenState::default(),
             rate_limit: RateLimitBackoff::new(),
+            sent_requests: Cell::default(),
             setup_values: RefCell::default(),
             next_rows: RefCell::default(),
             used_columns: RefCell::default(),

@@ -38,6 +38,7 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
             issued,
             sent: issued,
             redirect: Micros::ZERO,
+            redirect_overhead: Micros::ZERO,
             done: issued + service,
             outcome: RequestOutcome::Ok,
             bytes: BodyByteCounts { sent: 18, received: 120 },

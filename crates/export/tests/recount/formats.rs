@@ -57,6 +57,7 @@ pub fn record(log: &Log) -> RunFile {
             issued,
             sent: issued + redirect,
             redirect,
+            redirect_overhead: Micros::ZERO,
             done: us(at_ms),
             outcome,
             bytes: Default::default(),

@@ -416,7 +416,10 @@ impl Protocol {
         let is_following =
             leader.is_following.as_ref().is_some_and(|follows| follows.matches(body));
         let leads = leader.is_leader.as_ref().and_then(|leads| leads.matches_if_present(body));
+        let names_leader = leader_url.is_some() || leader_host.is_some() || leader_id.is_some();
+        let has_role = leads.is_some() || is_following || names_leader;
         Some(NodeStatus {
+            is_non_member: leader.term.is_some() && term.is_none() && !has_role,
             name,
             is_leader: leads,
             is_following,
@@ -501,6 +504,14 @@ impl Protocol {
         self.operations
             .iter()
             .position(|op| op.kind == OperationKind::Read && op.key == KeySelection::Known(pool))
+    }
+
+    /// The reads that may stand in for that operation, because they send a key of the pool.
+    pub fn any_key_reads(&self, pool: KeyPool) -> impl Iterator<Item = usize> {
+        let is_candidate = move |op: &Operation| {
+            op.key == KeySelection::Any(pool) && op.read_key_pool().is_some() && op.sends_key()
+        };
+        (0..self.operations.len()).filter(move |index| is_candidate(&self.operations[*index]))
     }
 
     /// Whether the protocol supports event subscriptions.

@@ -241,6 +241,8 @@ pub struct NodeStatus {
     pub is_following: bool,
     /// Whether the node does not offer the protocol's faults.
     pub lacks_faults: bool,
+    /// Whether it has no role and no term, although the members of its protocol report them.
+    pub is_non_member: bool,
     /// A name of the leader that can only be compared with those from other nodes.
     pub leader_id: Option<String>,
     /// The leader's URL, if reported.

@@ -189,7 +189,10 @@ fn warns_when_offered_rate_is_not_reached() {
     let (_, view) = run_on_fake_cluster(plan, &FakeCluster::new(50.0), None);
     let warning = &view.file.health.timing_warnings[0];
     assert!(warning.starts_with("Offered 49") || warning.starts_with("Offered 50"), "{warning}");
-    assert!(warning.contains("reached 1") && warning.contains("connections"), "{warning}");
+    assert!(
+        warning.contains("reached 1") && warning.contains("browser's connection limit"),
+        "{warning}"
+    );
     assert_ne!(view.file.health.verdict, HealthVerdict::Healthy);
 }
 

@@ -22,6 +22,7 @@ mod rolling;
 mod select;
 mod sim;
 mod slowest;
+mod statuses;
 mod termination;
 mod trust;
 

@@ -35,6 +35,8 @@ struct LeaderlessClusterState {
     omits_value: Cell<bool>,
     /// Another program has overwritten the keys that end with 7.
     overwritten: Cell<bool>,
+    /// At this time, all nodes lose what was written before.
+    lost_before: Cell<Micros>,
     /// A browser sends the requests.
     is_browser: Cell<bool>,
 }
@@ -64,6 +66,10 @@ impl LeaderlessCluster {
         }
         let stores = self.state.stores.borrow();
         let copies = stores[node].get(key)?.iter().filter(|(since, ..)| *since <= self.clock.now());
+        let lost_before = Some(self.state.lost_before.get())
+            .filter(|at| *at <= self.clock.now())
+            .unwrap_or_default();
+        let copies = copies.filter(|(_, written, _)| *written >= lost_before);
         copies.max_by_key(|(_, written, _)| *written).map(|(.., value)| value.clone())
     }
 }
@@ -121,7 +127,7 @@ impl Transport for LeaderlessCluster {
     }
 }
 
-struct EmptyEventStream;
+pub(super) struct EmptyEventStream;
 
 impl EventStream for EmptyEventStream {
     async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
@@ -203,8 +209,48 @@ fn lagging_nodes_pass_and_diverged_nodes_fail() {
     };
     let differ = |key: &&String| (1..3).any(|node| last(node, key) != last(0, key));
     let truth = stores[0].keys().filter(differ).count() as u64;
-    assert_eq!(found.differs + found.outdated + found.missing, truth, "{found:?}");
-    assert!(truth > 0 && overall_status(&view.file.checks) == CheckStatus::Failed);
+    assert_eq!((found.differs, found.outdated + found.missing), (truth, 0), "{found:?}");
+    assert_eq!(status_of(&view, CheckKind::NodesAgree), CheckStatus::Failed);
+    assert_eq!(
+        status_of(&view, CheckKind::WritesKept),
+        CheckStatus::Passed,
+        "one node has each write"
+    );
+}
+
+fn status_of(view: &RunView, kind: CheckKind) -> CheckStatus {
+    view.file.checks.iter().find(|check| check.kind == kind).unwrap().status
+}
+
+#[test]
+fn a_read_of_any_key_finds_lost_writes_if_it_returns_written_values() {
+    let run = |read_path: &str, key_space, lost_at: Option<Micros>| {
+        let text = ITEMS_PROTOCOL.replace("known", "any").replace(
+            r#""GET", "path": "/items/${key}""#,
+            &format!(r#""GET", "path": "{read_path}""#),
+        );
+        let (mut plan, cluster) = (items_protocol_plan(), LeaderlessCluster::default());
+        plan.cluster.protocol = protocol::parse_protocol("custom", &text).unwrap().into();
+        plan.keys.space = key_space;
+        cluster.state.lost_before.set(lost_at.unwrap_or_default());
+        let (view, found) = run_and_verify(plan, &cluster);
+        let stores = cluster.state.stores.borrow();
+        let lost =
+            stores[0].keys().filter(|key| cluster.read_visible_value(0, key).is_none()).count()
+                as u64;
+        (status_of(&view, CheckKind::WritesKept), found.missing, lost)
+    };
+    let half_time = Some(Micros::from_secs(10.0));
+    let (status, missing, lost) = run("/items/${key}", 1_000, half_time);
+    assert!(status == CheckStatus::Failed && missing == lost && lost > 0, "{missing} of {lost}");
+    // In the large key space, no read of the load finds a written key.
+    for key_space in [1_000, 1_000_000_000] {
+        assert_eq!(run("/items/${key}", key_space, None), (CheckStatus::Passed, 0, 0));
+        assert_ne!(run("/items/${key}", key_space, half_time).0, CheckStatus::Passed);
+    }
+    for other_data in ["/items/other-${key}", "/items/one"] {
+        assert_eq!(run(other_data, 50, None), (CheckStatus::NotChecked, 0, 0));
+    }
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! What the headline of a comparison claims, before it is put into words.
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
+use fwit_analysis::run::browser_share::BrowserLimit;
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::compare::{MetricAcrossRuns, RunComparison};
 use fwit_analysis::run::like_for_like::{
@@ -12,6 +13,7 @@ use super::change::Certainty;
 use super::differences::{NOTABLE_ERROR_SHARE, has_injected_fault};
 use super::run_names::without_repeat_number;
 use crate::page::view_state::OPERATION_KINDS;
+use crate::run::browser_limit::find_limit_of_comparison;
 
 const MAX_NAMED_OPERATIONS: usize = 3;
 /// Values with a smaller ratio are a tie, even without a confidence interval.
@@ -52,6 +54,7 @@ pub enum Claim {
         shift: OutcomeShift,
     },
     DifferentMix,
+    BrowserLimit(BrowserLimit),
     MoreOperations(usize),
     /// From the baseline to the second run.
     Change {
@@ -129,6 +132,12 @@ pub fn comparison_claims(
     } else {
         select_ranked_runs(runs, whole_runs)
     };
+    if let Some(limit) =
+        find_limit_of_comparison(&Vec::from_iter(ranked.iter().map(|run| whole_runs[*run])))
+    {
+        claims.push(Claim::BrowserLimit(limit));
+        return claims;
+    }
     let common = list_candidates(comparison, runs, percentile, false);
     let mix_differs = ranked.iter().any(|run| {
         let pair = [ranked[0], *run].map(|run| &runs[run..=run]);

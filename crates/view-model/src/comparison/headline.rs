@@ -143,6 +143,7 @@ impl ClaimWording<'_> {
                 }
             }
             Claim::DifferentMix => "another mix of operations".into(),
+            Claim::BrowserLimit(limit) => limit.description().into(),
             Claim::MoreOperations(count) => format!("{count} more in the table"),
             Claim::Change { metric, values: [before, after], .. } => {
                 format!("{} {mark}{}", metric_name(metric), format_ratio_short(after / before))

@@ -125,15 +125,26 @@ fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> O
     rows.iter().chain([&run.total]).any(is_marked).then(|| hint_block(overhead.legend_text()))
 }
 
-/// `Status codes: 200 × 9,120, 503 × 12.`
+/// `Status codes: 200 × 9,120, 302 → /login → 200 × 30. Retries: 2.`
 pub(super) fn describe_status_counts(run: &RunView) -> Option<String> {
-    let counts = run
-        .file
-        .statuses
-        .iter()
-        .map(|(status, count)| format!("{status} × {}", format_integer(*count)));
-    (!run.file.statuses.is_empty())
-        .then(|| format!("Status codes: {}.", Vec::from_iter(counts).join(", ")))
+    let (mut direct, traffic) = (run.file.statuses.clone(), &run.file.traffic);
+    for chain in &traffic.redirect_chains {
+        direct
+            .entry(chain.last_status)
+            .and_modify(|count| *count = count.saturating_sub(chain.count));
+    }
+    let direct = direct
+        .into_iter()
+        .filter(|(_, count)| *count > 0)
+        .map(|(status, count)| (status.to_string(), count));
+    let redirected = traffic.redirect_chains.iter().map(|chain| (chain.to_string(), chain.count));
+    let counts = direct
+        .chain(redirected)
+        .map(|(label, count)| format!("{label} × {}", format_integer(count)));
+    let counts = Vec::from_iter(counts).join(", ");
+    let retries =
+        (traffic.retries > 0).then(|| format!(" Retries: {}.", format_integer(traffic.retries)));
+    (!counts.is_empty()).then(|| format!("Status codes: {counts}.{}", retries.unwrap_or_default()))
 }
 
 pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> Vec<Block> {

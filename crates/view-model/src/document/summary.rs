@@ -4,6 +4,7 @@ use fwit_analysis::checks::{Check, CheckKind, CheckStatus, overall_status};
 use fwit_analysis::run::view::{HealthVerdict, Measure, Percentile, RunView};
 use fwit_plan::plan::validate_plan;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, OperationKind};
+use fwit_run_file::warning::WarningKind;
 
 use super::{Block, Document, TextStyle, lead, requests, text_block};
 use crate::number_format::format_percent;
@@ -44,7 +45,9 @@ pub fn run_summary(run: &RunView) -> RunSummary {
         .checks
         .iter()
         .find(|check| check.kind == CheckKind::Cleanup && check.status == CheckStatus::Passed);
+    let pauses = health.warnings.iter().find(|hint| hint.kind == WarningKind::ClientsPaused);
     let notes = [
+        pauses.map(|hint| hint.text.clone()),
         stickiness::stickiness_note(run),
         subscribers::event_delivery_summary(run).map(|(_, line)| line),
         cleanup.map(|check| format!("Cleanup: {}.", check.detail)),

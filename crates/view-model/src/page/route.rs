@@ -76,6 +76,8 @@ pub struct PlanPrefill {
     /// `demo_rtt=400`: the nodes are those of the demo, which delays the first one by this
     /// round-trip time, ms.
     pub demo_rtt_ms: Option<u32>,
+    /// `load=light`: the load that the form has without a link, instead of the preset's.
+    pub has_light_load: bool,
 }
 
 impl PlanPrefill {
@@ -254,6 +256,7 @@ fn parse_prefill(query: &str) -> PlanPrefill {
             "extra_ports" => prefill.extra_ports = percent_decode(value),
             "raft" => prefill.raft = Some(percent_decode(value)),
             "demo_rtt" => prefill.demo_rtt_ms = value.parse().ok(),
+            "load" => prefill.has_light_load = value == "light",
             "dialect" => prefill.protocol = Some(percent_decode(value)),
             _ => {}
         }
@@ -301,6 +304,7 @@ fn format_prefill_query(prefill: &PlanPrefill) -> String {
     if let Some(protocol) = &prefill.protocol {
         pairs.push(format!("dialect={}", encode_query_value(protocol)));
     }
+    pairs.extend(prefill.has_light_load.then(|| "load=light".into()));
     if pairs.is_empty() { String::new() } else { format!("?{}", pairs.join("&")) }
 }
 
@@ -311,6 +315,7 @@ mod tests {
     #[test]
     fn routes_round_trip_through_url() {
         let prefill = PlanPrefill {
+            has_light_load: true,
             raft: None,
             demo_rtt_ms: Some(400),
             extra_ports: "1-2,3-4".into(),

@@ -97,7 +97,9 @@ pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<Stri
 /// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
 pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
     let (fast, slow) = (run.latency_groups.groups.first()?, run.latency_groups.groups.last()?);
-    if describe_place(run, slow).is_empty() {
+    if describe_place(run, slow).is_empty()
+        || super::browser_limit::find_browser_limit(run).is_some()
+    {
         return None;
     }
     let rtts = |group: &LatencyGroup| {

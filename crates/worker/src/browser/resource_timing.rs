@@ -145,8 +145,8 @@ impl ResourceTimingState {
         }
     }
 
-    /// Returns the timing; `None` when the node sends no `Timing-Allow-Origin`, and for a redirect
-    /// that was not followed.
+    /// Returns the timing. It has no details if the node sends no `Timing-Allow-Origin`, and for a
+    /// redirect that was not followed.
     fn timing_from_entry(
         &mut self,
         entry: &PerformanceResourceTiming,
@@ -154,7 +154,12 @@ impl ResourceTimingState {
     ) -> Option<NetworkTiming> {
         let request = entry.request_start();
         if request <= 0.0 {
-            return None;
+            let (start, end) = (entry.start_time(), entry.response_end());
+            return (end > start).then(|| NetworkTiming {
+                request_start: Micros::from_millis(start),
+                response_end: Micros::from_millis(end),
+                ..NetworkTiming::default()
+            });
         }
         let (fetch, connect_start, connect_end) =
             (entry.fetch_start(), entry.connect_start(), entry.connect_end());

@@ -21,6 +21,7 @@ use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
+use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_stats::histogram::new_latency_histogram;
 use fwit_view_model::run::browser_overhead;
@@ -73,7 +74,7 @@ pub(super) async fn calibrate_browser(
     let collect_entries = || {
         let timings =
             transport.drain_resource_timings().into_iter().filter_map(|(_, timing)| timing);
-        timings.for_each(|timing| {
+        timings.filter(NetworkTiming::is_detailed).for_each(|timing| {
             count(&entries, timing.service_time());
         });
     };

@@ -18,7 +18,7 @@ fn server_with_latency_ms(ms: u64) -> MockServer {
     .unwrap()
 }
 
-/// A leader with a response time of 40 ms, and two followers that redirect after 5 ms.
+/// A leader with a response time of 40 ms, and two followers that redirect, by default after 5 ms.
 pub struct RedirectingMockCluster {
     pub leader: MockServer,
     followers: [MockServer; 2],
@@ -26,9 +26,13 @@ pub struct RedirectingMockCluster {
 
 impl RedirectingMockCluster {
     pub fn start() -> RedirectingMockCluster {
+        RedirectingMockCluster::with_follower_latency(5)
+    }
+
+    pub fn with_follower_latency(ms: u64) -> RedirectingMockCluster {
         let leader = server_with_latency_ms(40);
         let url = leader.url("127.0.0.1");
-        let followers = [server_with_latency_ms(5), server_with_latency_ms(5)];
+        let followers = [server_with_latency_ms(ms), server_with_latency_ms(ms)];
         for follower in &followers {
             follower.update_behaviour(|behaviour| {
                 behaviour.is_leader = Some(false);

@@ -52,6 +52,7 @@ pub struct RunMerger {
     events: events::MergedEvents,
     subscribers: Vec<(u32, Vec<SubscriberStats>)>,
     statuses: BTreeMap<u16, u64>,
+    traffic: fwit_run_file::traffic::TrafficCounts,
     published: u64,
     faults: Vec<FaultResult>,
     longest_outage_us: Option<u64>,
@@ -83,6 +84,7 @@ impl RunMerger {
             events: events::MergedEvents::default(),
             subscribers: Vec::new(),
             statuses: BTreeMap::new(),
+            traffic: Default::default(),
             published: 0,
             faults: Vec::new(),
             longest_outage_us: None,
@@ -208,6 +210,7 @@ impl RunMerger {
         }
         self.concurrency.add_part(&run.concurrency, measured_s);
         self.published = self.published.saturating_add(run.subscribers.published);
+        self.traffic.merge(run.traffic);
         for (status, count) in run.statuses {
             let sum = self.statuses.entry(status).or_default();
             *sum = sum.saturating_add(count);
@@ -284,6 +287,7 @@ impl RunMerger {
             },
             clients: self.clients.into_renumbered(&ranges),
             statuses: self.statuses,
+            traffic: self.traffic,
             subscribers: SubscriberResults {
                 list: self.subscribers.into_iter().flat_map(|(_, list)| list).collect(),
                 published: self.published,

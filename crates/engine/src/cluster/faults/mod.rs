@@ -11,6 +11,7 @@ use super::fault_state::{ActiveFault, FaultState};
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::request::error_message::masked_excerpt;
 use crate::run_state::SharedRunState;
+use crate::start_error::RunStartError;
 use fwit_plan::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
 use fwit_plan::protocol::{ProtocolFault, ProtocolRequest};
 use fwit_quantities::units::Micros;
@@ -454,6 +455,25 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             .into_iter()
             .next()
             .map(|problem| problem.message)
+    }
+
+    /// The first fault of the plan that can't be injected, according to the nodes' statuses.
+    pub(crate) fn describe_impossible_fault(&self) -> Option<String> {
+        let cache = &self.run.leader_cache;
+        self.run.plan.chaos.iter().find_map(|rule| {
+            let ChaosAction::Fault { fault, target, .. } = &rule.action else { return None };
+            let lacks_leader = matches!(target, FaultTarget::Leader | FaultTarget::Follower)
+                && cache.cached_leader().is_none();
+            let reason = match fault {
+                FaultId::Protocol(_) if self.state.is_unsupported.get() => {
+                    "The nodes offer no faults.".into()
+                }
+                _ if !lacks_leader => return None,
+                _ if cache.is_unidentified.get() => RunStartError::UnidentifiedLeader.to_string(),
+                _ => "No node names the leader. Name a node instead.".into(),
+            };
+            Some(format!("“{}” can't be injected at present. {reason}", rule.text))
+        })
     }
 
     /// Sends the request of a fault to a node's own address.

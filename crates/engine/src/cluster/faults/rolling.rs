@@ -11,12 +11,15 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RollingOutcome, RollingResult, RollingStep};
 
 use super::FaultController;
+use crate::cluster::leader_search::TOO_MANY_REQUESTS;
 use crate::cluster::rolling_state::RollingObservations;
 use crate::environment::{Clock, Transport, with_timeout};
 
 const STABLE_TIME: Micros = Micros(5_000_000);
 /// The resolution of the measured downtime.
 const PROBE_INTERVAL: Micros = Micros(100_000);
+/// For a node that limits the rate of probes.
+const MAX_PROBE_INTERVAL: Micros = Micros(500_000);
 const MEMBERSHIP_CHECK_INTERVAL: Micros = Micros(1_000_000);
 const PROBE_TIMEOUT: Micros = Micros(2_000_000);
 
@@ -195,23 +198,29 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Never returns.
     async fn probe_continuously(&self, node: u16) {
+        let mut interval = PROBE_INTERVAL;
         loop {
             let sent = self.run.clock.now();
-            let is_up = match self.run.protocol.supports_leader_discovery() {
-                true => {
+            let (has_status, is_rate_limited) = if self.run.protocol.supports_leader_discovery() {
+                let status =
                     with_timeout(&self.run.clock, PROBE_TIMEOUT, self.run.fetch_node_status(node))
-                        .await
-                        .flatten()
-                        .is_some()
-                }
-                false => self.run.probe_status_code(node).await.is_some_and(|status| status < 500),
+                        .await;
+                let limited_at = self.run.leader_cache.rate_limited_at.borrow().get(&node).copied();
+                (status.flatten().is_some(), limited_at.is_some_and(|at| at >= sent))
+            } else {
+                let status = self.run.probe_status_code(node).await;
+                (status.is_some_and(|status| status < 500), status == Some(TOO_MANY_REQUESTS))
             };
+            if is_rate_limited {
+                interval = (interval + interval).min(MAX_PROBE_INTERVAL);
+            }
+            let is_up = has_status || is_rate_limited;
             self.state
                 .rolling
                 .borrow_mut()
                 .iter_mut()
                 .for_each(|seen| seen.record_probe(node, is_up, sent, self.run.clock.now()));
-            self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
+            self.run.clock.sleep_until(self.run.clock.now() + interval).await;
         }
     }
 }

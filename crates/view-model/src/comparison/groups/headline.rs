@@ -407,6 +407,7 @@ impl GroupTable<'_> {
                 "{name} is not comparable with {baseline}{scope}: {}",
                 match self.changes(row, *group).next() {
                     Some(_) if self.is_of_capacities() => "the limits differ".into(),
+                    _ if let Some(limit) = work.browser_limit => limit.description().into(),
                     _ if work.mix_differs => "the mix of operations differs".into(),
                     _ if work.latencies_include_failures =>
                         "the latencies include failed requests".into(),

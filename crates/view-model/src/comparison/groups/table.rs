@@ -121,6 +121,7 @@ impl<'a> GroupTable<'a> {
                         || work
                             .confounding_shift(metric.operation(), (b < a) == metric.is_latency())
                             .is_some()
+                        || work.browser_limit.is_some()
                         || work.mix_differs && metric.operation().is_none()
                         || metric.is_latency()
                             && metric.operation().is_none()
