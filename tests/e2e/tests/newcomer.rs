@@ -1,6 +1,8 @@
 //! A new user's first steps on the demo's cluster, with clicks in the page: Start, the result, and
 //! "Sticky or not?".
 
+use std::io::{BufRead as _, BufReader};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use fwit_e2e::{Browser, PageServer, TestCluster};
@@ -99,4 +101,37 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
         || page.contains("One group")
         || page.contains("Too few successful requests to look for groups");
     assert!(two && alike, "{page}");
+}
+
+/// The headline of the comparison after Start and “Run again with stickiness off” in `fwit demo`.
+fn compare_stickiness_in_demo(cluster_flags: &[&str]) -> String {
+    let port = fwit_e2e::cluster::find_free_port_range(3).unwrap().to_string();
+    let mut demo = Command::new(fwit_e2e::fwit_binary_path().unwrap());
+    demo.args(["demo", "--no-open", "--port", "0", "--cluster-port", &port, "--page"]);
+    demo.arg(PageServer::dist_folder().unwrap())
+        .args(["--", "--exit-on-stdin-eof"])
+        .args(cluster_flags);
+    let mut demo = demo.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(demo.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let link = lines.find_map(|line| line.strip_prefix("page: ").map(str::to_owned)).unwrap();
+    let browser = Browser::from_pool().unwrap();
+    browser.open(&link).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
+    click_button(&browser, "Start");
+    browser.wait_for("location.hash.startsWith('#/run/')", WAIT_TIMEOUT).unwrap();
+    click_button(&browser, "Run again with stickiness off");
+    browser.wait_for("document.querySelector('.compare .answer')", WAIT_TIMEOUT).unwrap();
+    let text = element_text(&browser, ".compare .answer");
+    println!("{text}");
+    demo.wait().unwrap();
+    text
+}
+
+#[test]
+#[ignore = "needs an idle machine: `cargo xtask prove newcomer` runs it"]
+fn only_the_demo_with_delays_gives_a_verdict_on_stickiness() {
+    let text = compare_stickiness_in_demo(&[]);
+    assert!(text.contains("Not sticky: ") && !text.contains("this browser"), "{text}");
+    let text = compare_stickiness_in_demo(&["--client-ms", "0"]);
+    assert!(text.contains("this browser"), "{text}");
 }

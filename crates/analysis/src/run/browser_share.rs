@@ -6,7 +6,7 @@ use fwit_run_file::warning::WarningKind;
 use fwit_stats::repeats::geometric_mean;
 use serde::Serialize;
 
-use super::view::{Percentile, RunView, StatsRow};
+use super::view::{LatencySummary, Percentile, RunView, StatsRow};
 
 /// An operation is affected if its share of redirected requests differs by more than this.
 const MIN_REDIRECT_SHARE_DIFFERENCE: f64 = 0.1;
@@ -44,11 +44,13 @@ impl BrowserLimit {
             let [a, b] = groups.map(|runs| redirected_share(runs, op));
             (a - b).abs() > MIN_REDIRECT_SHARE_DIFFERENCE
         };
-        let medians = |op: &str| {
-            let [a, b] = groups.map(|runs| typical_median_us(runs, op));
+        let range = |op: &str, statistic: LatencyStatistic| {
+            let [a, b] = groups.map(|runs| typical_latency_us(runs, op, statistic));
             Some([a?.min(b?), a?.max(b?)])
         };
-        let affected = Vec::from_iter(ops.iter().copied().filter(is_affected).filter_map(medians));
+        let affected = Vec::from_iter(
+            ops.iter().copied().filter(is_affected).filter_map(|op| range(op, median_us)),
+        );
         if affected.is_empty() {
             return None;
         }
@@ -57,8 +59,9 @@ impl BrowserLimit {
             .iter()
             .flat_map(|us| us.iter().zip(MAX_DELAY_SHARES))
             .any(|(us, share)| delay > share * us);
-        let is_explained =
-            ops.iter().copied().filter_map(medians).all(|[low, high]| high - low <= HOPS * delay);
+        // Fast clients send more requests, so a median may not show the slow ones.
+        let ranges = ops.iter().flat_map(|op| [range(op, median_us), range(op, mean_us)]).flatten();
+        let is_explained = ranges.into_iter().all(|[low, high]| high - low <= HOPS * delay);
         let has = |kind| {
             runs.iter()
                 .any(|run| run.file.health.warnings.iter().any(|warning| warning.kind == kind))
@@ -86,10 +89,19 @@ fn redirected_share(runs: &[&RunView], op: &str) -> f64 {
     sum(|row| row.redirected) / sum(|row| row.issued).max(1.0)
 }
 
-fn typical_median_us(runs: &[&RunView], op: &str) -> Option<f64> {
-    let medians = rows_of(runs, op)
-        .filter_map(|row| row.cluster.percentile_us_if_enough_samples(Percentile::P50));
-    geometric_mean(&Vec::from_iter(medians.map(|us| us.max(1) as f64)))
+type LatencyStatistic = fn(&LatencySummary) -> Option<f64>;
+
+fn median_us(latency: &LatencySummary) -> Option<f64> {
+    Some(latency.percentile_us_if_enough_samples(Percentile::P50)? as f64)
+}
+
+fn mean_us(latency: &LatencySummary) -> Option<f64> {
+    median_us(latency).map(|_| latency.mean_us)
+}
+
+fn typical_latency_us(runs: &[&RunView], op: &str, statistic: LatencyStatistic) -> Option<f64> {
+    let values = rows_of(runs, op).filter_map(|row| statistic(&row.cluster));
+    geometric_mean(&Vec::from_iter(values.map(|us| us.max(1.0))))
 }
 
 /// The time that a request spends in the browser instead of on the network.

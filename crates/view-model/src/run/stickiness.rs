@@ -97,9 +97,7 @@ pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<Stri
 /// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
 pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
     let (fast, slow) = (run.latency_groups.groups.first()?, run.latency_groups.groups.last()?);
-    if describe_place(run, slow).is_empty()
-        || super::browser_limit::find_browser_limit(run).is_some()
-    {
+    if describe_place(run, slow).is_empty() {
         return None;
     }
     let rtts = |group: &LatencyGroup| {
@@ -124,7 +122,10 @@ pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
             .iter()
             .zip(&run.ops)
             .any(|(row, op)| op.1 == kind && row.is_often_redirected());
+    // Only distance can't come from a browser that is the limit.
+    let is_limited = super::browser_limit::find_browser_limit(run).is_some();
     match far_count {
+        count if is_limited && (is_redirected || count < far.len()) => None,
         _ if is_redirected && fast.role.as_deref() == Some("leader") => {
             Some("Followers redirect these requests to the leader, which adds a round trip.".into())
         }

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use fwit_analysis::run::like_for_like::WorkDifference;
 use fwit_analysis::run::read_run_with_view;
-use fwit_analysis::run::view::{Percentile, RunView};
+use fwit_analysis::run::view::RunView;
 use fwit_e2e::gateway::TestGateway;
 use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
@@ -43,9 +43,9 @@ fn run_pair(plan: &Value, run: impl Fn(&Value) -> RunView) -> [RunView; 2] {
     })
 }
 
-fn median_ratio([sticky, other]: &[RunView; 2]) -> f64 {
-    other.total.cluster.at_us[Percentile::P50] as f64
-        / sticky.total.cluster.at_us[Percentile::P50] as f64
+/// The median would be that of the leader's own clients, which send the most requests.
+fn mean_ratio([sticky, other]: &[RunView; 2]) -> f64 {
+    other.total.cluster.mean_us / sticky.total.cluster.mean_us
 }
 
 fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
@@ -56,7 +56,7 @@ fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
     for (route, clients) in cases.iter().copied() {
         let mut plan =
             non_sticky_write_plan(&servers, json!({ "seed": 3, "load": { "entities": clients } }));
-        let native = median_ratio(&run_pair(&plan, run_natively));
+        let native = mean_ratio(&run_pair(&plan, run_natively));
         let nodes = plan["cluster"]["nodes"].as_array_mut().unwrap();
         let gateway = (route == Route::Gateway).then(|| {
             let named = (1..)
@@ -84,7 +84,7 @@ fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
         browser.take_console_errors().unwrap();
         assert!(runs[1].total.is_often_redirected());
         let (ratio, limit) =
-            (median_ratio(&runs), WorkDifference::between(&runs[0], &runs[1]).browser_limit);
+            (mean_ratio(&runs), WorkDifference::between(&runs[0], &runs[1]).browser_limit);
         let result = format!(
             "{route:?}, {clients} clients, followers {follower_ms} ms: page {ratio:.2}, native {native:.2}, {limit:?}"
         );
