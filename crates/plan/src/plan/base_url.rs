@@ -185,6 +185,9 @@ fn parse_port(text: &str) -> Result<u16, String> {
 fn parse_host(host: &str) -> Result<String, String> {
     let invalid_host = || format!("has the host “{host}”, which is not a host name or address");
     if let Some(v6) = host.strip_prefix('[') {
+        if v6.contains('%') {
+            return Err(format!("has the host “{host}”: IPv6 zones are not supported"));
+        }
         let address = v6.strip_suffix(']').and_then(|v6| v6.parse::<Ipv6Addr>().ok());
         return address.map(|a| format!("[{}]", format_ipv6(a))).ok_or_else(invalid_host);
     }
@@ -294,6 +297,7 @@ mod tests {
             ("http://::1:80", "brackets"),
             ("http://[::1]x", "after its IPv6"),
             ("http://[zz]", "not a host name"),
+            ("http://[::1%25lo]", "zones are not supported"),
             ("http://[::1", "brackets"),
             ("http://a:+7101", "digits only"),
             ("http://a:", "port"),
